@@ -1,5 +1,5 @@
 //! A guest is not stopped or restarted while running guests use a storage that it serves. A failback
-//! restarts no guest that serves a storage, used or not.
+//! restarts no guest that serves a storage, used or not, because its offer is made without reading the users.
 
 use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::wait::Wait;

@@ -1,4 +1,5 @@
-//! A stored record may list the controller inside an NVMe drive as a part. No reading does, so it would count as missing.
+//! The record of an older release may list the controller inside an NVMe drive as a part. No reading does, so it would
+//! count as missing.
 
 use std::collections::BTreeSet;
 

@@ -23,6 +23,7 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
     // If unknown, no node begins either.
     let Ok(cluster) = turn.view.cluster() else { return };
     if turn.round.plan_in_use().is_none() {
+        // The round is neither approved nor begun, so there is nothing to halt.
         return;
     }
     // Ignore alarms of the node that is being worked on. Its reboot raises some, and its case stays in the proving
@@ -75,8 +76,8 @@ fn is_fault_cleared(key: &FaultKey, view: &DecisionView) -> bool {
         && !view.derived.firing_faults().any(|fault| &fault.key == key)
 }
 
-/// Removes unrepaired faults from a closed case, because the faults of a closed case count as resolved. If no
-/// technician was called, the case keeps only the faults that the node's reboot raised.
+/// The faults of a closed case count as resolved. Without a work order nothing was repaired, so the case keeps only
+/// the faults that the node's reboot raised; the others can then open a case of their own.
 fn detach_unrepaired_faults(case: &mut CaseContext) {
     let unrepaired = !case.case.is_open() && case.last_attempt(&StepKey::OPEN_WORK_ORDER).is_none();
     let Some(work) = case.case.work.as_ref().filter(|_| unrepaired) else { return };
@@ -94,6 +95,7 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     halt_if_case_became_repair(turn, case);
     let (Some(work), node) = (&case.case.work, &case.case.node) else { return };
     let Some(entry) = turn.round.node_mut(node) else { return };
+    // A node stays `Waiting` until its case closes, unless an operator skips it.
     let skipped = entry.state != RoundNodeState::Waiting;
     entry.result.clone_from(&work.result);
     record_guest_outcome(entry, case);
@@ -122,7 +124,8 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     }
 }
 
-/// A fault that begins after an abort takes the case away from its round.
+/// A fault that begins while an aborted case gives its node back takes the case away from its round, and becomes the
+/// case's origin.
 fn halt_if_case_became_repair(turn: &mut RoundContext, context: &CaseContext) {
     let case = &context.case;
     let CaseOrigin::Alarm { fault } = &case.origin else { return };

@@ -31,18 +31,19 @@ pub(crate) fn record_description(context: &mut CaseContext) -> Result<(), Wait> 
         // If unknown, the node is compared with the other nodes.
         Err(_) => return Ok(()),
     };
-    // The survey's interfaces and services are read more often.
+    // The verdict's survey of the node has fresher interfaces than the description, but no ZFS pools.
     let surveyed = view.node_capabilities(node, node).if_known("the other reading is a few minutes old at most");
     if let Some(surveyed) = surveyed.filter(|surveyed| surveyed.network.is_some()) {
         let zfs_pools = description.capabilities.zfs_pools.take();
         description.capabilities = NodeCapabilities { zfs_pools, ..surveyed.clone() };
     }
     description.capabilities.services.clone_from(&view.node_detail(node)?.services);
-    // The rest of these long lists is compared for each guest, with the node on which it then runs.
+    // The other processor flags are compared for each guest, with the node on which it then runs.
     description
         .capabilities
         .flags
         .retain(|flag| is_instruction_set(flag) && may_any_guest_use(flag, &context.case, view));
+    // The same goes for QEMU's machine versions. The state of the links matters only for a move.
     description.capabilities.revisions.clear();
     description.capabilities.link_reading = None;
     let votes = corosync_votes(view).if_known("a client that has failed after the work is still reported");
@@ -81,7 +82,8 @@ fn find_bridges_unlinked_everywhere(node: &NodeName, view: &DecisionView) -> Res
     Ok(bridges)
 }
 
-/// A node that is down before its drain may boot damaged. Planned work is exempt, because it outlasts ordinary reboots.
+/// A node that is down before its drain may boot damaged. Work with a date is exempt: it may wait for weeks, in which
+/// the node has ordinary reboots.
 pub(crate) fn note_outage_before_drain(context: &mut CaseContext) {
     let case = &mut context.case;
     let awaits_drain = matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. });

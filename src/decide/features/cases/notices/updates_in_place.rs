@@ -1,5 +1,5 @@
-//! Notices about a case that updates its node in place. Each says that the guests are still on the node, because the
-//! reader of a rolling update's page expects an empty one.
+//! Notices about a case that updates its node in place. They do not use the usual texts, because the
+//! reader of a rolling update's page expects an empty node.
 
 use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::console_page::ConsolePage;

@@ -39,6 +39,7 @@ pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wai
     // node gets no silence, because "node down" would then be a real alarm.
     if let (Phase::Draining { clearance, .. }, Err(wait)) = (&context.case.phase, &next)
         && clearance.plan().in_place.is_empty()
+        // During a second failure nothing new starts, and no alert is hidden.
         && !matches!(wait, Wait::Alarm(AlarmWait::SecondFailure { .. }))
         // A node that is not observed online may be down, and its alerts must then be heard, so let the silence expire.
         && context.view.cluster().is_known_and("the silence expires", |cluster| cluster.is_online(&context.case.node))
@@ -131,6 +132,7 @@ fn ensure_no_ha_guest_is_in_error(context: &CaseContext) -> Result<(), Wait> {
 fn has_moves_before_setting_flags(context: &CaseContext) -> bool {
     let Phase::Draining { clearance, .. } = &context.case.phase else { return false };
     let plan = clearance.plan();
+    // Only the move of another node's guest names its source.
     plan.canary.is_some() || plan.moves.iter().any(|m| m.from.is_some())
 }
 

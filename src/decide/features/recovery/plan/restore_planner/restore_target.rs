@@ -15,8 +15,8 @@ const THIN_KINDS: [&str; 7] = ["lvmthin", "zfspool", "rbd", "btrfs", "dir", "nfs
 const OVERBOOKING_MAX: u64 = 10;
 
 impl RestorePlanner<'_> {
-    /// The node and storage to restore to. It prefers a node on which the guest starts, then a storage that the guest
-    /// used before, then the most free memory.
+    /// The node and storage to restore to. It prefers a node on which the guest starts, then one without a fault, then
+    /// a storage that the guest used before, then the most free memory.
     pub(super) fn find_target_node_and_storage(
         &self,
         backup_storage: &str,
