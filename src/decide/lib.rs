@@ -2,6 +2,8 @@
 //!
 //! [`decide`] is called once per turn. It never fails and never acts. It waits for whatever it cannot observe, and
 //! returns the steps to take, together with their debts and journal entries.
+//!
+//! The modules are floors, and each uses only those before it: `view`, `rules`, `gate`, `features`, `turn`.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods))]
 

@@ -5,7 +5,7 @@ use regex::Regex;
 use super::{find_files, read_file, relative_path, repo_root};
 
 /// Help texts, examples, printed files, and the bodies of notices and work orders.
-const PLAIN_TEXTS: [&str; 10] = [
+const PLAIN_TEXTS: [&str; 11] = [
     "src/cli/args",
     "src/cli/complete.rs",
     "src/cli/discover.rs",
@@ -15,6 +15,7 @@ const PLAIN_TEXTS: [&str; 10] = [
     "src/decide/features/cases/in_place.rs",
     "src/decide/features/recovery/printed/disk_report.rs",
     "src/decide/features/recovery/failback/events.rs",
+    "src/decide/features/recovery/readiness/red_cards.rs",
     "src/decide/features/status_page/reminders.rs",
 ];
 
@@ -22,8 +23,8 @@ const PLAIN_TEXTS: [&str; 10] = [
 const UNTYPED_SENTENCES: [&str; 16] = [
     "src/decide/rules/approval/mod.rs",
     "src/decide/gate/locks.rs",
-    "src/decide/gate/lost_storage.rs",
-    "src/decide/gate/target_fault.rs",
+    "src/decide/rules/targets/faults.rs",
+    "src/decide/rules/targets/lost_storage.rs",
     "src/decide/features/recovery/restore_tests/",
     "src/decide/features/recovery/outage/never_off.rs",
     "src/decide/features/recovery/plan/restore_planner",

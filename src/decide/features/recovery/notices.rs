@@ -9,7 +9,6 @@ use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestRestore, Outage, PowerOrderState, RestoreMethod};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::words::{format_count, format_list};
-use sha2::Digest as _;
 
 use super::plan::why_script_is_not_used;
 use super::steps::describe_start_at_boot_risk;

@@ -11,7 +11,7 @@ use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
     ClusterLayout, CorosyncVotes, GuestDetail, GuestKind, GuestStorages, ReplicationJob, StorageDefinition,
 };
-use pitlane_model::recovery::{GuestTakeover, Outage, PowerOrderState, SignsOfLife};
+use pitlane_model::recovery::{GuestTakeover, Outage, PowerOrderState, RestoreMethod, SignsOfLife};
 use pitlane_model::rules::{AutomationMode, Rules};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
@@ -146,6 +146,25 @@ fn nothing_passes_that_its_approval_does_not_cover() {
     for (kind, change) in cases {
         assert_refused_after(kind, change, "approved");
     }
+}
+
+#[test]
+fn a_failback_gives_way_to_other_work_and_spares_old_disks() {
+    let drain_another_node: WorkChange =
+        |work| work.state.cases.push(Case { node: "pve3".into(), ..work.case.clone() });
+    assert_refused_after(Failback, drain_another_node, "pve3 is out of service");
+    let prepare_drain_of_target: WorkChange = |work| {
+        let phase = Phase::new_preparing(work.seen.at);
+        work.state.cases.push(Case { node: "pve2".into(), phase, ..work.case.clone() });
+    };
+    assert_refused_after(Failback, prepare_drain_of_target, "pve2: in maintenance");
+    let replicate_restored_guest: WorkChange = |work| {
+        work.restore.restore_plan.way = RestoreMethod::Restore { from: "pbs".into(), volume: None, to: "tank".into() };
+        work.outage.lines.push(work.restore.clone());
+        let replicas = vec![ReplicationJob { disabled: false, ..disabled_job() }];
+        set_detail(&mut work.seen, GuestDetail { replicas, ..Default::default() });
+    };
+    assert_refused_after(Failback, replicate_restored_guest, "overwrite the old disks");
 }
 
 #[test]
