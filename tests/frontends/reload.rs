@@ -82,27 +82,10 @@ pub fn store_open_cases(dir: &std::path::Path, nodes: &[&str]) {
         }
     }
     let at = Time::now();
-    let case = |(n, node): (u64, &&str)| Case {
-        id: pitlane::model::ids::CaseId(n),
-        node: (*node).into(),
-        policy: "manual".into(),
-        origin: CaseOrigin::Person { by: "alice".into(), reason: "new firmware".into(), yes: false },
-        opened_at: at,
-        faults: Default::default(),
-        phase: Phase::Preparing { since: at, approval: None, shown: None, room: Default::default() },
-        in_place: None,
-        owed: Default::default(),
-        wait: None,
-        overran: false,
-        conversation: Default::default(),
-        schedule: Default::default(),
-        work: None,
-        late: false,
-        heal: false,
-        parts: Default::default(),
-        took: None,
-        last_decision: None,
-        revision: 0,
+    let case = |(n, node): (u64, &&str)| {
+        let origin = CaseOrigin::Person { by: "alice".into(), reason: "new firmware".into(), yes: false };
+        let phase = Phase::new_preparing(at);
+        Case::new(pitlane::model::ids::CaseId(n), (*node).into(), "manual".into(), origin, phase, at)
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async {

@@ -17,27 +17,13 @@ fn snapshot_with_case(wait: Wait) -> TurnSnapshot {
     let debt = Debt { since: noon, reason: String::new(), alarm_at: noon, seen: true, unsure: false };
     let mut snapshot = TurnSnapshot::before_first_turn();
     snapshot.turn_at = noon;
+    let origin = CaseOrigin::Person { by: "alice".into(), reason: String::new(), yes: false };
+    let phase = Phase::Stranded { since: noon, cancelled: None };
     std::sync::Arc::make_mut(&mut snapshot.state).cases = vec![Case {
-        id: CaseId(1),
-        node: "pve2".into(),
-        policy: "manual".into(),
-        origin: CaseOrigin::Person { by: "alice".into(), reason: String::new(), yes: false },
-        opened_at: noon,
-        faults: BTreeSet::new(),
-        phase: Phase::Stranded { since: noon, cancelled: None },
         owed: Owed { maintenance: Some(debt), ..Owed::default() },
         wait: Some(wait),
-        overran: false,
-        conversation: Default::default(),
-        schedule: Default::default(),
-        work: None,
-        late: false,
-        heal: false,
-        in_place: None,
-        took: None,
-        parts: Default::default(),
-        last_decision: None,
         revision: 1,
+        ..Case::new(CaseId(1), "pve2".into(), "manual".into(), origin, phase, noon)
     }];
     snapshot.display.assessment = pitlane_decide::assess_cluster(&snapshot);
     snapshot
