@@ -11,6 +11,7 @@ mod ceph_key;
 mod ceph_real;
 mod ceph_verdict;
 mod certificate_pins;
+mod cluster_suite;
 mod command_kills;
 mod customers;
 mod database_outage;

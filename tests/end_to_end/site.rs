@@ -87,6 +87,13 @@ pub struct CliOutput {
     pub err: String,
 }
 
+impl From<Output> for CliOutput {
+    fn from(output: Output) -> Self {
+        let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");
+        Self { code: output.status.code().expect("no signal"), out: text(output.stdout), err: text(output.stderr) }
+    }
+}
+
 impl TestSite {
     /// Starts the simulated API and writes the token files. pitlane itself is not started yet.
     pub async fn new(world: SimCluster, speed: f64) -> Self {
@@ -185,10 +192,7 @@ impl TestSite {
         let mut command = pitlane_command(self.dir.path());
         command.env("PITLANE_TOKEN_FILE", who).args(words);
         let output = tokio::time::timeout(COMMAND_TIMEOUT, command.output()).await;
-        let output: Output = output.unwrap_or_else(|_| panic!("{words:?} does not end")).expect("it starts");
-        let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");
-        let code = output.status.code().expect("no signal");
-        CliOutput { code, out: text(output.stdout), err: text(output.stderr) }
+        output.unwrap_or_else(|_| panic!("{words:?} does not end")).expect("it starts").into()
     }
 
     /// Sends a GET request to pitlane's API. Returns `None` if it does not answer or responds with an error status.

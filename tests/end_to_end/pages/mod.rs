@@ -3,36 +3,28 @@
 //! Needs root.
 
 pub mod blocks;
+pub mod sandbox;
 mod served;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
-use std::net::SocketAddr;
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::sync::{Arc, Mutex};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use pitlane::model::time::Time;
 use pitlane::sim::SimCluster;
-use pitlane::sim::http::{SimApiOptions, SimApiServer, SimApiToken, serve_sim_api};
 use tokio::io::AsyncWriteExt as _;
 
 use self::blocks::{DocBlock, DocBlockKind};
-use crate::child_test::{assert_child_passed, current_test_name};
-use crate::end_to_end::proxy::FaultProxy;
+use self::sandbox::{SandboxCluster, logged_pveum_calls, run_in_sandbox};
 use crate::end_to_end::site::MANUAL_POLICY;
 
-/// An environment variable that is set in the test process inside the sandbox.
-const IN_SANDBOX_ENV: &str = "PITLANE_TEST_PAGES";
 /// The time limit for one block of commands.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(180);
 /// How long a read-only command is repeated until it prints the documented output. The slowest is the end of an alert
 /// that Alertmanager had not delivered yet: it must be missing from three polls, which are at least 30 s apart.
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(240);
-/// The privileges of Proxmox's built-in role `PVEAuditor` that pitlane asks about.
-const AUDITOR_PRIVILEGES: [&str; 6] =
-    ["Sys.Audit", "VM.Audit", "Datastore.Audit", "SDN.Audit", "Pool.Audit", "Mapping.Audit"];
 /// Configuration that shortens pitlane's intervals for tests.
 const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
 
@@ -67,12 +59,12 @@ const BY_HAND: &[&str] = &[
 
 #[test]
 fn from_nothing_to_the_service_and_back() {
-    follow_guides_in_sandbox(WITH_THE_PACKAGE);
+    run_in_sandbox(follow_guides(WITH_THE_PACKAGE));
 }
 
 #[test]
 fn access_by_hand() {
-    follow_guides_in_sandbox(BY_HAND);
+    run_in_sandbox(follow_guides(BY_HAND));
 }
 
 #[test]
@@ -89,27 +81,9 @@ fn every_command_block_of_the_start_pages_is_run() {
     assert!(not_run.is_empty(), "add the sections of these blocks to WITH_THE_PACKAGE or BY_HAND: {not_run:?}");
 }
 
-/// Re-executes the calling test inside the sandbox, where it follows these guides.
-fn follow_guides_in_sandbox(pages: &[&str]) {
-    if std::env::var_os(IN_SANDBOX_ENV).is_some() {
-        let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-        return runtime.block_on(follow_guides(pages));
-    }
-    let dir = tempfile::tempdir().expect("a directory");
-    let machine = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/end_to_end/pages/machine");
-    let mut inside = Command::new(machine);
-    inside.arg(dir.path()).arg(std::env::current_exe().expect("this test"));
-    inside.args(["--nocapture", "--exact", &current_test_name()]).env(IN_SANDBOX_ENV, "yes");
-    inside.env("PITLANE_PROGRAM", env!("CARGO_BIN_EXE_pitlane")).env("PITLANE_SOURCE", env!("CARGO_MANIFEST_DIR"));
-    inside.env("PITLANE_VERSION", env!("CARGO_PKG_VERSION"));
-    inside.env("CARGO", std::env::var_os("CARGO").unwrap_or_else(|| env!("CARGO").into()));
-    let out = inside.stdin(Stdio::null()).output().expect("it starts");
-    assert_child_passed(&out);
-}
-
 /// Executes and checks the guides' code blocks from top to bottom.
 async fn follow_guides(pages: &[&str]) {
-    let site = GuideCluster::start(10.0).await;
+    let site = SandboxCluster::serve(guide_cluster(), 10.0).await;
     let mut output = String::new();
     let mut before = String::new();
     for block in pages.iter().flat_map(|page| blocks::read_doc_blocks(page)) {
@@ -160,71 +134,19 @@ fn fill_placeholders(block: &DocBlock, output: &str) -> String {
     }
 }
 
-/// The simulated cluster, reachable at the member addresses that the guides use.
-struct GuideCluster {
-    world: Arc<Mutex<SimCluster>>,
-    api: SimApiServer,
-    _members: Vec<FaultProxy>,
+fn guide_cluster() -> SimCluster {
+    SimCluster::builder(3)
+        .starting_at(Time::now())
+        .with_vm(101, "pve1")
+        .with_vm(201, "pve2")
+        .with_guest(202, "pve2", |guest| guest.devices = vec!["hostpci0".to_owned()])
+        .with_vm(301, "pve3")
+        .with_container(302, "pve3")
+        .with_ceph(1)
+        .build()
 }
 
-impl Drop for GuideCluster {
-    fn drop(&mut self) {
-        // `bin/systemctl` writes the log, which vanishes with the sandbox.
-        if let Ok(log) = fs::read("/var/log/pitlane.log") {
-            crate::kept_logs::keep_if_failing("pitlane.log", &String::from_utf8_lossy(&log));
-        }
-    }
-}
-
-impl GuideCluster {
-    async fn start(speed: f64) -> Self {
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let mut world = SimCluster::builder(3)
-            .starting_at(Time::now())
-            .with_vm(101, "pve1")
-            .with_vm(201, "pve2")
-            .with_guest(202, "pve2", |guest| guest.devices = vec!["hostpci0".to_owned()])
-            .with_vm(301, "pve3")
-            .with_container(302, "pve3")
-            .with_ceph(1)
-            .build();
-        for (node, host) in world.nodes.values_mut().zip(11..) {
-            node.address = format!("192.0.2.{host}");
-        }
-        let world = Arc::new(Mutex::new(world));
-        // pitlane's token gets exactly the privileges that the guide's `pveum` commands grant.
-        let asked = Arc::clone(&world);
-        tokio::spawn(async move {
-            loop {
-                asked.lock().expect("unhurt").token = granted_privileges(&logged_pveum_calls());
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-        });
-        // The guide deletes its trial user before pitlane's own is made, so the two can share their privileges.
-        let mut trial_token = SimApiToken::for_pitlane("SECRET");
-        "verdict@pve!check".clone_into(&mut trial_token.id);
-        let tokens = vec![SimApiToken::for_pitlane("secret"), trial_token];
-        let options = SimApiOptions { speed, tokens, ..SimApiOptions::default() };
-        let api = serve_sim_api(Arc::clone(&world), options).await.expect("loopback has free ports");
-        let mut members = Vec::new();
-        for ((node, url), host) in api.endpoints.iter().zip(11..) {
-            let target: SocketAddr = url.trim_start_matches("https://").parse().expect("an address");
-            members.push(FaultProxy::listen_at(&format!("192.0.2.{host}:8006"), target).await);
-            if host == 11 {
-                members.push(FaultProxy::listen_at("192.0.2.21:443", target).await);
-            }
-            api.write_member_state_files(node, &Path::new("/var/lib/members").join(node.as_str()))
-                .expect("our own machine");
-        }
-        let put = |path: &str, text: &str| fs::write(path, text).expect("our own machine");
-        put("/usr/lib/member/sim", &format!("{} {} pve1\n", api.control_url, api.control_token));
-        for path in ["/etc/pve/pve-root-ca.pem", "/etc/pve/local/pve-ssl.pem"] {
-            put(path, &api.ca_pem);
-        }
-        put("/etc/pve/ceph.conf", "");
-        Self { world, api, _members: members }
-    }
-
+impl SandboxCluster {
     /// Runs the commands in a terminal, answers up to two prompts with "y", and returns the output.
     async fn run_in_terminal(&self, at: &str, commands: &str) -> String {
         let script =
@@ -232,7 +154,7 @@ impl GuideCluster {
         fs::write("/run/commands", script).expect("our own machine");
         let mut shell = tokio::process::Command::new("script");
         shell.args(["--quiet", "--return", "--command", "bash /run/commands", "/dev/null"]);
-        shell.env("NO_COLOR", "1").env("TERM", "dumb").env_remove(IN_SANDBOX_ENV);
+        shell.env("NO_COLOR", "1").env("TERM", "dumb");
         let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("script, of util-linux");
         let mut stdin = shell.stdin.take().expect("piped");
         stdin.write_all(b"y\ny\n").await.expect("it listens");
@@ -266,31 +188,4 @@ impl GuideCluster {
             let _ = fs::write("/etc/pitlane/policies/manual.yaml", MANUAL_POLICY);
         }
     }
-}
-
-fn logged_pveum_calls() -> String {
-    fs::read_to_string("/var/lib/pveum/asked").unwrap_or_default()
-}
-
-/// The privileges that the logged `pveum` calls grant, by ACL path.
-fn granted_privileges(asked: &str) -> BTreeMap<String, BTreeSet<String>> {
-    let mut roles = BTreeMap::from([("PVEAuditor", BTreeSet::from(AUDITOR_PRIVILEGES.map(str::to_owned)))]);
-    let mut rights = BTreeMap::<String, BTreeSet<String>>::new();
-    for line in asked.lines() {
-        match line.split(' ').collect::<Vec<_>>()[..] {
-            ["role", "add" | "modify", role, "--privs", privileges] => {
-                roles.insert(role, privileges.split(',').map(str::to_owned).collect());
-            }
-            ["role", "modify", role, "--privs", privileges, "--append", "1"] => {
-                roles.entry(role).or_default().extend(privileges.split(',').map(str::to_owned));
-            }
-            ["acl", "modify", path, "--users", "pitlane@pve" | "verdict@pve", "--roles", role] => {
-                let privileges = roles.get(role).expect("a role that was added").clone();
-                rights.entry(path.to_owned()).or_default().extend(privileges);
-            }
-            ["user", "delete", "pitlane@pve" | "verdict@pve"] => rights.clear(),
-            _ => {}
-        }
-    }
-    rights
 }

@@ -2,7 +2,8 @@
 
 use pitlane::sim::world::{AuditExpectations, audit_final_state};
 
-use super::GuideCluster;
+use super::guide_cluster;
+use super::sandbox::SandboxCluster;
 
 /// `tests/lab/first_drain.py` sets this variable inside the sandbox.
 const SERVE_ENV: &str = "PITLANE_TEST_SERVE";
@@ -14,7 +15,7 @@ async fn the_cluster_stays_safe_until_the_input_ends() {
         return;
     }
     // The shipped policy checks the nodes' clocks, so the cluster runs in real time.
-    let cluster = GuideCluster::start(1.0).await;
+    let cluster = SandboxCluster::serve(guide_cluster(), 1.0).await;
     let read_input = || std::io::read_to_string(std::io::stdin());
     tokio::task::spawn_blocking(read_input).await.expect("no panic").expect("a pipe");
     assert_eq!(cluster.api.safety_violation(), None);

@@ -1,0 +1,88 @@
+"""Reads the cluster before anything is changed, and refuses one that may matter to somebody."""
+import dataclasses
+from typing import Any
+
+from cluster import Cluster
+from judging import Failure
+from node.system import FIRST_ID, LAST_ID
+from operator_host import OperatorHost
+
+
+class Refusal(Exception):
+    """Why the suite does not start, and what to do."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Survey:
+    cluster_name: str
+    has_ceph: bool
+    has_virtualization: bool
+    # An earlier run was killed before it could clean up.
+    has_leftovers: bool
+    versions: dict[str, str]
+
+
+def survey_cluster(cluster: Cluster, pitlane: OperatorHost) -> Survey:
+    try:
+        program_version = pitlane.read_version()
+    except (OSError, Failure) as error:
+        raise Refusal(f"{pitlane.program} does not run ({error}); install pitlane, or name it with --pitlane") from error
+    try:
+        nodes = cluster.call_everywhere("survey", storages=list(cluster.site.storages.values()))
+    except Failure as error:
+        raise Refusal(f"{error}\nEvery node must run Proxmox VE, and let root log in by SSH without a question.") from error
+    first = nodes[cluster.nodes[0]]
+    obstacles = list_mismatches(cluster, nodes) + list_foreign_property(nodes)
+    if obstacles:
+        raise Refusal("".join(f"\n- {obstacle}" for obstacle in obstacles))
+
+    has_virtualization = all(node["has_virtualization"] for node in nodes.values())
+    storages = (f"{role}: {first['storages'][name]['type']}" for role, name in cluster.site.storages.items())
+    versions = {"pitlane": program_version, "nodes": str(len(nodes))}
+    for part in first["versions"]:
+        versions[part] = ", ".join(sorted({node["versions"].get(part, "none") for node in nodes.values()}))
+    versions |= {"storages": ", ".join(storages), "VMs": "KVM" if has_virtualization else "emulated"}
+    return Survey(first["cluster_name"], first["has_ceph"], has_virtualization, first["has_pool"], versions)
+
+
+def list_mismatches(cluster: Cluster, nodes: dict[str, Any]) -> list[str]:
+    """Where the site file does not describe the cluster."""
+    site = cluster.site
+    mismatches = []
+    for name, node in nodes.items():
+        if node["name"] != name:
+            mismatches.append(f"{site.addresses[name]} is {node['name']}, not {name}; correct `nodes`")
+        if sorted(node["members"]) != sorted(nodes):
+            mismatches.append(f"the cluster of {name} has the members {', '.join(node['members']) or 'none'}; `nodes` must list these")
+        elif sorted(node["online"]) != sorted(nodes):
+            mismatches.append(f"{name} does not see all members online; repair the cluster first")
+        for role, storage in site.storages.items():
+            if storage not in node["storages"]:
+                mismatches.append(f"{name} has no active storage {storage}; correct `storages.{role}`")
+            elif node["storages"][storage]["is_shared"] != (role in ("shared", "backup")):
+                kind = "shared" if node["storages"][storage]["is_shared"] else "local"
+                mismatches.append(f"{storage} is a {kind} storage; name another as `storages.{role}`")
+        if site.spare_bridge and site.spare_bridge not in node["bridges_without_address"]:
+            mismatches.append(f"{name} has no bridge {site.spare_bridge} without an address; correct `spare_bridge`")
+    return list(dict.fromkeys(mismatches))
+
+
+def list_foreign_property(nodes: dict[str, Any]) -> list[str]:
+    """What the suite would endanger or remove. Its own pool marks what an earlier run has left."""
+    first = next(iter(nodes.values()))
+    is_continued = first["has_pool"]
+    found = []
+    foreign_guests = [guest for guest in first["guests"] if not (is_continued and FIRST_ID <= guest <= LAST_ID)]
+    if foreign_guests:
+        guests = ", ".join(map(str, foreign_guests))
+        found.append(f"the cluster has guests of its own ({guests}), and the suite cuts power; use a cluster without guests")
+    if is_continued:
+        return found
+    if first["has_pitlane_user"]:
+        found.append("pitlane is set up here, and the suite would remove its access; run pitlane init root@NODE --undo first")
+    volumes = sorted({volume for node in nodes.values() for volume in node["volumes"]})
+    if volumes:
+        found.append(f"the suite would delete {', '.join(volumes)}, because it uses the IDs {FIRST_ID} to {LAST_ID}; move them away")
+    if first["maintenance"] or first["noout"]:
+        found.append("HA maintenance mode or Ceph's noout is set, and the suite would clear it; end that maintenance first")
+    return found

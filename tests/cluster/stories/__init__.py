@@ -1,0 +1,21 @@
+"""The stories, in the order in which they run. Each kills pitlane once or more."""
+from collections.abc import Callable
+
+from scene import Scene
+
+from . import drains, recoveries, replication, returns, updates
+
+BY_NAME: dict[str, Callable[[Scene], None]] = {
+    "first-drain": drains.first_drain,
+    "cancelled-drain": drains.cancelled_drain,
+    "flapping-fan": drains.flapping_fan,
+    "missing-bridge": returns.missing_bridge,
+    "dead-ha-daemon": returns.dead_ha_daemon,
+    "rolling-update": updates.rolling_update,
+    "death-during-update": updates.death_during_update,
+    "restore-test": recoveries.restore_test,
+    "dead-node": recoveries.dead_node,
+    "cut-off-node": recoveries.cut_off_node,
+    "zfs-replication": replication.zfs_replication,
+    "undo": drains.undo,
+}
