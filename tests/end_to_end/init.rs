@@ -2,12 +2,14 @@
 //! Proxmox's programs exist only on a Proxmox node, so stubs that log their calls replace them.
 
 use std::fs;
+use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 
 use pitlane::model::ids::NodeName;
 
+use super::lab::write_script;
 use super::site::{TestSite, small_cluster};
 
 const PVEUM_STUB: &str = include_str!("pages/bin/pveum");
@@ -41,10 +43,15 @@ pub fn run_on_member(root: &Path, script: &str) -> String {
     String::from_utf8(run_script(root, script).stdout).expect("text")
 }
 
-fn run_script(root: &Path, script: &str) -> Output {
+fn script_command(root: &Path, script: &str) -> Command {
     let path = format!("{}:{}", root.join("bin").display(), std::env::var("PATH").expect("a path"));
-    let mut sh = Command::new("sh");
-    let out = sh.args(["-c", script]).env("PATH", path).env("PITLANE_INIT_ROOT", root).output().expect("a shell");
+    let mut shell = Command::new("sh");
+    shell.args(["-c", script]).env("PATH", path).env("PITLANE_INIT_ROOT", root);
+    shell
+}
+
+fn run_script(root: &Path, script: &str) -> Output {
+    let out = script_command(root, script).output().expect("a shell");
     assert!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr));
     out
 }
@@ -163,6 +170,38 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
     site.write_file("answer", &run_on_member(&root, &script));
     let (code, out, err) = init(&["--answer", "answer"]).await;
     assert!(code == Some(0) && out.contains("pve1"), "{out}{err}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_script_waits_for_one_that_an_interrupted_init_has_left_running() {
+    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let root = site.path("member");
+    create_member_root(&root, &site.api.ca_pem);
+    for words in [&["--print"][..], &["--undo", "--print"]] {
+        site.write_file("member/asked", "");
+        let earlier_script = fs::File::open(root.join("usr/local/sbin")).expect("ours");
+        earlier_script.lock().expect("nobody holds it");
+        let script = run_pitlane_init(&site, words).await.1;
+        let mut shell =
+            script_command(&root, &script).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("sh");
+        let mut messages = BufReader::new(shell.stderr.take().expect("piped")).lines().map(|line| line.expect("text"));
+        assert_eq!(messages.next().as_deref(), Some("pitlane: waiting for an earlier pitlane init on this node"));
+        assert_eq!(fs::read_to_string(root.join("asked")).expect("there"), "");
+
+        earlier_script.unlock().expect("we hold it");
+        assert!(messages.last().is_some_and(|line| line.starts_with("pitlane: all is ")));
+        assert!(shell.wait().expect("it ends").success());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failed_command_of_proxmox_does_not_exit_like_a_failed_login() {
+    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let root = site.path("member");
+    create_member_root(&root, &site.api.ca_pem);
+    write_script(&root.join("bin/pveum"), "echo 'cluster not ready - no quorum?' >&2; exit 255");
+    let script = run_pitlane_init(&site, &["--print"]).await.1;
+    assert_eq!(script_command(&root, &script).output().expect("sh").status.code(), Some(1));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -26,3 +26,13 @@ on() { # node address command
 
 [ "$(id -u)" = 0 ] || [ -n "$ROOT" ] || fail "this needs root"
 command -v pveum >/dev/null || fail "this is no Proxmox VE node: there is no pveum"
+
+# Proxmox's commands fail with 255, which through ssh would look like a failed login.
+trap '[ $? -ne 255 ] || exit 1' EXIT
+# A script runs on when `pitlane init` is interrupted. It could delete the token that the next one has just made.
+# The lock is on a directory, so that it leaves no file.
+exec 9<"$ROOT/usr/local/sbin"
+if ! flock --nonblock 9; then
+    say "waiting for an earlier pitlane init on this node"
+    flock --timeout 600 9 || fail "the earlier pitlane init has not ended in ten minutes; end its process on this node"
+fi
