@@ -49,11 +49,14 @@ impl<'a> MigrationTasks<'a> {
         self.arrived.is_some_and(|at| is_task_time_at_or_after(at, requested_at))
     }
 
+    /// Whether a migration has succeeded so recently that the cluster may not show it yet.
+    pub(crate) fn has_just_succeeded(&self, now: Time) -> bool {
+        self.arrived.is_some_and(|at| is_within_last(now, at, MOVE_SETTLE_TIME))
+    }
+
     /// Whether the migration is running, or was requested or finished so recently that the cluster may not show it yet.
     pub(crate) fn is_in_progress(&self, requested_at: Time, previous_failure_at: Option<Time>, now: Time) -> bool {
-        let arrived = self
-            .arrived
-            .is_some_and(|at| is_task_time_at_or_after(at, requested_at) && is_within_last(now, at, MOVE_SETTLE_TIME));
+        let arrived = self.has_succeeded_since(requested_at) && self.has_just_succeeded(now);
         self.running.is_some()
             || (self.failure_time_and_reason_since(requested_at, previous_failure_at).is_none()
                 && (arrived || is_within_last(now, requested_at, MOVE_SETTLE_TIME)))

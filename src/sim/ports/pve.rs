@@ -113,12 +113,20 @@ impl PvePort for SimulatedPorts {
             pick_reachable_member(world, |name| avoid.contains(name))?;
             Ok(world.survey_node(node))
         });
-        answer.unwrap_or_else(|why: PortError| NodeSurvey {
+        let mut survey = answer.unwrap_or_else(|why: PortError| NodeSurvey {
             asked_at: self.lock_cluster().now,
             replicas: why.clone().into(),
             stores: why.into(),
             machines: BTreeMap::new(),
-        })
+        });
+        for machine in survey.machines.values_mut() {
+            if let Seen::Known { value: machine, .. } = machine
+                && let Some(failure) = self.lock_cluster().take_injected_failure(PortCall::PveStorages)
+            {
+                machine.update_storages(Err(failure.to_port_error()));
+            }
+        }
+        survey
     }
 
     async fn survey_node_with_long_timeout(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
@@ -174,9 +182,10 @@ impl PvePort for SimulatedPorts {
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<BTreeSet<String>, PortError> {
-        let world = self.lock_cluster();
-        world.proxy_to_node(pick_reachable_member(&world, |name| avoid.contains(name))?, node)?;
-        Ok(world.node_capabilities(node).storages_down)
+        self.run_query(PortCall::PveStorages, |world| {
+            world.proxy_to_node(pick_reachable_member(world, |name| avoid.contains(name))?, node)?;
+            Ok(world.node_capabilities(node).storages_down)
+        })
     }
 
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<observed::HaRules, PortError> {

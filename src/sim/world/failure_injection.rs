@@ -65,6 +65,7 @@ pub enum PortCall {
     BmcDetails,
     BmcEventLog,
     BmcPower,
+    PveStorages,
 }
 
 impl PortCall {

@@ -78,7 +78,12 @@ fn check_home_storages_active(context: &CaseContext, id: GuestId, guest: &Guest,
         return Err(AccessWait::CannotSee { source: ReadingSource::Node, why: UnseenReason::Unknown(why) }.into());
     }
     // After a quick reboot the cluster's list still shows the storages as they were before.
-    context.view.node_capabilities(&debt.home, &context.case.node)?;
+    let capabilities = context.view.node_capabilities(&debt.home, &context.case.node)?;
+    // A busy node is as silent as one whose mount hangs, so a guest that this keeps away waits for the next reading.
+    if capabilities.storages_hang && targets.unmet_requirement_of(&debt.home).is_some() {
+        let why = PortError::TooSlow(format!("the storages of {}; see whether pvesm status hangs there", debt.home));
+        return Err(AccessWait::CannotSee { source: ReadingSource::Node, why: UnseenReason::Unknown(why) }.into());
+    }
     match targets.guest_needs().storages.iter().find(|storage| is_storage_down(&home, storage)) {
         Some(storage) => {
             Err(Wait::Target(TargetWait::StorageNotBack { node: debt.home.clone(), storage: (*storage).to_owned() }))

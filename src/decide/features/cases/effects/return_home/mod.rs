@@ -210,7 +210,9 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
     }
     let coming = match &debt.at {
         GuestLocation::Returning { from, .. } if *from != guest.node => {
-            migration_tasks(id, from, context.case.phase.since(), context.view)?.running.is_some()
+            let tasks = migration_tasks(id, from, context.case.phase.since(), context.view)?;
+            // The guests are listed before the tasks, so the lock may be that of a migration that has just ended.
+            tasks.running.is_some() || (guest.lock.is_some() && tasks.has_just_succeeded(context.view.now))
         }
         _ => false,
     };
