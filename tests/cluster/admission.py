@@ -7,6 +7,8 @@ from judging import Failure
 from node.system import FIRST_ID, LAST_ID
 from operator_host import OperatorHost
 
+CONTENT_BY_ROLE = {"shared": {"images"}, "local": {"images", "rootdir"}, "backup": {"backup"}, "zfs": {"images"}}
+
 
 class Refusal(Exception):
     """Why the suite does not start, and what to do."""
@@ -17,6 +19,7 @@ class Survey:
     cluster_name: str
     has_ceph: bool
     has_virtualization: bool
+    has_shared_containers: bool
     # An earlier run was killed before it could clean up.
     has_leftovers: bool
     versions: dict[str, str]
@@ -42,7 +45,14 @@ def survey_cluster(cluster: Cluster, pitlane: OperatorHost) -> Survey:
     for part in first["versions"]:
         versions[part] = ", ".join(sorted({node["versions"].get(part, "none") for node in nodes.values()}))
     versions |= {"storages": ", ".join(storages), "VMs": "KVM" if has_virtualization else "emulated"}
-    return Survey(first["cluster_name"], first["has_ceph"], has_virtualization, first["has_pool"], versions)
+    return Survey(
+        cluster_name=first["cluster_name"],
+        has_ceph=first["has_ceph"],
+        has_virtualization=has_virtualization,
+        has_shared_containers="rootdir" in first["storages"][cluster.site.storages["shared"]]["content"],
+        has_leftovers=first["has_pool"],
+        versions=versions,
+    )
 
 
 def list_mismatches(cluster: Cluster, nodes: dict[str, Any]) -> list[str]:
@@ -59,12 +69,20 @@ def list_mismatches(cluster: Cluster, nodes: dict[str, Any]) -> list[str]:
         for role, storage in site.storages.items():
             if storage not in node["storages"]:
                 mismatches.append(f"{name} has no active storage {storage}; correct `storages.{role}`")
-            elif node["storages"][storage]["is_shared"] != (role in ("shared", "backup")):
-                kind = "shared" if node["storages"][storage]["is_shared"] else "local"
-                mismatches.append(f"{storage} is a {kind} storage; name another as `storages.{role}`")
+            elif lack := find_lack(node["storages"][storage], role):
+                mismatches.append(f"{storage} {lack}; name another storage as `storages.{role}`")
         if site.spare_bridge and site.spare_bridge not in node["bridges_without_address"]:
             mismatches.append(f"{name} has no bridge {site.spare_bridge} without an address; correct `spare_bridge`")
     return list(dict.fromkeys(mismatches))
+
+
+def find_lack(storage: dict[str, Any], role: str) -> str | None:
+    if bool(storage["shared"]) != (role in ("shared", "backup")):
+        return "is shared" if storage["shared"] else "is not shared"
+    if role == "zfs" and storage["type"] != "zfspool":
+        return "is no ZFS pool"
+    missing = CONTENT_BY_ROLE[role] - set(storage["content"].split(","))
+    return f"lacks the content type {' and '.join(sorted(missing))}" if missing else None
 
 
 def list_foreign_property(nodes: dict[str, Any]) -> list[str]:

@@ -16,6 +16,10 @@ from typing import Any
 import yaml
 from judging import STEP_SECONDS, Failure, expect, log, narrate, wait_until
 
+EXIT_REFUSED = 3
+EXIT_UNKNOWN = 4
+REASON_CHARACTERS_MAX = 300
+
 # The shipped policies, with seconds in place of minutes and hours. A webhook's fan has no sensor that pitlane could read.
 HEALTH_CHECKS = ["alerts_clear", "node_services", "time_sync", "osds_up", "pgs_clean", "inventory"]
 DRAIN = {"respond": {"action": "drain", "mode": "approve", "containers": "ask"}, "work_order": {"title": "{{ node }}: repair"}}
@@ -77,13 +81,14 @@ class OperatorHost:
         except subprocess.TimeoutExpired as error:
             raise Failure(f"{format_command(words)} does not end") from error
 
-    def run(self, *words: object, may_fail: bool = False) -> subprocess.CompletedProcess[str]:
+    def run(self, *words: object, exit_codes: tuple[int, ...] = (0,)) -> subprocess.CompletedProcess[str]:
         narrate(format_command(words))
         result = self.attempt(*words)
         log.info("exit code %d\n%s%s", result.returncode, result.stdout, result.stderr)
-        if result.returncode != 0 and not may_fail:
-            last_line = (result.stderr.strip() or result.stdout.strip() or "no output").splitlines()[-1]
-            raise Failure(f"{format_command(words)} exits with {result.returncode}: {last_line}")
+        if result.returncode not in exit_codes:
+            errors = [line for line in result.stderr.splitlines() if line.startswith("pitlane: ")]
+            reason = errors[-1] if errors else " ".join(result.stdout.split())[:REASON_CHARACTERS_MAX]
+            raise Failure(f"{format_command(words)} exits with {result.returncode}: {reason}")
         return result
 
     def read(self, *words: object, path: str) -> Any:
@@ -160,7 +165,7 @@ class OperatorHost:
             "http": self.initial_config["http"] | {"listen": self.listen},
             "notify": {"channels": channels, "page": ["pager"], "tell": ["pager"]},
             "monitor": {"webhook": True},
-            "limits": {"turn_busy": "5s", "turn_quiet": "10s"},
+            "limits": {"turn_quiet": "15s"},
         }
         self.config.write_text(yaml.safe_dump(config | sections))
         self.pager.take_pages()

@@ -44,7 +44,7 @@ class Scene:
         self.guests.append(Guest(next(self.guest_ids), False, self.site.storages[storage_role], has_ha, home or self.node))
         return self.guests[-1]
 
-    def add_container(self, storage_role: str = "shared") -> Guest:
+    def add_container(self, storage_role: str) -> Guest:
         self.guests.append(Guest(next(self.guest_ids), True, self.site.storages[storage_role], False, self.node))
         return self.guests[-1]
 
@@ -72,6 +72,10 @@ class Scene:
         self.create_guests()
         self.set_up_pitlane(**sections)
         self.pitlane.start_service()
+
+    def list_drain_words(self) -> list[str]:
+        """A busy node may answer too late for the first verdict. The drain then begins with the next."""
+        return ["drain", self.node, "--yes", "--when-clear"]
 
     def locate_guests(self) -> dict[int, str | None]:
         seen = self.cluster.observe()

@@ -6,7 +6,7 @@ nodes:
   pve2: 192.0.2.12
   pve3: 192.0.2.13
 
-# The names of Proxmox's storages. The first two need the content types images and rootdir.
+# The names of Proxmox's storages. `local` must take VMs and containers, and `shared` should.
 storages:
   shared: ceph-vm
   local: local-lvm

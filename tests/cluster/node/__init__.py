@@ -1,12 +1,15 @@
 """All that the suite does on a node, as root. The package is sent over SSH with each request, and is not installed."""
+import importlib
 import json
 import sys
 
-from . import changes, guests, removal, state
+# `state` is asked every second, so the others are loaded only if it lacks the function.
+MODULES = ("state", "guests", "changes", "removal")
 
 
 def serve_request() -> None:
     """The arguments are a function's name and a JSON object of its arguments. Its result is printed as JSON."""
     name, arguments = sys.argv[1:]
-    functions = vars(state) | vars(guests) | vars(changes) | vars(removal)
-    print(json.dumps(functions[name](**json.loads(arguments))))
+    modules = (importlib.import_module(f".{module}", __name__) for module in MODULES)
+    function = next(getattr(module, name) for module in modules if hasattr(module, name))
+    print(json.dumps(function(**json.loads(arguments))))

@@ -28,7 +28,7 @@ def survey(storages: list[str]) -> dict[str, Any]:
         "has_pitlane_user": "user:pitlane@pve:" in read_file(PVE / "user.cfg"),
         "has_ceph": has_ceph(),
         "has_virtualization": bool(re.search(r"\b(vmx|svm)\b", read_file("/proc/cpuinfo"))),
-        "storages": {name: {"type": row["type"], "is_shared": bool(row["shared"])} for name, row in active.items()},
+        "storages": {name: {key: row[key] for key in ("type", "shared", "content")} for name, row in active.items()},
         "volumes": [volume for storage in active for volume in list_volumes(storage)],
         "bridges_without_address": [bridge["ifname"] for bridge in bridges if "ifname" in bridge and not has_address(bridge)],
         "maintenance": list_nodes_in_maintenance(),

@@ -10,7 +10,10 @@ def first_drain(scene: Scene) -> None:
     """The README's commands, without the service. Each is killed half way, and repeated."""
     pitlane = scene.pitlane
     scene.add_vm()
-    scene.add_container()
+    if scene.survey.has_shared_containers:
+        scene.add_container("shared")
+    else:
+        scene.parts_not_run["container"] = "the shared storage holds no containers"
     scene.create_guests()
 
     pitlane.start(*pitlane.list_init_words(scene.login))
@@ -18,10 +21,10 @@ def first_drain(scene: Scene) -> None:
     pitlane.kill()
     scene.set_up_pitlane()
 
-    pitlane.start("drain", scene.node, "--yes", "--wait")
+    pitlane.start(*scene.list_drain_words(), "--wait")
     scene.wait_for_first_migration()
     pitlane.kill()
-    pitlane.run("drain", scene.node, "--yes", "--wait")
+    pitlane.run(*scene.list_drain_words(), "--wait")
     scene.expect_node_drained()
 
     pitlane.start("done", scene.node, "--wait")
@@ -39,7 +42,7 @@ def cancelled_drain(scene: Scene) -> None:
     scene.create_guests()
     scene.set_up_pitlane(packing={"slots_out": 1})
 
-    scene.pitlane.start("drain", scene.node, "--yes", "--wait")
+    scene.pitlane.start(*scene.list_drain_words(), "--wait")
     scene.wait_for_first_migration()
     scene.pitlane.kill()
     wait_until("one guest has left", lambda: set(scene.locate_guests().values()) - {None, scene.node})

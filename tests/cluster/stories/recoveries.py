@@ -1,6 +1,7 @@
 """Restore tests, and nodes that are dead or only look so."""
 from judging import NotRun, expect, expect_for, narrate, wait_until
 from node.system import FIRST_COPY_ID, LAST_ID
+from operator_host import EXIT_REFUSED
 from scene import Guest, Scene
 
 # A guest on shared storage starts within about 20 s of its approval.
@@ -99,11 +100,11 @@ def cut_off_node(scene: Scene) -> None:
 def expect_no_second_start(scene: Scene, guest: Guest) -> None:
     """The node still answers on its management network, so pitlane can know better than the operator."""
     wait_for_outage(scene)
-    scene.pitlane.run("recovery", "off", scene.node, "--serial", SERIAL_NUMBER, may_fail=True)
+    scene.pitlane.run("recovery", "off", scene.node, "--serial", SERIAL_NUMBER, exit_codes=(0, EXIT_REFUSED))
 
     def runs_only_at_home() -> bool:
         if plan := read_offered_plan(scene):
-            scene.pitlane.run("recovery", "approve", scene.node, "--plan", plan, may_fail=True)
+            scene.pitlane.run("recovery", "approve", scene.node, "--plan", plan, exit_codes=(0, EXIT_REFUSED))
         return set(scene.cluster.observe().find_processes(guest.id)) <= {scene.node}
 
     expect_for(WATCH_SECONDS, f"guest {guest.id} is not started a second time", runs_only_at_home)
@@ -125,7 +126,7 @@ def expect_page_about_second_start(scene: Scene, guest: Guest) -> None:
         return any(str(guest.id) in page and "twice" in page for page in scene.pitlane.pager.take_pages())
 
     wait_until(f"a page says that guest {guest.id} may run twice", is_paged, 2 * WATCH_SECONDS)
-    scene.pitlane.run("recovery", "failback", scene.node, may_fail=True)
+    scene.pitlane.run("recovery", "failback", scene.node, exit_codes=(0, EXIT_REFUSED))
     expect_for(WATCH_SECONDS / 3, f"no guest is sent to {scene.node}", lambda: not scene.list_migrations())
 
 
@@ -161,6 +162,8 @@ def confirm_off_and_approve(scene: Scene) -> None:
 
 
 def bring_node_back(scene: Scene) -> None:
+    """The manual says to repair it only once pitlane has seen every guest run."""
+    wait_until("the node is handed over", lambda: scene.pitlane.read("show", scene.node, path="case.phase.phase") == "handed-over")
     scene.cluster.power_on(scene.node)
     expect(f"{scene.node} has started no guest at its boot", scene.are_guests_away(), scene.locate_guests())
     scene.pitlane.run("done", scene.node, "--wait")

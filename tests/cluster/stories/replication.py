@@ -1,5 +1,6 @@
 """A guest on a local ZFS pool, with a replica on a second node."""
 from judging import expect, wait_until
+from operator_host import EXIT_REFUSED, EXIT_UNKNOWN
 from scene import Scene
 
 from .recoveries import bring_node_back, confirm_off_and_approve, wait_until_guests_are_known
@@ -17,7 +18,7 @@ def zfs_replication(scene: Scene) -> None:
     scene.set_up_pitlane(budgets={"drains_per_day_max": 10})
     pitlane.start_service()
 
-    pitlane.run("drain", scene.node, "--yes")
+    pitlane.run(*scene.list_drain_words())
     scene.wait_for_first_migration()
     pitlane.kill_and_restart_service()
     scene.wait_until_safe_to_power_off()
@@ -38,6 +39,10 @@ def zfs_replication(scene: Scene) -> None:
     bring_node_back(scene)
 
     # Proxmox replicates before every migration, even with a disabled job. pitlane may refuse this drain, or find a way around.
-    pitlane.run("drain", replica_node, "--yes", "--wait", "--timeout", "2m", may_fail=True)
+    def is_drain_judged() -> bool:
+        result = pitlane.run("drain", replica_node, "--yes", "--wait", exit_codes=(0, EXIT_REFUSED, EXIT_UNKNOWN))
+        return result.returncode != EXIT_UNKNOWN
+
+    wait_until(f"the drain of {replica_node} is done or refused", is_drain_judged)
     expect("the old disk still has the last write", cluster.call(scene.node, "checksum_volume", volume=old_volume) == newest_checksum)
     scene.expect_data_intact()

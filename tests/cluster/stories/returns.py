@@ -21,7 +21,7 @@ def dead_ha_daemon(scene: Scene) -> None:
 def return_broken(scene: Scene, damage: str, **arguments: str) -> None:
     """No guest goes home until the damage is repaired, and then all do."""
     scene.start_with_service()
-    scene.pitlane.run("drain", scene.node, "--yes")
+    scene.pitlane.run(*scene.list_drain_words())
     scene.wait_until_safe_to_power_off()
     migrations = scene.list_migrations()
     in_maintenance = scene.cluster.observe().list_nodes_in_maintenance()

@@ -2,10 +2,11 @@
 import yaml
 from cluster import BOOT_SECONDS
 from judging import NotRun, expect, expect_for, wait_until
+from operator_host import EXIT_UNKNOWN
 from scene import Scene
 
 # Well beyond the 12 s between the two polls after which pitlane calls a node empty.
-WATCH_SECONDS = 45
+WATCH_SECONDS = 40
 
 
 def rolling_update(scene: Scene) -> None:
@@ -76,7 +77,8 @@ def start_update(scene: Scene, nodes: list[str]) -> None:
     description = {"round": scene.name, "work": "upgrade", "nodes": nodes, "reboot": "always", "soak": "10s", "first": {"soak": "10s"}}
     file = scene.pitlane.directory / "update.yaml"
     file.write_text(yaml.safe_dump(description))
-    scene.pitlane.run("update", "start", file, "--yes")
+    # If a node answers slowly, the command ends and the service plans on.
+    scene.pitlane.run("update", "start", file, "--yes", exit_codes=(0, EXIT_UNKNOWN))
 
 
 def count_installations(scene: Scene, nodes: list[str]) -> dict[str, int]:

@@ -111,7 +111,10 @@ fn survey(world: &SimCluster, node: &NodeName) -> Value {
         "online": list_online_members(world, node), "guests": world.guests.keys().collect::<Vec<_>>(),
         "has_pool": Path::new(POOL_FILE).exists(), "has_pitlane_user": !list_traces_of_pitlane().is_empty(),
         "has_ceph": world.ceph.is_some(), "has_virtualization": true,
-        "storages": {"ceph-vm": {"type": "rbd", "is_shared": true}, "local-lvm": {"type": "lvmthin", "is_shared": false}},
+        "storages": {
+            "ceph-vm": {"type": "rbd", "shared": 1, "content": "images,rootdir"},
+            "local-lvm": {"type": "lvmthin", "shared": 0, "content": "images,rootdir"},
+        },
         "volumes": [], "bridges_without_address": [SPARE_BRIDGE],
         "maintenance": list_nodes_in_maintenance(world), "noout": list_noout(world),
         "versions": {"Proxmox VE": "simulated"},
