@@ -94,7 +94,8 @@ class Scene:
         wait_until("a migration has begun", self.list_migrations)
 
     def wait_until_safe_to_power_off(self) -> None:
-        wait_until(f"pitlane calls {self.node} safe to power off", lambda: self.pitlane.read("show", self.node, path="safe_to_power_off.Ok"))
+        claim = f"pitlane calls {self.node} safe to power off"
+        wait_until(claim, lambda: self.pitlane.read("show", self.node, path="safe_to_power_off.Ok"))
         self.expect_node_drained()
 
     def expect_node_drained(self) -> None:

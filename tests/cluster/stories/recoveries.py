@@ -30,7 +30,8 @@ def restore_test(scene: Scene) -> None:
     scene.pitlane.kill_and_restart_service()
     wait_until("the copy is removed", lambda: cluster.list_tasks("qmdestroy") and not list_remains_of_copies(scene))
     tasks = cluster.list_tasks("qmrestore", "qmstart", "qmdestroy")
-    expect("one copy was restored, started and destroyed", sorted(task.kind for task in tasks) == ["qmdestroy", "qmrestore", "qmstart"], tasks)
+    kinds = sorted(task.kind for task in tasks)
+    expect("one copy was restored, started and destroyed", kinds == ["qmdestroy", "qmrestore", "qmstart"], tasks)
     touched = [task for task in tasks + cluster.list_tasks("qmstop", "qmshutdown") if task.guest == guest.id]
     expect("no task has touched the guest", not touched, touched)
     scene.expect_all_as_before()

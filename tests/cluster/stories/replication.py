@@ -7,7 +7,7 @@ from .recoveries import bring_node_back, confirm_off_and_approve, wait_until_gue
 
 
 def zfs_replication(scene: Scene) -> None:
-    """A drain uses the replica, and so does a recovery. The old disk then has the only copy of the last write, and no drain overwrites it."""
+    """A drain uses the replica, and so does a recovery. Only the old disk then has the last write, and no drain overwrites it."""
     scene.require(storages=("zfs",), commands=("power_off",))
     cluster = scene.cluster
     pitlane = scene.pitlane
