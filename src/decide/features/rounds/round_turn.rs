@@ -8,10 +8,11 @@ use pitlane_model::plan::PlanApproval;
 use pitlane_model::record::Record as _;
 use pitlane_model::report::LINES_MAX;
 use pitlane_model::rounds::{Round, RoundEnd, RoundEnding, RoundEvent, RoundHalt, RoundNodeState};
+use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::time_after;
 use pitlane_model::timeline::TimelineEntry;
-use pitlane_model::wait::{CheckProgress, RoundWait, RoundWaitReason, Wait};
+use pitlane_model::wait::{AccessWait, CheckProgress, RoundWait, RoundWaitReason, Wait};
 
 use super::gate::ensure_not_halted;
 use super::notices::add_round_notice;
@@ -64,7 +65,9 @@ impl<'a> RoundContext<'a> {
         let halt = ensure_not_halted(&self.round).err().filter(|_| !self.round.status.is_stopping());
         let wait = halt.or(wait);
         let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.needs_detailed_read());
-        if wait.as_ref().map(Wait::deduplication_key) == self.round.wait.as_ref().map(Wait::deduplication_key) {
+        let wait = wait.map(|wait| excuse_first_time_out(wait, self.round.wait.as_ref()));
+        let identify = |wait: &Wait| (wait.deduplication_key(), is_read_pending(wait));
+        if wait.as_ref().map(identify) == self.round.wait.as_ref().map(identify) {
             // The reason is not journaled again, but its details may have changed.
             let names_same_nodes = wait.as_ref().map(Wait::reasons_naming_other_nodes)
                 == self.round.wait.as_ref().map(Wait::reasons_naming_other_nodes);
@@ -204,6 +207,24 @@ impl<'a> RoundContext<'a> {
         let is_planning = self.round.preparation.pass.is_some()
             && matches!(self.round.wait, Some(Wait::Round(RoundWait::RoundWaiting { .. })));
         !self.round.status.has_ended()
-            && (self.round.wait.is_none() || is_planning || self.round.is_waiting_for_check())
+            && (self.round.wait.as_ref().is_none_or(is_read_pending)
+                || is_planning
+                || self.round.is_waiting_for_check())
     }
+}
+
+/// A busy node may answer late once. Only a second failed reading in a row calls an operator.
+fn excuse_first_time_out(wait: Wait, previous: Option<&Wait>) -> Wait {
+    match wait {
+        Wait::Access(AccessWait::CannotSee { source, why: UnseenReason::Unknown(PortError::TooSlow(call)) })
+            if !matches!(previous, Some(Wait::Access(AccessWait::CannotSee { .. }))) =>
+        {
+            AccessWait::CannotSee { source, why: UnseenReason::Unknown(PortError::NotYet(call)) }.into()
+        }
+        other => other,
+    }
+}
+
+fn is_read_pending(wait: &Wait) -> bool {
+    matches!(wait, Wait::Access(AccessWait::CannotSee { why, .. }) if why.is_first_read_pending())
 }
