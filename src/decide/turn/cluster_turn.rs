@@ -178,6 +178,7 @@ impl<'a> ClusterTurn<'a> {
         let round_is_busy = rounds.finish_turn_and_report_if_busy(&mut actions, &mut decision);
         decision.display.lost_quorum = outages.find_lost_quorum();
         let is_switching_power = outages.has_running_power_order();
+        let has_failback_advanced = outages.has_failback_advanced();
         let guests_are_down = outages.finish_turn_and_report_if_busy(&mut decision);
         let test_pace = if is_service { advance_restore_tests(view, &mut actions, &mut decision) } else { None };
         actions.record_in(&mut decision);
@@ -191,6 +192,9 @@ impl<'a> ClusterTurn<'a> {
         }
         if is_switching_power {
             decision.pace = decision.pace.min(POWER_ORDER_TURN_INTERVAL);
+        }
+        if has_failback_advanced {
+            decision.pace = Period::secs(0);
         }
         DecidedTurn { decision, actions }
     }

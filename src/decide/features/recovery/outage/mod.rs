@@ -231,6 +231,15 @@ impl<'a> OutageTracker<'a> {
         self.outages.iter().any(Outage::has_running_power_order)
     }
 
+    /// Whether a failback has ended a migration or chosen the next in this turn. Its next step needs only a new reading.
+    pub(crate) fn has_failback_advanced(&self) -> bool {
+        let moving_guest = |outage: &Outage| outage.failback.current.as_ref().map(|migration| migration.job.guest);
+        self.outages.iter().filter(|outage| outage.failback.is_running()).any(|outage| {
+            let stored = self.view.state.outages.iter().find(|stored| stored.key() == outage.key());
+            stored.is_some_and(|stored| moving_guest(stored) != moving_guest(outage))
+        })
+    }
+
     /// Writes the customer announcements and the outage records. Call it after the cases are decided. Returns `true` if
     /// the next turn should come soon.
     pub(crate) fn finish_turn_and_report_if_busy(mut self, decision: &mut TurnDecision) -> bool {
