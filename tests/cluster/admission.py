@@ -44,7 +44,8 @@ def survey_cluster(cluster: Cluster, pitlane: OperatorHost) -> Survey:
     versions = {"pitlane": program_version, "nodes": str(len(nodes))}
     for part in first["versions"]:
         versions[part] = ", ".join(sorted({node["versions"].get(part, "none") for node in nodes.values()}))
-    versions |= {"storages": ", ".join(storages), "VMs": "KVM" if has_virtualization else "emulated"}
+    versions |= {"storages": ", ".join(storages), "VMs": "KVM" if has_virtualization else "emulated",
+                 "poll interval": f"{cluster.site.poll_seconds} s"}
     return Survey(
         cluster_name=first["cluster_name"],
         has_ceph=first["has_ceph"],

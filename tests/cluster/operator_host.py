@@ -59,9 +59,10 @@ class Pager(http.server.HTTPServer):
 
 
 class OperatorHost:
-    def __init__(self, program: str, private: pathlib.Path, output: pathlib.Path) -> None:
+    def __init__(self, program: str, private: pathlib.Path, output: pathlib.Path, poll_seconds: int) -> None:
         self.program = os.path.abspath(shutil.which(program) or program)
         self.directory = private
+        self.poll_seconds = poll_seconds
         self.config = private / "etc/pitlane.yaml"
         self.log_file = output / "pitlane.log"
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("PITLANE_")}
@@ -165,7 +166,7 @@ class OperatorHost:
             "http": self.initial_config["http"] | {"listen": self.listen},
             "notify": {"channels": channels, "page": ["pager"], "tell": ["pager"]},
             "monitor": {"webhook": True},
-            "limits": {"turn_quiet": "15s"},
+            "limits": {"turn_busy": f"{self.poll_seconds}s", "turn_quiet": "15s"},
         }
         self.config.write_text(yaml.safe_dump(config | sections))
         self.pager.take_pages()

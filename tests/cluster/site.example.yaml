@@ -13,8 +13,11 @@ storages:
   backup: nfs-backup     # on every node, and not lost with one
   zfs: local-zfs         # the same pool name on every node, for replication
 
-# A bridge that has a port on every node, and carries neither SSH nor corosync. One story removes it from a node for a while.
+# A bridge that has a port on every node, and carries neither SSH nor corosync. One story renames it on a node for a while.
 spare_bridge: vmbr1
+
+# How often pitlane polls while it works. Its own default is 10, which suits nodes that share few processors, but takes longer.
+poll_seconds: 5
 
 # Your own shell commands. They run on this host, with the node's name in place of {node}, and appear in no report or log.
 commands:

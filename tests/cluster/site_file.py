@@ -13,7 +13,8 @@ except ImportError:
 STORAGE_ROLES = ("shared", "local", "backup", "zfs")
 COMMAND_PAIRS = (("power_off", "power_on"), ("cut_network", "restore_network"))
 COMMAND_NAMES = tuple(name for pair in COMMAND_PAIRS for name in pair)
-SECTIONS = ("nodes", "storages", "spare_bridge", "commands")
+SECTIONS = ("nodes", "storages", "spare_bridge", "commands", "poll_seconds")
+DEFAULT_POLL_SECONDS = 5
 # Names and addresses become arguments of ssh and of the site's commands.
 PLAIN_WORD = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.:-]*")
 FILE_BYTES_MAX = 64 * 1024
@@ -29,6 +30,7 @@ class Site:
     storages: dict[str, str]
     spare_bridge: str | None
     commands: dict[str, str]
+    poll_seconds: int
 
 
 def read_site_file(path: pathlib.Path) -> Site:
@@ -75,7 +77,16 @@ class SiteReader:
             storages={role: self.read_word(name, f"the storage `{role}`") for role, name in storages.items()},
             spare_bridge=self.read_word(bridge, "`spare_bridge`") if bridge else None,
             commands=self.read_commands(sections.get("commands")),
+            poll_seconds=self.read_poll_seconds(sections.get("poll_seconds")),
         )
+
+    def read_poll_seconds(self, place: yaml.Node | None) -> int:
+        if place is None:
+            return DEFAULT_POLL_SECONDS
+        if place.value in [str(seconds) for seconds in range(1, 11)]:
+            return int(place.value)
+        self.complain(place, "`poll_seconds` must be a whole number from 1 to 10")
+        return DEFAULT_POLL_SECONDS
 
     def read_commands(self, section: yaml.Node | None) -> dict[str, str]:
         commands = self.read_mapping(section, "commands", COMMAND_NAMES)

@@ -1,12 +1,15 @@
 """Changes to the node itself. Each is noted in a file first, so that any later run can undo it."""
 import hashlib
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 
-from .system import APT_SOURCE, FILES, INTERFACES, NAME, NODE, run
+from .system import APT_SOURCE, FILES, INTERFACES, NAME, run
+
+UNUSED_BRIDGE = "vmbr987"
 
 
 def reboot() -> None:
@@ -14,9 +17,13 @@ def reboot() -> None:
 
 
 def remove_bridge_at_boot(bridge: str) -> None:
+    """Gives it another name. Its ports then stay up, so that no check of the hardware notices the damage instead."""
+    renamed, count = re.subn(rf"\b{re.escape(bridge)}\b", UNUSED_BRIDGE, INTERFACES.read_text())
+    if not count:
+        sys.exit(f"{INTERFACES} does not define {bridge}")
     FILES.mkdir(exist_ok=True)
     shutil.copy(INTERFACES, FILES)
-    run("pvesh", "delete", f"/nodes/{NODE}/network/{bridge}")
+    INTERFACES.write_text(renamed)
 
 
 def disable_ha_daemon_at_boot() -> None:
@@ -28,7 +35,6 @@ def disable_ha_daemon_at_boot() -> None:
 def repair_node() -> None:
     if (FILES / "interfaces").exists():
         shutil.copy(FILES / "interfaces", INTERFACES)
-        INTERFACES.with_suffix(".new").unlink(missing_ok=True)
         run("ifreload", "-a")
         (FILES / "interfaces").unlink()
     if (FILES / "ha-daemon-disabled").exists():

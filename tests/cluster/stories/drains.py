@@ -1,6 +1,5 @@
 """Setting pitlane up, draining a node by hand and for a fault, and removing pitlane again."""
 import re
-import time
 
 from judging import expect, expect_for, wait_until
 from scene import Scene
@@ -54,7 +53,7 @@ def cancelled_drain(scene: Scene) -> None:
 
 
 def flapping_fan(scene: Scene) -> None:
-    """From three alerts to a repaired node that has all its guests back."""
+    """From the alerts of a fan that never stays bad to a repaired node that has all its guests back."""
     scene.require(storages=("local",), commands=("power_off",))
     if not scene.survey.has_ceph:
         scene.parts_not_run["noout"] = "the cluster has no Ceph"
@@ -67,10 +66,12 @@ def flapping_fan(scene: Scene) -> None:
     pitlane.create_alert_token()
     pitlane.start_service()
 
-    for state in ("bad", "good", "bad", "good", "bad"):
-        pitlane.report_fan(scene.node, state)
-        time.sleep(1)
-    offer = wait_until("pitlane asks for an approval", lambda: re.search(r"--plan (\w+)", pitlane.attempt("show", scene.node).stdout))
+    def flap_and_read_offer() -> re.Match[str] | None:
+        pitlane.report_fan(scene.node, "good")
+        pitlane.report_fan(scene.node, "bad")
+        return re.search(r"--plan (\w+)", pitlane.attempt("show", scene.node).stdout)
+
+    offer = wait_until("pitlane asks for an approval", flap_and_read_offer)
     expect_for(10, "nothing moves without the approval", lambda: not scene.list_migrations())
     pitlane.run("approve", scene.node, "--plan", offer[1])
     scene.wait_for_first_migration()

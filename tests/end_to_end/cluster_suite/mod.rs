@@ -97,10 +97,12 @@ fn a_foreign_guest_a_missing_confirmation_or_a_wrong_site_file_changes_nothing()
         let refused = run_suite(&["--yes"]).await;
         assert!(refused.code == 3 && refused.err.contains("guests of its own (100)"), "{refused:?}");
 
-        fs::write("site.yaml", SITE.replace("shared:", "shard:").replace("192.0.2.12", "-oProxy")).expect("ours");
+        let mistaken = SITE.replace("shared:", "shard:").replace("192.0.2.12", "-oProxy") + "poll_seconds: 5s\n";
+        fs::write("site.yaml", mistaken).expect("ours");
         let wrong = run_suite(&["--yes"]).await;
         assert_eq!(wrong.code, 2, "{wrong:?}");
-        for mistake in ["site.yaml:1: the address of pve2", "site.yaml:2: `shard` is unknown"] {
+        for mistake in ["site.yaml:1: the address of pve2", "site.yaml:2: `shard` is unknown", "`poll_seconds` must be"]
+        {
             assert!(wrong.err.contains(mistake), "{wrong:?}");
         }
 
