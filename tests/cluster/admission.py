@@ -37,7 +37,7 @@ def survey_cluster(cluster: Cluster, pitlane: OperatorHost) -> Survey:
     first = nodes[cluster.nodes[0]]
     obstacles = list_mismatches(cluster, nodes) + list_foreign_property(nodes)
     if obstacles:
-        raise Refusal("".join(f"\n- {obstacle}" for obstacle in obstacles))
+        raise Refusal("\n".join(f"- {obstacle}" for obstacle in obstacles))
 
     has_virtualization = all(node["has_virtualization"] for node in nodes.values())
     storages = (f"{role}: {first['storages'][name]['type']}" for role, name in cluster.site.storages.items())

@@ -69,6 +69,7 @@ class OperatorHost:
         self.environment |= {"HOME": str(private), "PITLANE_CONFIG": str(self.config)}
         self.pager = Pager()
         self.listen = f"127.0.0.1:{find_free_port()}"
+        self.story = ""
         self.has_access = False
         self.initial_config: dict[str, Any] = {}
         self.alert_token = ""
@@ -90,6 +91,8 @@ class OperatorHost:
             errors = [line for line in result.stderr.splitlines() if line.startswith("pitlane: ")]
             reason = errors[-1] if errors else " ".join(result.stdout.split())[:REASON_CHARACTERS_MAX]
             raise Failure(f"{format_command(words)} exits with {result.returncode}: {reason}")
+        if result.returncode == EXIT_REFUSED:
+            narrate("pitlane refuses")
         return result
 
     def read(self, *words: object, path: str) -> Any:
@@ -111,6 +114,7 @@ class OperatorHost:
         """Runs a command in the background, until `kill`."""
         narrate(format_command(words) + " &")
         with self.log_file.open("a") as output:
+            print(f"--- {self.story}: {format_command(words)}", file=output, flush=True)
             self.process = subprocess.Popen([self.program, *map(str, words)], env=self.environment, stdin=subprocess.DEVNULL,
                                             stdout=output, stderr=output, start_new_session=True)
 

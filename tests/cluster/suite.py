@@ -49,6 +49,7 @@ class Suite:
     def play(self, name: str) -> None:
         print(f"\n{name}", flush=True)
         log.info("=== %s", name)
+        self.pitlane.story = name
         began = time.monotonic()
         scene = Scene(name, self.cluster, self.pitlane, self.survey, self.guest_ids)
         try:

@@ -1,7 +1,7 @@
 """Setting pitlane up, draining a node by hand and for a fault, and removing pitlane again."""
 import re
 
-from judging import expect, expect_for, wait_until
+from judging import expect, expect_for, narrate, wait_until
 from scene import Scene
 
 
@@ -71,6 +71,7 @@ def flapping_fan(scene: Scene) -> None:
         pitlane.report_fan(scene.node, "bad")
         return re.search(r"--plan (\w+)", pitlane.attempt("show", scene.node).stdout)
 
+    narrate("FAN1 flaps")
     offer = wait_until("pitlane asks for an approval", flap_and_read_offer)
     expect_for(10, "nothing moves without the approval", lambda: not scene.list_migrations())
     pitlane.run("approve", scene.node, "--plan", offer[1])
@@ -108,3 +109,4 @@ def undo(scene: Scene) -> None:
     scene.pitlane.run(*words)
     left = list_traces()
     expect("nothing of pitlane is left", not left, sorted(left))
+    narrate("nothing of pitlane is left")

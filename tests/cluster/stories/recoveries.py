@@ -1,4 +1,6 @@
 """Restore tests, and nodes that are dead or only look so."""
+from typing import Any
+
 from judging import NotRun, expect, expect_for, narrate, wait_until
 from node.system import FIRST_COPY_ID, LAST_ID
 from operator_host import EXIT_REFUSED
@@ -34,7 +36,13 @@ def restore_test(scene: Scene) -> None:
     expect("one copy was restored, started and destroyed", kinds == ["qmdestroy", "qmrestore", "qmstart"], tasks)
     touched = [task for task in tasks + cluster.list_tasks("qmstop", "qmshutdown") if task.guest == guest.id]
     expect("no task has touched the guest", not touched, touched)
+    test = wait_until("the test has a result", lambda: read_last_test(scene))
+    expect("pitlane does not call the good backup bad", test["automatic"]["result"] != "failed", test["automatic"])
     scene.expect_all_as_before()
+
+
+def read_last_test(scene: Scene) -> dict[str, Any] | None:
+    return next((card.get("last_test") for card in scene.pitlane.read("recovery", path="cards") or []), None)
 
 
 def list_remains_of_copies(scene: Scene) -> list[str]:
@@ -100,6 +108,7 @@ def cut_off_node(scene: Scene) -> None:
 
 def expect_no_second_start(scene: Scene, guest: Guest) -> None:
     """The node still answers on its management network, so pitlane can know better than the operator."""
+    narrate(f"{scene.node} still answers by SSH")
     wait_for_outage(scene)
     scene.pitlane.run("recovery", "off", scene.node, "--serial", SERIAL_NUMBER, exit_codes=(0, EXIT_REFUSED))
 

@@ -1,5 +1,5 @@
 """A node comes back from its maintenance broken, and the operator reports the work as done all the same."""
-from judging import NotRun, expect_for
+from judging import NotRun, expect_for, narrate
 from scene import Scene
 
 # Six times the soak. A pitlane that overlooks the damage needs less than half of this to send the guests home.
@@ -29,6 +29,7 @@ def return_broken(scene: Scene, damage: str, **arguments: str) -> None:
     def is_node_still_out() -> bool:
         return scene.list_migrations() == migrations and scene.cluster.observe().list_nodes_in_maintenance() == in_maintenance
 
+    narrate(f"{scene.node}: {damage.replace('_', ' ')}")
     scene.cluster.call(scene.node, damage, **arguments)
     scene.cluster.reboot(scene.node)
     scene.pitlane.run("done", scene.node)
@@ -36,6 +37,7 @@ def return_broken(scene: Scene, damage: str, **arguments: str) -> None:
     scene.pitlane.kill_and_restart_service()
     expect_for(WATCH_SECONDS, "no guest is sent to the broken node", is_node_still_out)
 
+    narrate(f"repairing {scene.node}")
     scene.cluster.call(scene.node, "repair_node")
     scene.expect_all_as_before()
     scene.expect_one_round_trip()
