@@ -39,7 +39,8 @@ def read_site_file(path: pathlib.Path) -> Site:
             content = file.read(FILE_BYTES_MAX + 1)
         if len(content) > FILE_BYTES_MAX:
             raise SiteFileError(f"{path}: a site file has at most {FILE_BYTES_MAX // 1024} KiB")
-        document = yaml.compose(content, yaml.SafeLoader)
+        # Text that is copied from a web page has no-break spaces, at which neither YAML nor a shell splits words.
+        document = yaml.compose(content.replace("\N{NO-BREAK SPACE}".encode(), b" "), yaml.SafeLoader)
     except OSError as error:
         raise SiteFileError(f"{path}: {error.strerror}; start from site.example.yaml") from error
     except yaml.MarkedYAMLError as error:
