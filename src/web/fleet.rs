@@ -11,7 +11,6 @@ use axum::Router;
 use axum::extract::{FromRef, Request, State};
 use axum::http::uri::PathAndQuery;
 use axum::http::{HeaderMap, StatusCode, Uri};
-use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use pitlane_model::api::views::{ActiveConfig, ClusterSummary, UnreadableDeliveries};
@@ -23,14 +22,13 @@ use pitlane_ports::{ArchivePort, Clock, ConfigPort};
 use prometheus::proto::MetricFamily;
 use tokio::sync::watch;
 use tower::ServiceExt;
-use tower_http::catch_panic::CatchPanicLayer;
 
 use super::access_table::AccessGate;
 use super::auth::{AcceptedTokens, Caller};
 use super::console::{self, ConsoleUser, StatusMark};
 use super::error::{self, HttpRefusal};
 use super::requests::reload_configuration;
-use super::{BODY_MAX, RESPONSE_TIMEOUT, RateLimiter, add_security_headers, health};
+use super::{BODY_MAX, RESPONSE_TIMEOUT, RateLimiter, add_response_layers, add_security_headers, health};
 use crate::access_table::RouteAccess::{Api, Open, Page};
 use crate::json::Json;
 use crate::routes::Routes;
@@ -99,11 +97,8 @@ pub fn fleet_router(fleet_context: FleetWebContext, alerts: Router) -> Router {
         .map_router(|router| router.method_not_allowed_fallback(error::method_not_allowed))
         .with_limits(BODY_MAX, RESPONSE_TIMEOUT);
     let paths = [routes.paths(), vec!["/clusters/{*rest}"]].concat();
-    let own = routes
-        .into_guarded_router(fleet_context.clone(), AccessGate::from_ref(&fleet_context), alerts)
-        .layer(from_fn_with_state(AccessGate::from_ref(&fleet_context), console::refusals_to_html))
-        .layer(CatchPanicLayer::custom(error::panic_response))
-        .layer(map_response(add_security_headers));
+    let own = routes.into_guarded_router(fleet_context.clone(), AccessGate::from_ref(&fleet_context), alerts);
+    let own = add_response_layers(own, AccessGate::from_ref(&fleet_context));
     // Each cluster's router does its own access checks and adds its own security headers.
     let members = fleet_context.members.clone();
     let router = own.fallback(move |request: Request| forward_to_cluster(members.clone(), request));

@@ -163,10 +163,8 @@ fn build_router(web_state: WebState, routes: Routes<WebState>, extra_routes: Rou
     let paths = routes.paths();
     let router = routes
         .map_router(|router| router.layer(from_fn(revisions::attach_revision)).layer(explain_refusals))
-        .into_guarded_router(web_state.clone(), web_state.access_gate(), extra_routes)
-        .layer(from_fn_with_state(web_state.access_gate(), console::refusals_to_html))
-        .layer(CatchPanicLayer::custom(error::panic_response))
-        .layer(map_response(add_security_headers));
+        .into_guarded_router(web_state.clone(), web_state.access_gate(), extra_routes);
+    let router = add_response_layers(router, web_state.access_gate());
     if web_state.cluster.is_some() {
         // The fleet's router stands in front of this one.
         return router;
@@ -231,8 +229,17 @@ fn cluster_routes() -> Routes<WebState> {
         .with_webhook_access_rule("/tickets/hook", Open)
 }
 
+/// What every response passes through, outermost first. One call of `layer` boxes each route once instead of three times.
+fn add_response_layers(router: Router, gate: AccessGate) -> Router {
+    router.layer((
+        map_response(add_security_headers),
+        CatchPanicLayer::custom(error::panic_response),
+        from_fn_with_state(gate, console::refusals_to_html),
+    ))
+}
+
 /// Adds the headers that forbid caching, framing, content sniffing and loading from other origins.
-async fn add_security_headers(mut response: Response) -> Response {
+async fn add_security_headers<B>(mut response: Response<B>) -> Response<B> {
     const HEADERS: [(header::HeaderName, &str); 5] = [
         (
             header::CONTENT_SECURITY_POLICY,

@@ -8,8 +8,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::Router;
+use hyper::Request;
+use hyper::body::Incoming;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use pitlane_model::api::access::KnownClient;
 use pitlane_model::locks::MutexExt;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -19,6 +22,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+use tower::ServiceExt;
 
 use super::client_certificates::CertificateClients;
 use super::rate_limit::PeerAddress;
@@ -195,19 +199,16 @@ pub async fn serve_with_limits(
         let Some(peer_slot) = counts.try_acquire_slot(peer, limits.per_address_max) else { continue };
         let tls_state = listener.tls_state.borrow().clone();
         let stop = stop.clone();
-        let router = router.clone().layer(axum::Extension(peer));
+        let router = router.clone();
         open.spawn(async move {
             let _held = (slot, peer_slot);
             match tls_state {
-                None => serve_connection(limits, stream, router, stop).await,
+                None => serve_connection(limits, stream, router, peer, None, stop).await,
                 Some(TlsState { tls, clients }) => {
                     let handshake = tokio::time::timeout(limits.headers_within, tls.accept(stream)).await;
                     if let Ok(Ok(stream)) = handshake {
-                        let router = match clients.identify_client(stream.get_ref().1.peer_certificates()) {
-                            Some(client) => router.layer(axum::Extension(client)),
-                            None => router,
-                        };
-                        serve_connection(limits, stream, router, stop).await;
+                        let client = clients.identify_client(stream.get_ref().1.peer_certificates());
+                        serve_connection(limits, stream, router, peer, client, stop).await;
                     }
                 }
             }
@@ -269,10 +270,24 @@ async fn accept_connection(
 
 /// Serves one connection. Errors are not logged, because clients disconnect at will. At shutdown the current response
 /// is finished.
-async fn serve_connection<S>(limits: ConnectionLimits, stream: S, router: Router, stop: CancellationToken)
-where
+async fn serve_connection<S>(
+    limits: ConnectionLimits,
+    stream: S,
+    router: Router,
+    peer: PeerAddress,
+    client: Option<KnownClient>,
+    stop: CancellationToken,
+) where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
+    // `Router::layer` would copy every route for each connection.
+    let service = router.map_request(move |mut request: Request<Incoming>| {
+        request.extensions_mut().insert(peer);
+        if let Some(client) = &client {
+            request.extensions_mut().insert(client.clone());
+        }
+        request
+    });
     let connection = hyper::server::conn::http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(limits.headers_within)
@@ -280,7 +295,7 @@ where
         .max_buf_size(HEADERS_MAX_BYTES)
         .serve_connection(
             TokioIo::new(WriteTimeout::new(stream, limits.write_timeout)),
-            TowerToHyperService::new(router),
+            TowerToHyperService::new(service),
         );
     let mut connection = pin!(connection);
     tokio::select! {

@@ -42,7 +42,9 @@ impl Labels {
     }
 
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.iter().find(|(known, _)| *known == name).map(|(_, value)| value)
+        // Every turn asks each alert for many labels that it lacks. The names are sorted, so that search can end early.
+        let mut candidates = self.iter().take_while(|(known, _)| known.bytes().next() <= name.bytes().next());
+        candidates.find(|(known, _)| *known == name).map(|(_, value)| value)
     }
 
     pub fn is_empty(&self) -> bool {

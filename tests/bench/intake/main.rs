@@ -31,7 +31,7 @@ mod server;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use cluster::{GUESTS_PER_NODE, ServedCluster};
 use load::{LoadTarget, LoadTimings, send_load};
@@ -247,17 +247,5 @@ fn measure_overload(args: &IntakeBenchArgs, cluster: &ServedCluster) {
 
 /// Returns the current time, formatted as Prometheus writes it.
 fn now_rfc3339() -> String {
-    let secs = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs() as i64;
-    // Howard Hinnant's civil-from-days algorithm, so that this needs only the standard library.
-    let days = secs.div_euclid(86_400) + 719_468;
-    let rest = secs.rem_euclid(86_400);
-    let era = days.div_euclid(146_097);
-    let doe = days.rem_euclid(146_097);
-    let yoe = (doe - doe / 1460 + doe / 36_524 - doe / 146_096) / 365;
-    let doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
-    let mp = (5 * doy + 2) / 153;
-    let day = doy - (153 * mp + 2) / 5 + 1;
-    let month = if mp < 10 { mp + 3 } else { mp - 9 };
-    let year = yoe + era * 400 + i64::from(month <= 2);
-    format!("{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}.123Z", rest / 3600, rest / 60 % 60, rest % 60)
+    format!("{:.3}", jiff::Timestamp::now())
 }

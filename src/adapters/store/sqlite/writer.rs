@@ -27,6 +27,10 @@ const WAITING_MAX: usize = 1024;
 /// wait longer.
 const GROUP_MAX: usize = 256;
 
+/// How long further writes may queue up after a commit of several. Their senders are likely to write again at once, and
+/// a commit costs more processor time than ten alerts. A write that comes alone never waits.
+const GATHER_FOR: Duration = Duration::from_millis(1);
+
 /// The deadline of one write. It is shorter than Alertmanager's shortest webhook timeout of 10 s, after which
 /// Alertmanager retries. That timeout applies if its `group_interval` is under 10 s.
 const DEADLINE: Duration = Duration::from_secs(9);
@@ -161,8 +165,12 @@ fn run_writer_loop(
         last_commit_failed.store(committed.is_err(), Ordering::SeqCst);
         commit_count.fetch_add(1, Ordering::SeqCst);
         let committed = committed.map(|commits| connection.mark.write_commit_count(commits));
+        let has_several_senders = group.len() > 1;
         for job in group.drain(..) {
             job.send_result(committed.as_ref().copied().map_err(String::as_str));
+        }
+        if has_several_senders {
+            std::thread::sleep(GATHER_FOR);
         }
     }
 }
