@@ -1436,6 +1436,14 @@ components:
         lines: {type: array, items: {$ref: "#/components/schemas/RecoveryLine"}}
         home: {type: array, items: {$ref: "#/components/schemas/Advice"}}
         away: {type: array, items: {type: integer}, description: "Guests that are on other nodes and have not moved back. Left out if there are none"}
+        moving_back: {type: array, items: {type: integer}, description: "Those of them that a running failback has yet to move, the one under way first. Left out if there are none"}
+        staying:
+          description: Those of them that pitlane does not move back. Left out if there are none
+          type: array
+          items:
+            type: object
+            required: [guest, name, node, why]
+            properties: {guest: {type: integer}, name: {type: string}, node: {type: string}, why: {type: string}}
         unowned: {type: array, items: {type: integer}, description: "Guests that are down and whose owner is unknown, so that nobody is notified. Left out if there are none"}
         approval: {$ref: "#/components/schemas/RecoveryApprovalState"}
         power: {$ref: "#/components/schemas/PowerControl"}
