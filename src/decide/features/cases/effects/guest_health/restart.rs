@@ -16,8 +16,8 @@ use pitlane_model::wait::{DrainWait, GuestWait, Wait};
 
 use super::hung_guests::ensure_guest_is_not_hung;
 use super::stop_cause::{
-    guest_down_wait, has_node_rebooted, has_running_task, is_on_evacuation_target, is_stop_caused_by_case,
-    should_be_running,
+    guest_down_wait, has_node_rebooted, has_running_task, is_on_evacuation_target, is_still_migrating,
+    is_stop_caused_by_case, should_be_running,
 };
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::moves::guest::{is_unlocked, set_guest_location};
@@ -149,10 +149,7 @@ fn was_left_locked(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
                 .as_ref()
                 .is_some_and(|live| live.power == PowerState::Stopped && live.lock.as_deref() == Some("migrate"))
         });
-    stopped
-        && !debt.ha
-        && is_stop_caused_by_case(context, id, guest, debt)
-        && should_be_running(context, id, guest, debt)
+    stopped && is_start_owed(context, id, guest, debt)
 }
 
 /// Prevents the hand-over while an owed guest is down. The hand-over may go on once the guest has been reported and no
@@ -185,9 +182,13 @@ fn needs_restart(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
     let stopped = context.view.guest_detail(id).is_known_and("the guest is not started", |detail| {
         detail.live.as_ref().is_some_and(|live| live.power == PowerState::Stopped && live.lock.is_none())
     });
-    stopped
-        && is_unlocked(guest)
-        && !debt.ha
+    stopped && is_unlocked(guest) && is_start_owed(context, id, guest, debt)
+}
+
+/// Whether the case has left a stopped guest down, and neither HA nor its migration will start it.
+fn is_start_owed(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    !debt.ha
+        && !is_still_migrating(context.view, id, debt)
         && is_stop_caused_by_case(context, id, guest, debt)
         && should_be_running(context, id, guest, debt)
 }

@@ -86,6 +86,14 @@ pub(super) fn has_running_task(view: &DecisionView, id: GuestId, node: &NodeName
     })
 }
 
+/// Whether the guest's migration from its home node still runs. A container is stopped for that whole time, and the task
+/// itself unlocks and starts it on the target.
+pub(super) fn is_still_migrating(view: &DecisionView, id: GuestId, debt: &GuestDebt) -> bool {
+    view.node_detail(&debt.home).is_known_and("the node may have died with its migrations", |detail| {
+        detail.tasks.iter().any(|task| task.is_running() && task.is_migration_of(id))
+    })
+}
+
 /// Whether the guest is on a node that it was evacuated to. This is `false` for a guest that a person moved back.
 /// pitlane must not start such a guest, because the technician has that machine.
 pub(super) fn is_on_evacuation_target(context: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
