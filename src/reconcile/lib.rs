@@ -277,14 +277,21 @@ impl Reconciler {
         })
     }
 
-    /// Shows a turn's failure in the front ends. If no turn has succeeded yet, this also loads the stored state for
-    /// display. Otherwise a process that was started on a full disk would appear to have no cases.
     async fn publish_failure(&self, turn_error: &TurnError) {
         self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).failing = Some(turn_error.to_string()));
+        self.show_stored_state_until_first_turn().await;
+    }
+
+    /// Without this, a process that has just started, or whose turns all fail, would appear to have no cases.
+    async fn show_stored_state_until_first_turn(&self) {
         let inputs = self.current_inputs();
         let has_turned = self.snapshot.borrow().turn_at != Time::MIN;
         if !has_turned && let Ok(state) = inputs.ports.store.load_state_read_only().await {
-            self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).state = Arc::new(state));
+            self.snapshot.send_if_modified(|snapshot| {
+                Arc::make_mut(snapshot).state = Arc::new(state);
+                // The subscribers wait for turns, and this is none.
+                false
+            });
         }
     }
 
@@ -296,6 +303,7 @@ impl Reconciler {
             max_elapsed_time: None,
             ..backoff::ExponentialBackoff::default()
         };
+        self.show_stored_state_until_first_turn().await;
         sleep::wait_for_first_turn(self.spread.first_turn_delay(), &self.wake, &stop).await;
         let mut gap = TurnGap::starting_at(Instant::now());
         let mut slowness = sleep::TurnTimeEstimate::default();

@@ -4,6 +4,7 @@
 mod backup_block;
 mod crash;
 mod expired_steps;
+mod first_turn;
 mod giving_back;
 mod learning;
 mod makespan;
