@@ -286,7 +286,7 @@ impl InstanceGroup {
         for (words, wanted) in [
             (&["--json", "owed", "--offline"][..], &["[]"][..]),
             (&["store", "verify"], &[" 1 cases", " 1 work orders"]),
-            (&["audit", "verify"], &["whole"]),
+            (&["audit", "verify"], &["The journal is intact"]),
         ] {
             let said = site.run_cli("bob", words).await;
             if said.code != 0 || !wanted.iter().all(|want| said.out.contains(want)) {
