@@ -148,6 +148,10 @@ impl StoryRunner {
                 Ok(())
             }
             ["technician", "opens", node] => self.open_machine_when_safe(node),
+            ["technician", "closes", node] if self.awaiting_opening.contains(*node) => {
+                self.repeat_in_ten_seconds(words);
+                Ok(())
+            }
             ["technician", "pulls", osd, "of", node] => self.pull_disk_when_safe(osd, node),
             ["pull-page", node] => self.remark_disk_pull_status(node),
             ["work-order"] => self.remark_work_order(),

@@ -74,6 +74,8 @@ pub struct StoryRunner {
     pub kill_file: Option<std::path::PathBuf>,
     /// How many more times the technician may retry when a page does not say "safe".
     pub technician_retries: u32,
+    /// The nodes whose technician waits for their page to say "safe".
+    pub awaiting_opening: BTreeSet<String>,
     /// The process does not run before this time.
     pub dead_until: Time,
     pub remarks: Vec<(Time, String)>,
@@ -140,6 +142,7 @@ impl StoryRunner {
             phase_entry_times: BTreeMap::new(),
             last_phases: BTreeMap::new(),
             technician_retries: 60,
+            awaiting_opening: BTreeSet::new(),
             dead_until: began,
             firing: BTreeMap::new(),
             last_fired: BTreeMap::new(),

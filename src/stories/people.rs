@@ -15,19 +15,26 @@ use crate::setup::parse_number;
 
 impl StoryRunner {
     /// The technician opens the machine only if its page says that this is safe. Otherwise the event is retried every
-    /// ten seconds, for up to ten minutes.
+    /// ten seconds, for up to ten minutes, and the closing of the machine waits too.
     pub(super) fn open_machine_when_safe(&mut self, node: &str) -> Result<(), String> {
         match self.power_off_status(node)? {
-            Ok(()) => self.ports.lock_cluster().technician_opens_node(&node.into()),
+            Ok(()) => {
+                self.awaiting_opening.remove(node);
+                self.ports.lock_cluster().technician_opens_node(&node.into());
+            }
             Err(why) if self.technician_retries == 0 => return Err(format!("not shown as safe: {why}")),
             Err(_) => {
                 self.technician_retries -= 1;
-                let when = EventTime::At(age_at(self.now(), self.began) + Duration::from_secs(10));
-                let words = ["technician", "opens", node].map(str::to_owned).to_vec();
-                self.events.push(ScriptEvent { when, words });
+                self.awaiting_opening.insert(node.to_owned());
+                self.repeat_in_ten_seconds(&["technician", "opens", node]);
             }
         }
         Ok(())
+    }
+
+    pub(super) fn repeat_in_ten_seconds(&mut self, words: &[&str]) {
+        let when = EventTime::At(age_at(self.now(), self.began) + Duration::from_secs(10));
+        self.events.push(ScriptEvent { when, words: words.iter().map(|word| (*word).to_owned()).collect() });
     }
 
     /// Approves any plan that awaits approval, and repeats every ten seconds until the node is handed over.
@@ -40,8 +47,7 @@ impl StoryRunner {
             }
             _ => {}
         }
-        let when = EventTime::At(age_at(self.now(), self.began) + Duration::from_secs(10));
-        self.events.push(ScriptEvent { when, words: ["approver", "looks"].map(str::to_owned).to_vec() });
+        self.repeat_in_ten_seconds(&["approver", "looks"]);
         Ok(())
     }
 
@@ -56,9 +62,7 @@ impl StoryRunner {
             Err(why) if self.technician_retries == 0 => return Err(format!("not to be taken out: {why}")),
             Err(_) => {
                 self.technician_retries -= 1;
-                let when = EventTime::At(age_at(self.now(), self.began) + Duration::from_secs(10));
-                let words = ["technician", "pulls", osd, "of", node].map(str::to_owned).to_vec();
-                self.events.push(ScriptEvent { when, words });
+                self.repeat_in_ten_seconds(&["technician", "pulls", osd, "of", node]);
             }
         }
         Ok(())
