@@ -13,6 +13,14 @@ use crate::features::cases::effects::moves::move_retries::failed_moves;
 /// The name under which an operator accepts that they stay.
 const ACCEPTED_AS: &str = "guests";
 
+/// The last error, once the request for the guest's return has failed too often. A failed request begins no migration
+/// and does not disturb the guest, so it gets twice as many tries.
+pub(super) fn why_requests_keep_failing(context: &CaseContext, id: GuestId) -> Option<String> {
+    let key = StepKey::Return(id);
+    let is_exhausted = context.failed_attempt_count(&key) >= context.view.rules.limits.migration_tries_max * 2;
+    context.step_failure(&key).filter(|_| is_exhausted).map(|wait| wait.to_string())
+}
+
 /// A rolling update halts for such guests by itself.
 pub(crate) fn ensure_no_return_has_failed(context: &CaseContext) -> Result<(), Wait> {
     let case = &context.case;

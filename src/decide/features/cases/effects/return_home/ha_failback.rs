@@ -16,6 +16,7 @@ use pitlane_model::wait::{GuestWait, HaWait, Wait};
 
 use super::cpu_compatibility::why_home_node_is_incompatible;
 use super::failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, try_start_return_migration};
+use super::failed_returns::why_requests_keep_failing;
 use super::home_storages::wait_for_storages;
 use super::starts::{must_wait_for_first_of_kind, must_wait_for_first_vm};
 use crate::features::case_context::CaseContext;
@@ -125,7 +126,13 @@ pub(super) fn return_ha_guest(
     if moving_now || !is_unlocked(guest) || age_at(now, since) < patience || is_home_being_rechecked(context, debt) {
         return Ok(());
     }
-    if context.attempt_count(&StepKey::Return(id)) >= context.view.rules.limits.migration_tries_max {
+    if let Some(why) = why_requests_keep_failing(context, id) {
+        give_up_return(context, id, debt, &guest.node, &why);
+        return Ok(());
+    }
+    let key = StepKey::Return(id);
+    let was_request_accepted = context.failed_attempt_count(&key) == 0;
+    if was_request_accepted && context.attempt_count(&key) >= context.view.rules.limits.migration_tries_max {
         give_up_return(context, id, debt, &guest.node, "HA does not move it back");
         return Ok(());
     }
@@ -157,7 +164,7 @@ pub(super) fn return_ha_guest(
         return Ok(());
     }
     try_start_return_migration(context, id, guest, debt, how, within);
-    context.ensure_not_refused(&StepKey::Return(id))
+    context.ensure_not_refused(&key)
 }
 
 /// The worker on a guest's node carries out its migration. Without it, HA lists the guest as migrating for ever.

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, guests_yet_to_leave, try_start_return_migration};
+use failed_returns::why_requests_keep_failing;
 use ha_failback::is_home_being_rechecked;
 use home_storages::wait_for_storages;
 use pitlane_model::ids::{GuestId, NodeName};
@@ -328,9 +329,7 @@ fn return_non_ha_guest(
     if let Some(lock) = &guest.lock {
         return Err(guest_locked_wait(id, guest, lock));
     }
-    // These are requests that failed, as opposed to the migrations counted above, which began.
-    if context.failed_attempt_count(&key) >= context.view.rules.limits.migration_tries_max * 2 {
-        let why = context.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
+    if let Some(why) = why_requests_keep_failing(context, id) {
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
