@@ -28,8 +28,9 @@ const WAITING_MAX: usize = 1024;
 const GROUP_MAX: usize = 256;
 
 /// How long further writes may queue up after a commit of several. Their senders are likely to write again at once, and
-/// a commit costs more processor time than ten alerts. A write that comes alone never waits.
-const GATHER_FOR: Duration = Duration::from_millis(1);
+/// a commit costs more processor time than ten alerts. A write that comes alone never waits. With twice this time, all
+/// senders end up waiting together, and a flood of visits to the status page slows them (`tests/bench/status-page`).
+const GATHER_FOR: Duration = Duration::from_micros(500);
 
 /// The deadline of one write. It is shorter than Alertmanager's shortest webhook timeout of 10 s, after which
 /// Alertmanager retries. That timeout applies if its `group_interval` is under 10 s.
