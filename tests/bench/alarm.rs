@@ -44,6 +44,9 @@ const TOKEN: &str = "alerts";
 /// How many nodes may be out at once in the part of the storm in which the budgets allow drains.
 const OUT_MAX: u32 = 2;
 
+/// The nodes that raise no alarm in a storm. A node with a fault takes no guest, so without them none could be drained.
+const HEALTHY_NODES: u32 = 10;
+
 /// An event in the loop whose time is recorded.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum LoopEvent {
@@ -189,7 +192,9 @@ fn main() {
             }
         }
         if wants("storm") {
-            measure_alarm_storm(1_000).await;
+            for alarming_nodes in [100, 1_000] {
+                measure_alarm_storm(alarming_nodes).await;
+            }
         }
     });
 }
@@ -275,10 +280,10 @@ async fn measure_first_call_latency(nodes: u32, guests: u32) {
     );
 }
 
-/// Measures a storm in which every node alarms at once: first with budgets that forbid any drain, then with budgets
+/// Measures a storm in which `nodes` nodes alarm at once: first with budgets that forbid any drain, then with budgets
 /// that allow two at a time.
 async fn measure_alarm_storm(nodes: u32) {
-    let bench = AlarmBench::new(build_cluster(nodes, 1), rules_for_mode(AutomationMode::Act));
+    let bench = AlarmBench::new(build_cluster(nodes + HEALTHY_NODES, 1), rules_for_mode(AutomationMode::Act));
     bench.reconciler.run_turn().await.expect("a turn");
     let before = cpu_seconds();
     bench.reconciler.run_turn().await.expect("a turn");
@@ -325,18 +330,20 @@ async fn measure_alarm_storm(nodes: u32) {
 
 /// Runs `turns` turns a minute apart, and returns the most nodes that cases held at once.
 async fn run_minute_turns(bench: &AlarmBench, turns: usize) -> usize {
-    let before = cpu_seconds();
+    let mut total = 0.0;
     let mut longest = 0.0_f64;
     let mut out = 0;
     for _ in 0..turns {
         bench.ports.advance_secs(60);
         let began = cpu_seconds();
         bench.reconciler.run_turn().await.expect("a turn");
-        longest = longest.max(cpu_seconds() - began);
+        let spent = cpu_seconds() - began;
+        total += spent;
+        longest = longest.max(spent);
         let held = bench.store.load_state().await.expect("loads").cases;
         out = out.max(held.iter().filter(|case| case.is_holding_node()).count());
     }
-    println!("{turns} turns of a minute: {:.2} s CPU, the longest {longest:.2} s", cpu_seconds() - before);
+    println!("{turns} turns a minute apart: {:.2} s CPU each, the longest {longest:.2} s", total / turns as f64);
     let mut phases: BTreeMap<PhaseName, usize> = BTreeMap::new();
     for case in bench.store.load_state().await.expect("loads").cases {
         *phases.entry(case.phase.name()).or_default() += 1;
