@@ -1,6 +1,7 @@
 //! Script commands about HA and quorum, usable in the setup or as events.
 
 use pitlane_model::ids::GuestId;
+use pitlane_model::observed::HaRuleDoubt;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::ha::SimHaServiceState;
 
@@ -18,6 +19,13 @@ pub(crate) fn apply_ha_command(world: &mut SimCluster, words: &[&str]) -> Option
             if let Some(service) = world.ha.services.get_mut(&id) {
                 service.state = SimHaServiceState::Error;
             }
+        }),
+        // The guest's migration preconditions differ from what its rules seem to say.
+        ["ha", "contradicts", id, why] => parse_ha_guest(world, id).map(|id| {
+            world.ha.doubts.insert(id, HaRuleDoubt::Contradicted((*why).to_owned()));
+        }),
+        ["ha", "has-unknown", id, what] => parse_ha_guest(world, id).map(|id| {
+            world.ha.doubts.insert(id, HaRuleDoubt::UnknownValue((*what).to_owned()));
         }),
         // Root moves the configuration file of a stopped guest.
         ["human", "moves-config", id, "to", node] => {

@@ -308,6 +308,9 @@ fn apply_setup_line(
             let nodes: Vec<(&str, i64)> = nodes.iter().map(|n| (*n, 0)).collect();
             builder.with_node_affinity_rule(rule, &[id(guest)?], &nodes, false)
         }
+        [kind @ ("avoids" | "never"), rule, guest, "on", nodes @ ..] => {
+            builder.with_avoiding_rule(rule, &[id(guest)?], nodes, *kind == "never")
+        }
         ["pool", name, "size", size, "min", min] => {
             let size = parse_number(size)? as u32;
             let min = parse_number(min)? as u32;

@@ -44,6 +44,7 @@ struct ScriptRule {
     /// only if it is given.
     call: String,
     reply: ScriptedReply,
+    is_for_first_request_only: bool,
 }
 
 /// A transport that responds according to a list of rules. Later rules override earlier ones.
@@ -56,12 +57,22 @@ pub struct ScriptedCluster {
 
 impl ScriptedCluster {
     pub fn with_reply(mut self, call: &str, reply: ScriptedReply) -> ScriptedCluster {
-        self.rules.push(ScriptRule { via: None, call: call.to_owned(), reply });
+        self.rules.push(ScriptRule { via: None, call: call.to_owned(), reply, is_for_first_request_only: false });
         self
     }
 
     pub fn with_member_reply(mut self, member: &'static str, call: &str, reply: ScriptedReply) -> ScriptedCluster {
-        self.rules.push(ScriptRule { via: Some(member), call: call.to_owned(), reply });
+        self.rules.push(ScriptRule {
+            via: Some(member),
+            call: call.to_owned(),
+            reply,
+            is_for_first_request_only: false,
+        });
+        self
+    }
+
+    pub fn with_first_reply(mut self, call: &str, reply: ScriptedReply) -> ScriptedCluster {
+        self.rules.push(ScriptRule { via: None, call: call.to_owned(), reply, is_for_first_request_only: true });
         self
     }
 
@@ -84,6 +95,7 @@ impl ScriptedCluster {
                 None => call == rule.call || rule.call.split_once('?') == Some((call, query)),
             };
             path && rule.via.is_none_or(|via| via == member)
+                && (!rule.is_for_first_request_only || self.count_requests(call) == 1)
         };
         self.rules
             .iter()

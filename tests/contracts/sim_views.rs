@@ -130,6 +130,7 @@ async fn what_guests_need_and_nodes_offer_looks_the_same_through_port_and_api() 
         "mapping all on pve1 pve2 pve3; give 102 usb0 mapping all; give 104 virtiofs0 mapping all",
         "node pve1 runs 8.4.14; node pve2 runs 8.4.14; strict two 103 on pve1 pve2; give 104 vnc-clipboard",
         "node pve3 runs 8.4.14; strict two 103 on pve1 pve2",
+        "ct 105 on pve1 ha; vm 301 on pve3 ha; together pair 103 105; apart twins 103 301; avoids slow 105 on pve2",
     ] {
         let script = script::parse_story_script(&format!("{cluster}{}", lines.replace(';', "\n"))).expect("a script");
         let lab = ApiLab::start_paused(build_cluster_and_rules(&script).expect("a setting").0).await;

@@ -189,8 +189,12 @@ fn add_preconditions(
             *size = listed;
         }
     }
-    for (node, obstacles) in preconditions.not_allowed_nodes.iter().filter(|(_, obstacles)| !obstacles.is_empty()) {
-        detail.refused.insert(NodeName::from(node.as_str()), describe_migration_obstacles(obstacles));
+    for (node, obstacles) in preconditions.not_allowed_nodes.iter() {
+        // HA's blocks hold only for a migration by hand, now. Its rules say where it moves the guest in maintenance.
+        let obstacles = wire::RawTargetObstacles { blocking_ha_resources: Vec::new(), ..obstacles.clone() };
+        if !obstacles.is_empty() {
+            detail.refused.insert(NodeName::from(node.as_str()), describe_migration_obstacles(&obstacles));
+        }
     }
 }
 

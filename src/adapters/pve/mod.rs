@@ -23,6 +23,7 @@ mod disk_health;
 pub mod endpoint;
 pub mod error;
 mod guest_actions;
+pub mod ha_rules;
 pub mod https;
 mod identity;
 mod inventory;

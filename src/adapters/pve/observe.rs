@@ -19,13 +19,14 @@ use super::{
     calls,
     client::{MemberRoute, PveResponse},
     error::{PveError, PveRefusal},
+    ha_rules::{self, HaResponses},
     manager,
     member_choice::ChosenMember,
     proxmox::ProxmoxAdapter,
     request::PveCall,
     snapshot, views,
     votes::{CLIENTS_TIMEOUT, VotesReader},
-    wire::HaGroupRow,
+    wire::{HaGroupRow, HaRuleRow},
 };
 
 /// The deadline for reading the Proxmox release of the HA master node. It is short because the release only makes a
@@ -61,7 +62,7 @@ pub(super) async fn read_ha_rules(
     let (mut rules, _) = reader.read_rules_and_groups(&reader.route).await?;
     if !rules.resources.is_empty() {
         let release = reader.call_before_deadline(calls::api_version(), &reader.route).await?.value;
-        rules.datacenter.counts_managed_only = views::scheduler_counts_only_ha_guests(&release.version);
+        rules.datacenter.counts_managed_only = ha_rules::scheduler_counts_only_ha_guests(&release.version);
     }
     Ok(rules)
 }
@@ -184,7 +185,7 @@ impl ObservationReader<'_> {
         Ok((manager::ha_view_from_status(status)?, at))
     }
 
-    async fn read_rules_and_groups(&self, route: &MemberRoute) -> TimedReading<HaRules> {
+    pub(super) async fn read_rules_and_groups(&self, route: &MemberRoute) -> TimedReading<HaRules> {
         let at = self.pve.clock.now();
         let resources = self.call_before_deadline(calls::ha_resources(), route).await?.value;
         // 8.x has only groups and 9.x ends up with only rules; during the upgrade a cluster may have both.
@@ -196,7 +197,17 @@ impl ObservationReader<'_> {
         let grouped = resources.iter().any(|resource| resource.group.is_some());
         let groups = if !has_rules || grouped { self.read_ha_groups(route).await? } else { Vec::new() };
         let options = self.call_before_deadline(calls::cluster_options(), route).await?.value;
-        Ok((views::build_ha_rules(&resources, &rules, &groups, &options), at))
+        let members = if rules.iter().any(HaRuleRow::is_avoiding_nodes) {
+            self.read_member_names(route).await?
+        } else {
+            Vec::new()
+        };
+        Ok((ha_rules::build_ha_rules(&HaResponses { resources, rules, groups, options, members }), at))
+    }
+
+    async fn read_member_names(&self, route: &MemberRoute) -> Result<Vec<NodeName>, PveError> {
+        let status = self.call_before_deadline(calls::cluster_status(), route).await?.value;
+        Ok(status.member_rows().filter_map(|row| row.name.as_deref()).map(NodeName::from).collect())
     }
 
     /// Records in `rules` whether HA's basic scheduler counts all guests or only HA-managed ones. That depends on the
@@ -217,7 +228,7 @@ impl ObservationReader<'_> {
             && let version_call = self.call_before_deadline(calls::node_version(master.as_str()), route)
             && let Ok(Ok(release)) = timeout(RELEASE_TIMEOUT, version_call).await
         {
-            value.datacenter.counts_managed_only = views::scheduler_counts_only_ha_guests(&release.value.version);
+            value.datacenter.counts_managed_only = ha_rules::scheduler_counts_only_ha_guests(&release.value.version);
         }
         rules
     }

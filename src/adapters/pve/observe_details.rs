@@ -20,7 +20,8 @@ use super::{
     classify::is_guest_elsewhere,
     detail::{self, NodeResponses},
     error::{PveError, PveRefusal},
-    observe::{ObservationReader, TimedReading, observation_from_reading},
+    ha_rules::HaRestrictions,
+    observe::{ObservationReader, TimedReading},
     replication_rows,
     wire::PreconditionsResponse,
 };
@@ -36,6 +37,9 @@ pub(super) type LiveStatesByNode = BTreeMap<NodeName, Result<BTreeMap<GuestId, G
 
 /// Each node's replication jobs. They are read at most once per observation, and only if a guest there has local disks.
 type ReplicationJobCache = BTreeMap<NodeName, OnceCell<Result<Vec<ReplicationJob>, PortError>>>;
+
+/// A guest's details, and what its preconditions say about HA's rules.
+type GuestReading = (Seen<GuestDetail>, Option<HaRestrictions>);
 
 /// The facts that are already known when guests are read.
 struct GuestReadContext<'a> {
@@ -68,13 +72,19 @@ impl ObservationReader<'_> {
         let members = snapshot.into_iter().flat_map(|snapshot| snapshot.nodes.keys());
         let jobs = members.map(|name| (name.clone(), OnceCell::new())).collect();
         let context = GuestReadContext { snapshot, live_states: &live_states, jobs, run_states };
-        let mut found = self.read_guests(&context, nodes, guests).await;
+        let mut found = BTreeMap::new();
+        let mut ha_restrictions = BTreeMap::new();
+        for (id, (detail, restrictions)) in self.read_guests(&context, nodes, guests).await {
+            found.insert(id, detail);
+            ha_restrictions.extend(restrictions.map(|restrictions| (id, restrictions)));
+        }
         let unlisted: Vec<GuestId> = guests.iter().filter(|id| !found.contains_key(id)).copied().collect();
         for (id, why) in self.explain_unlisted_guests(view, &unlisted, &live_states).await {
             found.insert(id, Seen::Unknown { why });
         }
         view.nodes = details;
         view.guests = found;
+        self.cross_check_ha_rules(view, &ha_restrictions).await;
     }
 
     /// Reads the requested guests and all guests on the requested nodes, if the cluster's list says where they are.
@@ -83,7 +93,7 @@ impl ObservationReader<'_> {
         context: &GuestReadContext<'_>,
         nodes: &BTreeSet<NodeName>,
         guests: &BTreeSet<GuestId>,
-    ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
+    ) -> BTreeMap<GuestId, GuestReading> {
         // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
         let mut reads = Vec::new();
         for (id, guest) in context.snapshot.map(|snapshot| &snapshot.guests).into_iter().flatten() {
@@ -99,22 +109,22 @@ impl ObservationReader<'_> {
         id: GuestId,
         guest: &Guest,
         context: &GuestReadContext<'_>,
-    ) -> (GuestId, Seen<GuestDetail>) {
+    ) -> (GuestId, GuestReading) {
         let found = match context.live_states.get(&guest.node) {
             // If the node did not answer about itself, do not wait for it again for each guest.
             Some(Err(why)) => Err(why.clone()),
             Some(Ok(live)) => self.read_guest_detail(id, guest, live.get(&id).cloned(), context).await,
             None => self.read_guest_detail(id, guest, None, context).await,
         };
-        // A migration can finish between reading the cluster's list and this request.
-        let found = found.map_err(|why| {
-            if is_guest_elsewhere(why.message()) {
+        let why = match found {
+            Ok(((detail, restrictions), at)) => return (id, (Seen::known(detail, at), restrictions)),
+            // A migration can finish between reading the cluster's list and this request.
+            Err(why) if is_guest_elsewhere(why.message()) => {
                 PortError::NotYet(format!("guest {id} has just left {}", guest.node))
-            } else {
-                why
             }
-        });
-        (id, observation_from_reading(found))
+            Err(why) => why,
+        };
+        (id, (Seen::Unknown { why }, None))
     }
 
     async fn read_node_detail(
@@ -156,7 +166,7 @@ impl ObservationReader<'_> {
         guest: &Guest,
         live_state: Option<GuestLiveState>,
         context: &GuestReadContext<'_>,
-    ) -> TimedReading<GuestDetail> {
+    ) -> TimedReading<(GuestDetail, Option<HaRestrictions>)> {
         fail_if_node_offline(&guest.node, context.snapshot)?;
         let at_node = GuestOnNode { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
         let at = self.pve.clock.now();
@@ -197,7 +207,8 @@ impl ObservationReader<'_> {
                 .map_err(PortError::clone)?;
             detail.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();
         }
-        Ok((detail, at))
+        let restrictions = preconditions.and_then(|found| HaRestrictions::from_preconditions(id, &guest.node, &found));
+        Ok(((detail, restrictions), at))
     }
 
     async fn read_replication_jobs(&self, node: &NodeName) -> Result<Vec<ReplicationJob>, PortError> {
@@ -208,7 +219,7 @@ impl ObservationReader<'_> {
         }
     }
 
-    async fn read_migration_preconditions(
+    pub(super) async fn read_migration_preconditions(
         &self,
         guest: GuestOnNode<'_>,
     ) -> Result<Option<PreconditionsResponse>, PortError> {

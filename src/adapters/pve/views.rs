@@ -1,13 +1,10 @@
-//! Converts Proxmox's HA rules, privileges and single values to the model's types. The cluster snapshot is built
-//! in [`super::snapshot`], and the HA manager's status in [`super::manager`].
+//! Converts Proxmox's privileges and single values to the model's types. The cluster snapshot is built in
+//! [`super::snapshot`], the HA manager's status in [`super::manager`], and its rules in [`super::ha_rules`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{
-    AffinityKind, DatacenterOptions, HaResource, HaRules, HaScheduler, NodeAffinity, PowerState, ResourceAffinity,
-    TokenPrivileges,
-};
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{PowerState, TokenPrivileges};
 use pitlane_model::time::Time;
 
 use super::wire::{self, PerlBool, PerlInt, PerlStat};
@@ -19,81 +16,6 @@ pub(crate) fn parse_power(status: Option<&str>) -> PowerState {
         Some("stopped") => PowerState::Stopped,
         _ => PowerState::Unknown,
     }
-}
-
-/// Combines the HA resources with the rules of Proxmox 9 and any remaining groups of Proxmox 8.
-pub(crate) fn build_ha_rules(
-    resources: &[wire::HaResourceRow],
-    rules: &[wire::HaRuleRow],
-    groups: &[wire::HaGroupRow],
-    options: &wire::ClusterOptionsResponse,
-) -> HaRules {
-    let datacenter = DatacenterOptions {
-        scheduler: if options.uses_basic_scheduler() { HaScheduler::Basic } else { HaScheduler::Weighing },
-        // Which guests the scheduler counts depends on the release of the HA master. That release is read separately.
-        counts_managed_only: false,
-        workers: options.max_ha_workers(),
-        bwlimit: options.max_migration_bytes_per_sec(),
-    };
-    let mut out = HaRules { auto_rebalance: options.has_auto_rebalance(), datacenter, ..HaRules::default() };
-    for resource in resources {
-        let Some(id) = guest_id_from_sid(&resource.sid) else { continue };
-        let group = groups.iter().find(|group| resource.group.as_ref() == Some(&group.group));
-        let failback =
-            resource.failback.map_or(!group.is_some_and(|group| is_flag_set(group.nofailback)), |flag| flag.0);
-        let requested = resource.state.as_ref().map_or("started", |state| state.0.as_str());
-        // `enabled` is the old name for `started`.
-        let requested = if requested == "enabled" { "started" } else { requested }.to_owned();
-        out.resources.insert(id, HaResource { requested, failback });
-    }
-    for group in groups {
-        let members = resources.iter().filter(|resource| resource.group.as_ref() == Some(&group.group));
-        out.nodes.push(NodeAffinity {
-            rule: group.group.0.clone(),
-            guests: members.filter_map(|resource| guest_id_from_sid(&resource.sid)).collect(),
-            nodes: parse_node_priorities(&group.nodes),
-            strict: is_flag_set(group.restricted),
-        });
-    }
-    for rule in rules.iter().filter(|rule| !is_flag_set(rule.disable)) {
-        add_rule(&mut out, rule);
-    }
-    out
-}
-
-/// Whether HA's basic scheduler counts only HA-managed guests in this Proxmox release. That is true before 9.1.7, which
-/// is the first release with ha-manager 5.1.2 or later.
-pub(crate) fn scheduler_counts_only_ha_guests(release: &str) -> bool {
-    let numbers: Vec<u32> = release.split(['.', '-', '~']).map_while(|n| n.parse().ok()).collect();
-    !numbers.is_empty() && numbers < vec![9, 1, 7]
-}
-
-fn add_rule(ha_rules: &mut HaRules, rule: &wire::HaRuleRow) {
-    let name = rule.rule.0.clone();
-    if !rule.errors.is_empty() {
-        // Proxmox silently ignores a rule that has errors.
-        let messages: Vec<String> =
-            rule.errors.values().flat_map(|t| t.as_slice().iter().map(|text| text.0.clone())).collect();
-        ha_rules.broken.insert(name, messages.join("; "));
-        return;
-    }
-    let guests = rule.resources.0.iter().filter_map(|sid| guest_id_from_sid(sid)).collect();
-    if &*rule.kind == "node-affinity" {
-        let nodes = parse_node_priorities(&rule.nodes);
-        ha_rules.nodes.push(NodeAffinity { rule: name, guests, nodes, strict: is_flag_set(rule.strict) });
-        return;
-    }
-    let kind = if rule.affinity.as_deref() == Some("positive") { AffinityKind::Together } else { AffinityKind::Apart };
-    ha_rules.guests.push(ResourceAffinity { rule: name, guests, kind });
-}
-
-/// Parses entries such as `pve1:2`, which has priority 2. Without a number the priority is 0.
-fn parse_node_priorities(nodes: &wire::PerlList) -> BTreeMap<NodeName, i64> {
-    let split = nodes.0.iter().map(|item| match item.split_once(':') {
-        Some((name, priority)) => (name, priority.parse().unwrap_or(0)),
-        None => (item.as_str(), 0),
-    });
-    split.map(|(name, priority)| (NodeName::from(name), priority)).collect()
 }
 
 /// Converts the token's permissions, and adds an explicit entry for each path that pitlane needs. Proxmox omits a path
@@ -160,15 +82,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn older_releases_count_only_ha_managed_guests() {
-        for (release, managed_only) in
-            [("9.2.11", false), ("9.1.7", false), ("9.1.6", true), ("8.4-1", true), ("10.0", false), ("?", false)]
-        {
-            assert_eq!(scheduler_counts_only_ha_guests(release), managed_only, "{release}");
-        }
-    }
-
-    #[test]
     fn what_does_not_propagate_is_not_granted_below() {
         let read = |json: &str| build_privileges(&serde_json::from_str(json).expect("permissions"));
         let privileges = read(r#"{"/":{"Sys.Audit":0,"VM.Audit":1}}"#);
@@ -176,20 +89,5 @@ mod tests {
         assert!(privileges.has_privilege("VM.Audit", "/vms"));
         let one_guest = read(r#"{"/vms/100":{"VM.Audit":1}}"#);
         assert!(one_guest.has_privilege("VM.Audit", "/vms/100") && !one_guest.has_privilege("VM.Audit", "/vms"));
-    }
-
-    #[test]
-    fn a_rule_with_errors_is_ignored_and_reported() {
-        let rules: Vec<wire::HaRuleRow> = serde_json::from_str(
-            r#"[{"rule":"a","type":"resource-affinity","affinity":"negative","resources":"vm:1,vm:2",
-                 "errors":{"resources":["shares two","or more"]}},
-                {"rule":"b","type":"node-affinity","resources":"vm:1","nodes":"n1:2,n2","strict":1},
-                {"rule":"c","type":"resource-affinity","affinity":"positive","resources":"vm:1,vm:2","disable":1}]"#,
-        )
-        .expect("rules");
-        let options = serde_json::from_str(r#"{"crs":{"ha":"dynamic","ha-auto-rebalance":1}}"#).expect("options");
-        let rules = build_ha_rules(&[], &rules, &[], &options);
-        assert_eq!(rules.broken["a"], "shares two; or more");
-        assert!(rules.guests.is_empty() && rules.nodes.len() == 1 && rules.auto_rebalance);
     }
 }

@@ -13,6 +13,7 @@ use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, HaWait, ReadingSource, TargetWait, Wait};
 
 use crate::rules::ha::{HaForecast, candidate_nodes, forecast_ha_moves};
+use crate::rules::ha_targets::find_unfit_ha_target;
 use crate::rules::migratability::{Migratability, MigrationTargets, guest_migratability};
 use crate::rules::own_guest::move_guest_running_pitlane_first;
 use crate::rules::pending_moves::targets_planned_by_other_cases;
@@ -304,6 +305,7 @@ impl DeparturePlanner<'_> {
             Err(no_place) => return Ok(self.record_stuck_guest(no_place)),
         };
         self.plan.ha.insert(id, nodes.clone());
+        let candidates = nodes.clone();
         if let Some(predicted) = &self.predicted {
             let Some(to) = predicted.to.get(&id) else {
                 let why = predicted.stalls.get(&id).cloned();
@@ -312,22 +314,9 @@ impl DeparturePlanner<'_> {
             };
             nodes = [to.clone()].into();
         }
-        // HA does not check whether the node can run the guest, and would retry forever.
-        // If unknown, HA already moves the guest; otherwise the plan has waited for it.
-        if let Ok(detail) = view.guest_detail(id) {
-            let targets = MigrationTargets::for_drain(id, guest, detail, &leaving, view)?.with_ha_migration();
-            // Once HA is at work, the free space may already lack this guest's own copy.
-            let may_be_copying = view.ha_status()?.is_maintenance_requested(&leaving);
-            let refusal = |node: &NodeName| match targets.refusal_by_node(node) {
-                None if !may_be_copying => targets.find_full_storage_on(node),
-                refusal => refusal,
-            };
-            if let Some((node, obstacle)) = nodes.iter().find_map(|node| Some((node, refusal(node)?))) {
-                let why = format!("it may choose {node}, which is unfit ({})", obstacle.why);
-                let help =
-                    obstacle.specific_remedy().map(|help| format!("{help}; or keep it off {node} with an HA rule"));
-                return Ok(self.record_stuck_guest(HaWait::HaNoCandidate { guest: id, why, help }.into()));
-            }
+        let is_in_doubt = view.ha_rules()?.doubts.contains_key(&id);
+        if let Some(unfit) = find_unfit_ha_target(id, guest, if is_in_doubt { &candidates } else { &nodes }, view)? {
+            return Ok(self.record_stuck_guest(unfit.into()));
         }
         Ok(GuestDeparture::Ha(nodes))
     }

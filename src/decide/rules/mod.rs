@@ -10,6 +10,7 @@ pub(crate) mod disks;
 pub(crate) mod drain_plan;
 pub(crate) mod emptiness;
 pub(crate) mod ha;
+mod ha_targets;
 pub(crate) mod maintenance_route;
 pub(crate) mod migratability;
 pub(crate) mod migration_tasks;

@@ -10,6 +10,7 @@ pub mod directory;
 pub mod drive_setting;
 pub mod guest_settings;
 pub mod ha;
+pub mod ha_rules;
 pub mod identity;
 pub mod inventory;
 pub mod job_schedule;
@@ -37,9 +38,9 @@ pub use ceph::{
 pub use directory::{FileSystemUsage, StorageDirectory};
 pub use drive_setting::{DRIVE_KEY_PREFIXES, DriveSetting};
 pub use guest_settings::{ClassifiedSettings, SettingNeed, SettingNeedKind};
-pub use ha::{
-    AffinityKind, DatacenterOptions, HaNode, HaNodeState, HaResource, HaRules, HaScheduler, HaService, HaView, LrmMode,
-    NodeAffinity, ResourceAffinity,
+pub use ha::{HaNode, HaNodeState, HaService, HaView, LrmMode};
+pub use ha_rules::{
+    AffinityKind, DatacenterOptions, HaResource, HaRuleDoubt, HaRules, HaScheduler, NodeAffinity, ResourceAffinity,
 };
 pub use identity::GuestIdentity;
 pub use inventory::{

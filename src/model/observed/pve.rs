@@ -8,7 +8,8 @@ use std::time::Duration;
 pub use detail::GuestDetail;
 use serde::{Deserialize, Serialize};
 
-use super::ha::{HaRules, HaView};
+use super::ha::HaView;
+use super::ha_rules::HaRules;
 use super::maintenance_api::MaintenanceApiView;
 use super::token_expiry::TokenExpiryReading;
 use super::votes::CorosyncVotes;

@@ -54,6 +54,16 @@ pub enum HaWait {
         rule: String,
         text: String,
     },
+    /// HA's settings for the guests have a value that this version does not know.
+    HaValueUnknown {
+        guests: Vec<GuestId>,
+        what: String,
+    },
+    /// Proxmox's answers about the guests differ from what pitlane concludes from the rules.
+    HaRulesNotUnderstood {
+        guests: Vec<GuestId>,
+        why: String,
+    },
     HiddenGuests {
         guests: Vec<GuestId>,
     },
@@ -97,6 +107,14 @@ impl ToMessage for HaWait {
                 if guests.len() == 1 { "its" } else { "their" }
             ),
             Self::HaRuleBroken { rule, text } => message!("HA does not apply rule {rule}: {text}"),
+            Self::HaValueUnknown { guests, what } => {
+                message!("cannot tell what HA will do with {}: pitlane does not know {what}", name_guests(guests))
+            }
+            Self::HaRulesNotUnderstood { guests, why } => message!(
+                "HA's rules for {} are not understood, so every node must be able to take {}: {why}",
+                name_guests(guests),
+                it_or_them(guests)
+            ),
             Self::HiddenGuests { guests } => {
                 message!("HA manages {}, which the API token cannot list: there may be more", name_guests(guests))
             }
@@ -142,6 +160,10 @@ impl Reason for HaWait {
                 )
             }
             Self::HaRuleBroken { .. } => message!("change the HA rule, or make room on an allowed node"),
+            Self::HaValueUnknown { guests, .. } => {
+                message!("update pitlane, or migrate {} yourself before the drain", name_guests(guests))
+            }
+            Self::HaRulesNotUnderstood { .. } => message!("update pitlane, or report this with your HA rules"),
             Self::HiddenGuests { .. } => {
                 message!(
                     "give the token a role with VM.Audit on /vms, also on deeper paths; or take what is gone out of HA"
@@ -174,6 +196,8 @@ impl Reason for HaWait {
             | Self::HaGuestInError { .. }
             | Self::HaLocalDisks { .. }
             | Self::HaRuleBroken { .. }
+            | Self::HaValueUnknown { .. }
+            | Self::HaRulesNotUnderstood { .. }
             | Self::HiddenGuests { .. }
             | Self::AutoRebalance
             | Self::HaStuck { .. }
@@ -188,9 +212,11 @@ impl Reason for HaWait {
             | Self::HaGuestInError { guest, .. }
             | Self::HaStuck { guest, .. }
             | Self::HaFailbackCpuMismatch { guest, .. } => Some(guest.to_string()),
-            Self::HaFailbackOff { guests } | Self::HaLocalDisks { guests } | Self::HiddenGuests { guests } => {
-                Some(format!("{guests:?}"))
-            }
+            Self::HaFailbackOff { guests }
+            | Self::HaLocalDisks { guests }
+            | Self::HaValueUnknown { guests, .. }
+            | Self::HaRulesNotUnderstood { guests, .. }
+            | Self::HiddenGuests { guests } => Some(format!("{guests:?}")),
             Self::HaDead { who } => Some(who.clone()),
             Self::HaServicesStopped { node, .. } => Some(node.to_string()),
             Self::HaRuleBroken { rule, .. } => Some(rule.clone()),
@@ -208,7 +234,7 @@ impl Reason for HaWait {
             | Self::HaRuleBroken { .. } => {
                 "HA would not have moved its guests, and they would have been switched off with the node"
             }
-            Self::HaOverfills { .. } => HARM_OF_UNFIT_TARGET,
+            Self::HaOverfills { .. } | Self::HaValueUnknown { .. } => HARM_OF_UNFIT_TARGET,
             _ => return None,
         })
     }

@@ -62,7 +62,6 @@ pub(super) fn read_guest_detail(
             .map(|(node, why)| match why {
                 SimTargetObstacle::Storage(storage) => (node, format!("storage {storage} is not available there")),
                 SimTargetObstacle::Unmapped(keys) => (node, format!("device {} is not mapped there", keys.join(", "))),
-                SimTargetObstacle::Apart(other) => (node, format!("must not meet HA guest {other}")),
             })
             .collect(),
     };

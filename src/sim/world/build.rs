@@ -109,7 +109,9 @@ impl SimCluster {
         let ha = SimHaManager {
             resources: BTreeMap::new(),
             node_rules: Vec::new(),
+            avoid_rules: Vec::new(),
             guest_rules: Vec::new(),
+            doubts: BTreeMap::new(),
             broken: BTreeMap::new(),
             auto_rebalance: false,
             services: BTreeMap::new(),
@@ -328,6 +330,17 @@ impl SimClusterBuilder {
             rule: rule.into(),
             guests: guest_ids.iter().copied().map(GuestId).collect(),
             nodes: node_priorities.iter().map(|(node, class)| (NodeName::from(*node), *class)).collect(),
+            strict,
+        });
+        self
+    }
+
+    /// Adds an HA node affinity rule whose nodes are to be avoided.
+    pub fn with_avoiding_rule(mut self, rule: &str, guest_ids: &[u32], nodes: &[&str], strict: bool) -> Self {
+        self.world.ha.avoid_rules.push(NodeAffinity {
+            rule: rule.into(),
+            guests: guest_ids.iter().copied().map(GuestId).collect(),
+            nodes: nodes.iter().map(|node| (NodeName::from(*node), 0)).collect(),
             strict,
         });
         self

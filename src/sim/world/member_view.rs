@@ -160,16 +160,17 @@ impl SimCluster {
         }
     }
 
-    /// Returns the content of `/cluster/ha/resources` and `/cluster/ha/rules`.
+    /// Returns the content of `/cluster/ha/resources` and `/cluster/ha/rules`, transformed as the adapter does it.
     pub fn ha_rules(&self) -> HaRules {
-        HaRules {
+        let avoiding = self.ha.avoid_rules.iter().map(|rule| rule.clone().inverted(self.nodes.keys()));
+        let mut rules = HaRules {
             resources: self
                 .ha
                 .resources
                 .iter()
                 .map(|(id, r)| (*id, HaResource { requested: r.requested.clone(), failback: r.failback }))
                 .collect(),
-            nodes: self.ha.node_rules.clone(),
+            nodes: self.ha.node_rules.iter().cloned().chain(avoiding).collect(),
             guests: self.ha.guest_rules.clone(),
             broken: self.ha.broken.clone(),
             auto_rebalance: self.ha.auto_rebalance,
@@ -180,6 +181,11 @@ impl SimCluster {
                 workers: None,
                 bwlimit: None,
             },
-        }
+            doubts: self.ha.doubts.clone(),
+        };
+        rules.nodes.retain(|rule| !self.ha.broken.contains_key(&rule.rule));
+        rules.guests.retain(|rule| !self.ha.broken.contains_key(&rule.rule));
+        rules.extend_rules_to_partners();
+        rules
     }
 }

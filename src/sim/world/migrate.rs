@@ -5,6 +5,7 @@ use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::GuestKind;
 use serde::{Deserialize, Serialize};
 
+use super::ha::SimHaBlock;
 use super::migration_progress::{PREPARE_SECS, SimMigration, SimMigrationStage};
 use super::task::{SimTaskWork, TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimRefusal, SimRunState};
@@ -34,6 +35,7 @@ pub struct SimPreconditions {
     pub allowed: Vec<NodeName>,
     /// The nodes that are not allowed, each with the reason: a missing storage or mapping, or a negative affinity rule.
     pub not_allowed: Vec<(NodeName, SimTargetObstacle)>,
+    pub blocked_by_ha: Vec<(NodeName, Vec<SimHaBlock>)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +43,6 @@ pub enum SimTargetObstacle {
     Storage(String),
     /// The keys of the mapped resources that the node lacks, such as `hostpci0`.
     Unmapped(Vec<String>),
-    Apart(GuestId),
 }
 
 impl SimCluster {
@@ -198,14 +199,16 @@ impl SimCluster {
         for other in self.nodes.keys().filter(|n| *n != node) {
             let storage = g.storage_on.as_ref().filter(|(_, on)| !on.contains(other));
             let unmapped = self.device_keys_without_mapping(g, other);
+            let blocks = self.ha_blocks_of_migration(guest, other);
             if let (Some((storage, _)), GuestKind::Qemu) = (storage, g.kind) {
                 found.not_allowed.push((other.clone(), SimTargetObstacle::Storage(storage.clone())));
             } else if !unmapped.is_empty() {
                 found.not_allowed.push((other.clone(), SimTargetObstacle::Unmapped(unmapped)));
-            } else if let Some(conflicting) = self.ha.conflicting_guest_on(guest, other) {
-                found.not_allowed.push((other.clone(), SimTargetObstacle::Apart(conflicting)));
-            } else {
+            } else if blocks.is_empty() {
                 found.allowed.push(other.clone());
+            }
+            if !blocks.is_empty() {
+                found.blocked_by_ha.push((other.clone(), blocks));
             }
         }
         Ok(found)

@@ -144,6 +144,11 @@ impl SimNode {
         self.version.starts_with("8.")
     }
 
+    /// Returns whether the node runs this release of Proxmox VE, or a later one.
+    pub(crate) fn runs_at_least(&self, release: &[u32]) -> bool {
+        self.version.split('.').map_while(|number| number.parse::<u32>().ok()).ge(release.iter().copied())
+    }
+
     pub(crate) fn uptime_secs(&self, now: Time) -> u64 {
         // A running node never reports zero, which stands for missing statistics.
         if self.is_powered() { age_at(now, self.since).as_secs().max(1) } else { 0 }

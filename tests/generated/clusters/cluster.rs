@@ -143,6 +143,7 @@ fn could_exist(world: &SimCluster, rules: &Rules) -> bool {
     has_memory
         && has_servers
         && world.ha.node_rules.iter().flat_map(|rule| &rule.guests).all(|id| has_ha(*id))
+        && world.ha.avoid_rules.iter().flat_map(|rule| &rule.guests).all(|id| has_ha(*id))
         && world.ha.guest_rules.iter().flat_map(|rule| &rule.guests).all(|id| has_ha(*id))
         && world.guests.iter().all(|(id, guest)| {
             let revisions = &world.nodes[&guest.node].machine.revisions;

@@ -114,12 +114,19 @@ pub struct HaRuleRow {
     #[serde(default)]
     pub nodes: PerlList,
     pub strict: Option<PerlBool>,
-    /// For a resource affinity rule: `positive` keeps the guests together, and `negative` keeps them apart.
+    /// For a resource affinity rule: `positive` keeps the guests together, and `negative` keeps them apart. For a
+    /// node affinity rule: `negative` avoids the nodes, and the field may be missing.
     pub affinity: Option<PerlString>,
     pub disable: Option<PerlBool>,
     /// The rule's errors. Proxmox silently ignores a rule that has any.
     #[serde(default)]
     pub errors: PerlMap<TextOrList>,
+}
+
+impl HaRuleRow {
+    pub(crate) fn is_avoiding_nodes(&self) -> bool {
+        &*self.kind == "node-affinity" && self.affinity.as_deref() == Some("negative")
+    }
 }
 
 /// One message, or a list of messages.

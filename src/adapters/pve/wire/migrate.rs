@@ -26,6 +26,9 @@ pub struct PreconditionsResponse {
     /// Since 9.x: the node can migrate the firewall's connection tracking state.
     #[serde(rename = "has-dbus-vmstate")]
     pub has_dbus_vmstate: Option<PerlBool>,
+    /// Since 9.x, for a guest that HA manages: the resources that HA would migrate along.
+    #[serde(rename = "dependent-ha-resources")]
+    pub dependent_ha_resources: Option<PerlList>,
 }
 
 /// Why a node cannot be the migration target. If all lists are empty, it can.

@@ -1,10 +1,12 @@
 //! Checks that HA is working, that pitlane can put the node into HA maintenance, and that HA has a target for each of
 //! its guests.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{GuestDetail, HA_WORKER_SERVICE, HaNodeState, PowerState, ReplicationJob};
+use pitlane_model::observed::{
+    GuestDetail, HA_WORKER_SERVICE, HaNodeState, HaRuleDoubt, HaRules, PowerState, ReplicationJob,
+};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::rules::HelperSetup;
 use pitlane_model::text::words::format_count;
@@ -202,6 +204,7 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
             _ => {}
         }
     }
+    report_rules_in_doubt(here(), rules, &mut result);
     let away: Vec<GuestId> = planned.plan.ha.keys().copied().filter(|id| is_failback_disabled(*id, rules)).collect();
     if !away.is_empty() {
         result.add_warning(HaWait::HaFailbackOff { guests: away });
@@ -211,6 +214,28 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
         result.add_warning(HaWait::HaLocalDisks { guests: bound });
     }
     Ok(result)
+}
+
+/// Guests with the same doubt share one line.
+fn report_rules_in_doubt(guests: impl Iterator<Item = GuestId>, rules: &HaRules, result: &mut CheckResult) {
+    let mut guests_by_doubt: BTreeMap<&HaRuleDoubt, Vec<GuestId>> = BTreeMap::new();
+    for id in guests.filter(|id| !is_kept_off_by_ha(*id, rules)) {
+        if let Some(doubt) = rules.doubts.get(&id) {
+            guests_by_doubt.entry(doubt).or_default().push(id);
+        }
+    }
+
+    for (doubt, guests) in guests_by_doubt {
+        match doubt.clone() {
+            HaRuleDoubt::UnknownValue(what) => result.add_blocker(HaWait::HaValueUnknown { guests, what }),
+            HaRuleDoubt::Contradicted(why) => result.add_warning(HaWait::HaRulesNotUnderstood { guests, why }),
+        }
+    }
+}
+
+/// HA leaves such a guest on its node, whatever the rules say.
+fn is_kept_off_by_ha(guest: GuestId, rules: &HaRules) -> bool {
+    rules.resources.get(&guest).is_some_and(|resource| matches!(resource.requested.as_str(), "stopped" | "disabled"))
 }
 
 fn is_guest_stopped(context: &CheckContext, guest: GuestId) -> bool {

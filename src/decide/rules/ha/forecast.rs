@@ -68,20 +68,28 @@ mod tests {
         let some = |rng: &mut StdRng, at_most: usize| -> BTreeSet<GuestId> {
             (0..rng.random_range(2..=at_most)).map(|_| GuestId(ids[rng.random_range(0..ids.len())])).collect()
         };
+        for rule in ["together", "also-together"] {
+            if rng.random_bool(0.5) {
+                let guests = some(&mut rng, 3);
+                world.ha.guest_rules.push(ResourceAffinity { rule: rule.into(), guests, kind: AffinityKind::Together });
+            }
+        }
         if rng.random_bool(0.6) {
+            let guests = some(&mut rng, 3);
+            if guests.iter().any(|guest| !world.ha.guests_kept_together(*guest).is_disjoint(&guests)) {
+                world.ha.broken.insert("apart".into(), "it names two guests that are kept together".into());
+            }
+            world.ha.guest_rules.push(ResourceAffinity { rule: "apart".into(), guests, kind: AffinityKind::Apart });
+        }
+        if rng.random_bool(0.7) {
             let listed = (1..=nodes).filter(|_| rng.random_bool(0.5)).collect::<Vec<_>>();
-            world.ha.node_rules.push(NodeAffinity {
-                rule: "prefer".to_owned(),
+            let rules = if rng.random_bool(0.6) { &mut world.ha.node_rules } else { &mut world.ha.avoid_rules };
+            rules.push(NodeAffinity {
+                rule: "nodes".to_owned(),
                 guests: some(&mut rng, 4),
                 nodes: listed.into_iter().map(|n| (numbered_node_name(n), i64::from(n % 2))).collect(),
                 strict: rng.random_bool(0.5),
             });
-        }
-        for (rule, kind) in [("apart", AffinityKind::Apart), ("together", AffinityKind::Together)] {
-            if rng.random_bool(0.6) {
-                let rule = rule.to_owned();
-                world.ha.guest_rules.push(ResourceAffinity { rule, guests: some(&mut rng, 3), kind });
-            }
         }
         world
     }

@@ -2,13 +2,17 @@
 //! detect that in advance.
 
 mod forecast;
+mod partners;
 mod scheduler;
 
 use std::collections::BTreeSet;
 
 pub(crate) use forecast::{HaForecast, forecast_ha_moves};
+pub(crate) use partners::{find_partners_holding_guest, would_ha_return_guest_to};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{AffinityKind, ClusterSnapshot, GuestKind, HaNodeState, HaRules, HaView};
+use pitlane_model::observed::{
+    AffinityKind, ClusterSnapshot, GuestKind, HaNodeState, HaRules, HaView, ResourceAffinity,
+};
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::{HaWait, Wait};
 pub(crate) use scheduler::BasicScheduler;
@@ -71,22 +75,36 @@ pub(crate) fn candidate_nodes(
     ha: &HaView,
     rules: &HaRules,
 ) -> Result<BTreeSet<NodeName>, Wait> {
-    let no_candidate = |why: String| Wait::Ha(HaWait::HaNoCandidate { guest, why, help: None });
-    let mut open =
-        nodes_allowed_by_node_affinity(guest, &usable_nodes(leaving_node, cluster, ha), rules).map_err(no_candidate)?;
-    for rule in rules.guests.iter().filter(|rule| rule.kind == AffinityKind::Apart && rule.guests.contains(&guest)) {
-        // Proxmox silently ignores a rule that it has marked as broken.
-        if rules.broken.contains_key(&rule.rule) {
-            continue;
-        }
+    let usable = usable_nodes(leaving_node, cluster, ha);
+    let open = candidates_among(guest, &usable, ha, rules)
+        .map_err(|why| Wait::Ha(HaWait::HaNoCandidate { guest, why, help: None }))?;
+    Ok(open.into_iter().cloned().collect())
+}
+
+/// The usable nodes that the node affinity rule prefers, without those that hold a guest which this one is kept apart
+/// from.
+fn candidates_among<'a>(
+    guest: GuestId,
+    usable_nodes: &BTreeSet<&'a NodeName>,
+    ha: &HaView,
+    rules: &HaRules,
+) -> Result<BTreeSet<&'a NodeName>, String> {
+    let mut open = nodes_allowed_by_node_affinity(guest, usable_nodes, rules)?;
+    for rule in trusted_guest_rules(guest, AffinityKind::Apart, rules) {
         let others = rule.guests.iter().filter(|other| **other != guest);
         let taken: BTreeSet<&NodeName> = others.flat_map(|other| nodes_where_ha_counts_guest(*other, ha)).collect();
         open.retain(|node| !taken.contains(node));
         if open.is_empty() {
-            return Err(no_candidate(format!("rule {} keeps it apart from the guests on every node left", rule.rule)));
+            return Err(format!("rule {} keeps it apart from the guests on every node left", rule.rule));
         }
     }
-    Ok(open.into_iter().cloned().collect())
+    Ok(open)
+}
+
+/// No rule counts for a guest whose rules are in doubt, because HA may choose any node for it.
+fn trusted_guest_rules(guest: GuestId, kind: AffinityKind, rules: &HaRules) -> impl Iterator<Item = &ResourceAffinity> {
+    let is_trusted = !rules.doubts.contains_key(&guest);
+    rules.guest_rules_of(guest, kind).filter(move |_| is_trusted)
 }
 
 /// Whether HA would leave this guest on `node`. If its rules prefer another node, HA would move the guest away again.
@@ -122,10 +140,8 @@ fn usable_nodes<'a>(leaving_node: &NodeName, cluster: &'a ClusterSnapshot, ha: &
     cluster.nodes.keys().filter(is_usable).collect()
 }
 
-/// The usable nodes that HA's node affinity rules allow, regardless of what runs there.
-///
-/// Only the online nodes with a rule's highest priority count. A rule that is not strict falls back to other nodes only
-/// when none of its own is online, even if another node is free.
+/// The usable nodes that HA's node affinity rule allows, regardless of what runs there. If the guest's rules are in
+/// doubt, these are all usable nodes.
 ///
 /// # Errors
 /// There is no such node; the error says why.
@@ -134,19 +150,11 @@ pub(crate) fn nodes_allowed_by_node_affinity<'a>(
     usable_nodes: &BTreeSet<&'a NodeName>,
     rules: &HaRules,
 ) -> Result<BTreeSet<&'a NodeName>, String> {
-    let mut open = usable_nodes.clone();
-    for rule in rules.nodes.iter().filter(|rule| rule.guests.contains(&guest)) {
-        // Proxmox silently ignores a rule that it has marked as broken.
-        if rules.broken.contains_key(&rule.rule) {
-            continue;
-        }
-        match open.iter().filter_map(|node| rule.nodes.get(*node)).max() {
-            Some(best) => open.retain(|node| rule.nodes.get(*node) == Some(best)),
-            None if rule.strict => {
-                return Err(format!("rule {} allows only {}", rule.rule, format_list(rule.nodes.keys())));
-            }
-            None => {}
-        }
+    let rule = rules.node_rule_of(guest).filter(|_| !rules.doubts.contains_key(&guest));
+    let open = rule.map_or_else(|| usable_nodes.clone(), |rule| rule.preferred_nodes(usable_nodes));
+    match rule {
+        _ if !open.is_empty() => Ok(open),
+        Some(rule) if rule.strict => Err(format!("rule {} allows only {}", rule.rule, format_list(rule.nodes.keys()))),
+        _ => Err("no other node is online for HA".to_owned()),
     }
-    if open.is_empty() { Err("no other node is online for HA".to_owned()) } else { Ok(open) }
 }

@@ -1,14 +1,14 @@
 //! HA's `basic` scheduler. It counts guests and ignores memory, so it can silently overfill a node. It chooses in the
 //! same way for maintenance and after a node failure.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{AffinityKind, GuestKind, HaRules, HaScheduler, ResourceAffinity};
+use pitlane_model::observed::{AffinityKind, GuestKind, HaRules, HaScheduler};
 
 use super::forecast::HaForecast;
-use super::{ha_resource_id, nodes_allowed_by_node_affinity};
+use super::partners::node_with_most_partners;
+use super::{ha_resource_id, nodes_allowed_by_node_affinity, trusted_guest_rules};
 
 /// A model of HA's `basic` scheduler. It starts from where the running guests are before HA moves any of them.
 pub(crate) struct BasicScheduler<'a> {
@@ -88,7 +88,7 @@ impl<'a> ManagerCycle<'_, 'a> {
         guest: GuestId,
         mut candidates: BTreeSet<&'a NodeName>,
     ) -> Result<BTreeSet<&'a NodeName>, String> {
-        for rule in self.affinity_rules_for(guest, AffinityKind::Apart) {
+        for rule in trusted_guest_rules(guest, AffinityKind::Apart, self.scheduler.rules) {
             let others = || rule.guests.iter().filter(|other| **other != guest);
             candidates.retain(|node| !others().any(|other| self.nodes_of_guest(*other).contains(node)));
             if candidates.is_empty() {
@@ -104,30 +104,15 @@ impl<'a> ManagerCycle<'_, 'a> {
     /// Narrows `candidates` to the node that holds most of the guest's partners in "keep together" rules. If no
     /// candidate holds a partner, all remain.
     fn apply_together_rules(&self, guest: GuestId, candidates: BTreeSet<&'a NodeName>) -> BTreeSet<&'a NodeName> {
-        let mut partners: BTreeMap<&NodeName, usize> = BTreeMap::new();
-        let others = self.affinity_rules_for(guest, AffinityKind::Together).flat_map(|rule| &rule.guests);
-        let nodes =
-            others.filter(|other| **other != guest).filter_map(|other| self.nodes_of_guest(*other).last().copied());
-        for node in nodes.filter(|node| candidates.contains(node)) {
-            *partners.entry(node).or_default() += 1;
-        }
-        let most = partners.into_iter().min_by_key(|(node, count)| (Reverse(*count), *node));
-        most.map_or(candidates, |(node, _)| [node].into())
+        let partners = trusted_guest_rules(guest, AffinityKind::Together, self.scheduler.rules);
+        let others = partners.flat_map(|rule| &rule.guests).filter(|other| **other != guest);
+        let nodes = others.filter_map(|other| self.nodes_of_guest(*other).last().copied());
+        let most = node_with_most_partners(nodes.filter(|node| candidates.contains(node)));
+        most.map_or(candidates, |node| [node].into())
     }
 
     fn nodes_of_guest(&self, guest: GuestId) -> &[&'a NodeName] {
         let before = || self.scheduler.places.get(&guest).map_or(&[][..], Vec::as_slice);
         self.moved.get(&guest).map_or_else(before, std::slice::from_ref)
-    }
-
-    fn affinity_rules_for(
-        &self,
-        guest: GuestId,
-        kind: AffinityKind,
-    ) -> impl Iterator<Item = &'a ResourceAffinity> + use<'a> {
-        let rules = self.scheduler.rules;
-        rules.guests.iter().filter(move |rule| {
-            rule.kind == kind && rule.guests.contains(&guest) && !rules.broken.contains_key(&rule.rule)
-        })
     }
 }

@@ -110,7 +110,7 @@ pub(crate) fn guest_migratability(
 }
 
 /// Chooses the migration method for a running guest that HA does not manage and nothing binds to its node.
-fn choose_move_method(kind: GuestKind, detail: &GuestDetail) -> MoveMethod {
+pub(super) fn choose_move_method(kind: GuestKind, detail: &GuestDetail) -> MoveMethod {
     let copies = detail.volumes_to_copy_with_bytes().next().is_some();
     match kind {
         GuestKind::Lxc if copies => MoveMethod::RestartWithDisks,

@@ -300,10 +300,7 @@ impl LivePlanInput {
     /// The nodes on which HA could restart the guest after a node failure. `None` means all, as with a rule that is not
     /// strict.
     fn ha_restart_nodes(&self, id: GuestId, guest: &Guest, rules: &HaRules) -> Option<Vec<NodeIndex>> {
-        let strict = |rule: &&pitlane_model::observed::NodeAffinity| {
-            rule.strict && rule.guests.contains(&id) && !rules.broken.contains_key(&rule.rule)
-        };
-        let rule = rules.nodes.iter().find(strict).filter(|_| guest.ha)?;
+        let rule = rules.node_rule_of(id).filter(|rule| rule.strict && guest.ha)?;
         Some(self.sorted_node_indices(rule.nodes.keys()))
     }
 
@@ -322,7 +319,7 @@ impl LivePlanInput {
     }
 
     fn add_affinity_rules(&mut self, rules: &HaRules) {
-        for rule in rules.guests.iter().filter(|rule| !rules.broken.contains_key(&rule.rule)) {
+        for rule in &rules.guests {
             let guests: Vec<GuestIndex> = rule.guests.iter().filter_map(|id| self.guest_index(*id)).collect();
             let kind = match rule.kind {
                 AffinityKind::Together => PlannerAffinityKind::Together,

@@ -58,7 +58,7 @@ fn a_refusal_names_the_storage_that_is_missing_or_too_full() {
 /// HA restarts a guest only where a strict rule allows it, so only those nodes count for N+1.
 #[test]
 fn a_guest_bound_by_a_strict_rule_starts_again_only_there() {
-    let restarts = |strict, ha, broken: bool| {
+    let restarts = |strict, ha| {
         let (request, mut seen) = drain_request(MoveMethod::Live);
         change_snapshots(&mut seen, |snapshot| snapshot.guests.get_mut(&GUEST).map_or((), |guest| guest.ha = ha));
         let rule = NodeAffinity {
@@ -67,8 +67,7 @@ fn a_guest_bound_by_a_strict_rule_starts_again_only_there() {
             nodes: [("pve2".into(), 0), ("pve4".into(), 0)].into(),
             strict,
         };
-        let broken = broken.then(|| ("near".to_owned(), "no".to_owned())).into_iter().collect();
-        let known = HaRules { nodes: vec![rule], broken, ..HaRules::default() };
+        let known = HaRules { nodes: vec![rule], ..HaRules::default() };
         seen.pve.ha_rules = Seen::known(known, secs_after_noon(NOW));
         let state = StoredState::default();
         let rules = test_rules();
@@ -76,8 +75,7 @@ fn a_guest_bound_by_a_strict_rule_starts_again_only_there() {
             LivePlanInput::from_request(&request, &DecisionView::new(&state, &seen, &rules)).expect("all is seen");
         live.placing.guests[0].restarts.clone()
     };
-    assert_eq!(restarts(true, true, false), Some(vec![1, 3]));
-    assert_eq!(restarts(false, true, false), None, "only a wish: anywhere, when none of them is there");
-    assert_eq!(restarts(true, false, false), None, "HA does not know it");
-    assert_eq!(restarts(true, true, true), None, "a rule that is broken binds nobody");
+    assert_eq!(restarts(true, true), Some(vec![1, 3]));
+    assert_eq!(restarts(false, true), None, "only a wish: anywhere, when none of them is there");
+    assert_eq!(restarts(true, false), None, "HA does not know it");
 }

@@ -11,6 +11,7 @@ use super::json_object;
 use crate::http::call::{CallResult, SimApiCall};
 use crate::http::response::SimResponse;
 use crate::http::tokens::PITLANE_TOKEN_ID;
+use crate::world::ha::SimHaBlock;
 use crate::world::migrate::{SimMigrateCall, SimPreconditions, SimTargetObstacle};
 use crate::world::task::{TaskEndAction, TimedTask};
 use crate::world::{SimActor, SimRefusal, SimRunState};
@@ -49,7 +50,7 @@ impl SimApiCall<'_> {
         let found = self.world.migration_preconditions(self.via, self.executing_node, id)?;
         Ok(SimResponse::from_data(match kind {
             GuestKind::Qemu => self.qemu_preconditions_json(id, &found),
-            GuestKind::Lxc => self.lxc_preconditions_json(&found),
+            GuestKind::Lxc => self.lxc_preconditions_json(id, &found),
         }))
     }
 
@@ -63,10 +64,10 @@ impl SimApiCall<'_> {
             let why = match why {
                 SimTargetObstacle::Storage(storage) => json!({ "unavailable_storages": [storage] }),
                 SimTargetObstacle::Unmapped(keys) => json!({ "unavailable-resources": keys }),
-                SimTargetObstacle::Apart(conflicting) => self.blocking_resource_json(*conflicting),
             };
             (node.to_string(), why)
         }));
+        self.add_ha_blocks(&mut obstacles, id, checks);
         let disks = guest.map(|guest| self.local_disk_rows(guest)).unwrap_or_default();
         let devices = guest.iter().flat_map(|guest| {
             let passed_through = guest.devices.iter().map(|device| device_config_key(device).to_owned());
@@ -87,29 +88,39 @@ impl SimApiCall<'_> {
             return preconditions;
         }
         preconditions["has-dbus-vmstate"] = json!(1);
-        if self.world.ha.is_managed(id) {
-            preconditions["dependent-ha-resources"] = json!([]);
+        self.with_ha_partners(preconditions, id)
+    }
+
+    fn lxc_preconditions_json(&self, id: GuestId, checks: &SimPreconditions) -> Value {
+        // For a container, Proxmox does not check the storages. It lists a node only if HA's rules block it.
+        let mut blocked = Map::new();
+        self.add_ha_blocks(&mut blocked, id, checks);
+        let preconditions = json!({
+            "running": u8::from(checks.running), "allowed-nodes": checks.allowed, "not-allowed-nodes": blocked,
+        });
+        self.with_ha_partners(preconditions, id)
+    }
+
+    fn add_ha_blocks(&self, obstacles: &mut Map<String, Value>, id: GuestId, checks: &SimPreconditions) {
+        for (node, blocks) in &checks.blocked_by_ha {
+            let rows = blocks.iter().map(|block| match block {
+                SimHaBlock::NodeRule => json!({ "sid": self.world.ha_service_id(id), "cause": "node-affinity" }),
+                SimHaBlock::Apart(other) => {
+                    json!({ "sid": self.world.ha_service_id(*other), "cause": "resource-affinity" })
+                }
+            });
+            obstacles.entry(node.to_string()).or_insert_with(|| json!({}))["blocking-ha-resources"] = rows.collect();
+        }
+    }
+
+    fn with_ha_partners(&self, mut preconditions: Value, id: GuestId) -> Value {
+        let ha = &self.world.ha;
+        if ha.is_managed(id) {
+            let partners = ha.guests_kept_together(id).into_iter().filter(|partner| ha.is_managed(*partner));
+            preconditions["dependent-ha-resources"] =
+                partners.map(|partner| self.world.ha_service_id(partner)).collect();
         }
         preconditions
-    }
-
-    fn lxc_preconditions_json(&self, checks: &SimPreconditions) -> Value {
-        // For a container, Proxmox does not check the storages. It lists a node as blocked only if an anti-affinity
-        // rule excludes it.
-        let blocked = checks.not_allowed.iter().filter_map(|(node, why)| match why {
-            SimTargetObstacle::Apart(conflicting) => {
-                Some((node.to_string(), self.blocking_resource_json(*conflicting)))
-            }
-            SimTargetObstacle::Storage(_) | SimTargetObstacle::Unmapped(_) => None,
-        });
-        json!({
-            "running": u8::from(checks.running), "allowed-nodes": checks.allowed,
-            "not-allowed-nodes": blocked.collect::<Map<String, Value>>(),
-        })
-    }
-
-    fn blocking_resource_json(&self, conflicting_guest: GuestId) -> Value {
-        json!({ "blocking-ha-resources": [{ "sid": self.world.ha_service_id(conflicting_guest), "cause": "resource-affinity" }] })
     }
 
     pub(crate) fn migrate_guest(&mut self, kind: GuestKind) -> CallResult {

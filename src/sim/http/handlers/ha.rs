@@ -188,10 +188,12 @@ impl SimApiCall<'_> {
         let sids = |guests: &mut dyn Iterator<Item = &GuestId>| {
             guests.map(|guest| self.world.ha_service_id(*guest)).collect::<Vec<_>>().join(",")
         };
-        let nodes = ha.node_rules.iter().filter(|_| !self.has_ha_groups()).map(|rule| {
+        let preferring = ha.node_rules.iter().filter(|_| !self.has_ha_groups()).map(|rule| (rule, "positive"));
+        let avoiding = ha.avoid_rules.iter().map(|rule| (rule, "negative"));
+        let nodes = preferring.chain(avoiding).map(|(rule, affinity)| {
             json!({
                 "rule": rule.rule, "type": "node-affinity", "resources": sids(&mut rule.guests.iter()),
-                "nodes": format_nodes_with_priorities(rule), "strict": u8::from(rule.strict),
+                "nodes": format_nodes_with_priorities(rule), "strict": u8::from(rule.strict), "affinity": affinity,
             })
         });
         let guests = ha.guest_rules.iter().map(|rule| {

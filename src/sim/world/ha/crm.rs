@@ -98,12 +98,21 @@ impl SimCluster {
         if !online {
             return Some(format!("crm command error - node not online: migrate {guest} {target}"));
         }
-        let conflicting = self.ha.conflicting_guest_on(guest, target);
-        let service = self.ha.services.get_mut(&guest)?;
-        if service.state == SimHaServiceState::Error || conflicting.is_some() {
+        let is_blocked = !self.ha_blocks_of_migration(guest, target).is_empty();
+        if self.ha.services.get(&guest)?.state == SimHaServiceState::Error || is_blocked {
             return Some(format!("crm command error: migrate {guest} {target}"));
         }
-        service.command = Some(target.clone());
+        // The guest's running partners migrate along.
+        let mut moving = self.ha.guests_kept_together(guest);
+        moving.retain(|partner| {
+            let service = self.ha.services.get(partner).filter(|_| self.ha.is_managed(*partner));
+            let running = service.filter(|service| service.state != SimHaServiceState::Stopped);
+            running.is_some_and(|service| &service.node != target && service.target.as_ref() != Some(target))
+        });
+        moving.insert(guest);
+        for (_, service) in self.ha.services.iter_mut().filter(|(id, _)| moving.contains(id)) {
+            service.command = Some(target.clone());
+        }
         None
     }
 

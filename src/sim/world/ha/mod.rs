@@ -11,14 +11,16 @@ mod crm;
 mod failed_starts;
 mod lrm;
 mod maintenance_call;
+mod rules;
 
 use std::collections::{BTreeMap, VecDeque};
 
 use jiff::SignedDuration;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
-use pitlane_model::observed::{AffinityKind, GuestKind, HaNodeState, LrmMode, NodeAffinity, ResourceAffinity};
+use pitlane_model::observed::{GuestKind, HaNodeState, HaRuleDoubt, LrmMode, NodeAffinity, ResourceAffinity};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::time::Time;
+pub use rules::SimHaBlock;
 
 use super::migrate::SimMigrateCall;
 use super::task::{TaskEndAction, TimedTask};
@@ -28,9 +30,15 @@ use super::{SimActor, SimCluster, SimRefusal};
 pub struct SimHaManager {
     pub resources: BTreeMap<GuestId, SimHaResource>,
     pub node_rules: Vec<NodeAffinity>,
+    /// The node affinity rules whose nodes are to be avoided.
+    #[serde(default)]
+    pub avoid_rules: Vec<NodeAffinity>,
     pub guest_rules: Vec<ResourceAffinity>,
     /// The error message of each broken rule. HA does not apply these rules.
     pub broken: BTreeMap<String, String>,
+    /// What the adapter would report if Proxmox had changed its rules. HA itself does not read this.
+    #[serde(default)]
+    pub doubts: BTreeMap<GuestId, HaRuleDoubt>,
     pub auto_rebalance: bool,
     pub services: BTreeMap<GuestId, SimHaService>,
     pub nodes: BTreeMap<NodeName, SimHaNode>,
@@ -157,18 +165,6 @@ impl SimHaManager {
         queued.unwrap_or(seen)
     }
 
-    /// Returns a guest on `node` that a negative affinity rule keeps apart from `guest`.
-    pub(crate) fn conflicting_guest_on(&self, guest: GuestId, node: &NodeName) -> Option<GuestId> {
-        self.guest_rules
-            .iter()
-            .filter(|r| {
-                r.kind == AffinityKind::Apart && r.guests.contains(&guest) && !self.broken.contains_key(&r.rule)
-            })
-            .flat_map(|r| &r.guests)
-            .copied()
-            .find(|other| *other != guest && self.services.get(other).is_some_and(|s| &s.node == node))
-    }
-
     pub(super) fn request_guest_state(&mut self, guest: GuestId, state: &'static str, now: Time) {
         // The resource's requested state changes about 7 s after the API call that starts or shuts down the guest.
         if let Some(resource) = self.resources.get_mut(&guest) {
@@ -232,13 +228,15 @@ impl SimCluster {
     /// Starts an `hamigrate` task, which only queues a command and ends "OK" within seconds.
     pub(super) fn queue_ha_migration(&mut self, actor: SimActor, call: &SimMigrateCall) -> Upid {
         let id = call.guest;
-        if let Some(conflicting) = self.ha.conflicting_guest_on(id, &call.target) {
-            let text = format!(
-                "cannot migrate resource '{}' to node '{}': resource '{}' is on target in negative affinity",
-                self.ha_service_id(id),
-                call.target,
-                self.ha_service_id(conflicting)
-            );
+        if let Some(block) = self.ha_blocks_of_migration(id, &call.target).first() {
+            let resource = self.ha_service_id(id);
+            let cause = match block {
+                SimHaBlock::NodeRule => format!("resource '{resource}' is not allowed on target"),
+                SimHaBlock::Apart(other) => {
+                    format!("resource '{}' is on target in negative affinity", self.ha_service_id(*other))
+                }
+            };
+            let text = format!("cannot migrate resource '{resource}' to node '{}': {cause}", call.target);
             let short_task = TimedTask { kind: "hamigrate", secs: 1, status: &text, then: TaskEndAction::Nothing };
             return self.start_timed_task(actor, &call.node, Some(id), short_task);
         }

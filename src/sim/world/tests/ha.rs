@@ -121,16 +121,33 @@ fn a_commanded_migration_runs_as_a_second_task_and_sets_no_maintenance_node() {
     assert_eq!(ha_service(&world, 101).maintenance_node, None);
 }
 
-#[test]
-fn a_preference_pulls_a_moved_guest_straight_back() {
+fn cluster_with_preference(release: &str) -> SimCluster {
     let mut world = SimCluster::builder(3)
         .with_vm(101, "pve1")
         .with_ha_guests(&[101])
         .with_node_affinity_rule("r", &[101], &[("pve1", 2), ("pve2", 1)], false)
         .build();
+    world.nodes.values_mut().for_each(|node| node.version = release.to_owned());
+    world
+}
+
+#[test]
+fn before_9_2_a_preference_pulls_a_moved_guest_straight_back() {
+    let mut world = cluster_with_preference("9.1.7");
     migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
     advance_and_count_secs_until(&mut world, 60, |w| node_of_guest(w, 101) == "pve2");
     advance_and_count_secs_until(&mut world, 60, |w| node_of_guest(w, 101) == "pve1");
+}
+
+#[test]
+fn a_preference_blocks_a_migration_by_hand_but_not_maintenance() {
+    let mut world = cluster_with_preference("9.2.11");
+    let upid = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
+    world.advance_secs(60);
+    assert!(task_status(&world, &upid).contains("not allowed on target"));
+
+    switch_maintenance(&mut world, "pve1", OnOff::On);
+    advance_and_count_secs_until(&mut world, 120, |w| node_of_guest(w, 101) == "pve2");
 }
 
 #[test]

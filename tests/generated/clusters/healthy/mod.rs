@@ -2,6 +2,7 @@
 //! drain and return, a rolling update, or the recovery of a dead node. People only approve and repair.
 
 mod events;
+mod ha_rules;
 mod judge;
 mod site;
 

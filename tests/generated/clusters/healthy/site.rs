@@ -3,6 +3,7 @@
 use super::super::cluster::GeneratedCluster;
 use super::Work;
 use super::events::HARMLESS_EVENTS;
+use super::ha_rules::draw_ha_rules;
 use crate::random::RandomStream;
 
 /// What the system, pitlane's default reserve and an uneven packing take of each node's memory.
@@ -43,6 +44,7 @@ pub(super) fn draw_healthy_cluster(seed: u64) -> GeneratedCluster {
     header.extend(site.nodes.iter().map(|node| format!("node {node} threads {threads}\n")));
     let share_gib = (node_gib - UNUSABLE_GIB) * (count - 1) / count;
     let mut lines = site.draw_guests(share_gib, threads, &mut rng);
+    lines.extend(draw_ha_rules(&site, &mut seed_rng.stream("HA rules")));
     for (name, event) in HARMLESS_EVENTS {
         lines.extend(seed_rng.feature(name, EVENT_PERCENT).and_then(|mut stream| event(&site, &mut stream)));
     }

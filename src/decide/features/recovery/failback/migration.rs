@@ -188,8 +188,8 @@ impl<'a> ReturningGuest<'a> {
 
     /// The guests that HA would move along have not passed the gate.
     fn find_rule_with_companions(&self) -> Option<&String> {
-        let mut together = self.ha_rules()?.guests.iter().filter(|rule| rule.kind == AffinityKind::Together);
-        together.find(|rule| self.listed.ha && rule.guests.contains(&self.current.guest)).map(|rule| &rule.rule)
+        let mut together = self.ha_rules()?.guest_rules_of(self.current.guest, AffinityKind::Together);
+        together.next().filter(|_| self.listed.ha).map(|rule| &rule.rule)
     }
 
     /// The drive on the original node that has the name which the migration needs for the guest's current one.

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::HaRules;
+use pitlane_model::observed::{HaRuleDoubt, HaRules};
 use pitlane_model::recovery::GuestRecoveryInfo;
 use pitlane_model::time::Time;
 
@@ -109,6 +109,11 @@ pub(crate) fn find_ha_start_obstacles(
         unmet(format!("HA may choose {node} first, but {}", why.reason), remedy, false)
     }));
     all.extend(capacity.possible_start_obstacles(&needs, fit));
+    if let Some(HaRuleDoubt::UnknownValue(what)) =
+        capacity.ha.rules.and_then(|rules| rules.doubts.get(&recovery_info.guest))
+    {
+        all.push(unmet(format!("pitlane does not know {what}"), "update pitlane", false));
+    }
     if capacity.ha.rules.is_none() {
         let remedy = "give the token Sys.Audit on /, or wait for the next reading";
         all.push(unmet("HA's rules could not be read".to_owned(), remedy, false));

@@ -1,6 +1,7 @@
 //! Returns HA guests to their home nodes. HA does this itself when maintenance ends, but after two successive
 //! maintenances it remembers only the last node. So pitlane records the home nodes, and requests the migration of a
-//! guest that is not back after a while.
+//! guest that is not back after a while. For guests that are kept together it does so at once, because HA never moves
+//! them back.
 //!
 //! HA's settings are respected: a guest without failback stays where HA put it, as the plan warned.
 
@@ -10,6 +11,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::ReturnEvent;
 use pitlane_model::observed::{Guest, HA_WORKER_SERVICE, HaNodeState};
 use pitlane_model::owed::{GuestDebt, GuestLocation, NodeRecheck};
+use pitlane_model::plan::MoveMethod;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{GuestWait, HaWait, Wait};
@@ -18,7 +20,7 @@ use super::cpu_compatibility::why_home_node_is_incompatible;
 use super::failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, try_start_return_migration};
 use super::failed_returns::why_requests_keep_failing;
 use super::home_storages::wait_for_storages;
-use super::starts::{must_wait_for_first_of_kind, must_wait_for_first_vm};
+use super::starts::{is_being_sent_home, must_wait_for_first_of_kind, must_wait_for_first_vm};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::ensure_no_arrival_failed;
 use crate::features::cases::effects::guest_health::resume_if_frozen;
@@ -27,7 +29,8 @@ use crate::features::cases::effects::moves::guest::{
 };
 use crate::features::preflight::wait_reason_for_locked_guest;
 use crate::rules::ha::{
-    commands_to_clear_ha_error, ha_lets_guest_stay, is_failback_disabled, is_moved_by_ha, is_waiting_for_recovery_node,
+    commands_to_clear_ha_error, find_partners_holding_guest, ha_lets_guest_stay, is_failback_disabled, is_moved_by_ha,
+    is_waiting_for_recovery_node, would_ha_return_guest_to,
 };
 use crate::rules::migratability::failback_method;
 use crate::view::Reading;
@@ -105,7 +108,12 @@ pub(super) fn return_ha_guest(
         return Ok(());
     }
     // HA keeps the home node in `maintenance_node` until it starts the move, and then in `target`.
-    let brings = service.is_some_and(|s| [&s.maintenance_node, &s.target].contains(&&Some(debt.home.clone())));
+    let rules = context.view.ha_rules()?;
+    let brings = service.is_some_and(|service| {
+        let remembers_home = service.maintenance_node.as_ref() == Some(&debt.home);
+        service.target.as_ref() == Some(&debt.home)
+            || (remembers_home && would_ha_return_guest_to(id, &debt.home, ha, rules))
+    });
     // The first turn only starts the clock, because HA gets the chance to move the guest itself.
     let GuestLocation::Returning { since, .. } = debt.at else {
         if brings {
@@ -122,8 +130,20 @@ pub(super) fn return_ha_guest(
     if age_at(now, since) >= within {
         ensure_ha_worker_runs(context, &guest.node)?;
     }
-    let patience = if brings || will_ha_move_guest_back(context, id, &guest.node)? { within } else { TWO_HA_CYCLES };
+    let online = ha.nodes.get(&debt.home).is_some_and(|node| node.state == HaNodeState::Online);
+    let partners = find_partners_holding_guest(id, &debt.home, ha, rules);
+    let patience = if !partners.is_empty() {
+        if online { Duration::ZERO } else { within }
+    } else if brings || will_ha_move_guest_back(context, id, &guest.node)? {
+        within
+    } else {
+        TWO_HA_CYCLES
+    };
     if moving_now || !is_unlocked(guest) || age_at(now, since) < patience || is_home_being_rechecked(context, debt) {
+        return Ok(());
+    }
+    // One request moves all partners.
+    if partners.iter().any(|partner| is_return_requested(context, *partner)) {
         return Ok(());
     }
     if let Some(why) = why_requests_keep_failing(context, id) {
@@ -140,22 +160,18 @@ pub(super) fn return_ha_guest(
     if must_wait_for_first_vm(context, debt, progress) || must_wait_for_first_of_kind(context, id, debt) {
         return Ok(());
     }
-    wait_for_storages(context, id, guest, debt)?;
-    let how =
-        match failback_method(id, guest, context.view.guest_detail(id)?, &debt.home, &context.case.node, context.view)?
-        {
-            Ok(how) => how,
-            Err(no) => {
-                give_up_return(context, id, debt, &guest.node, &no.why);
-                return Ok(());
-            }
-        };
-    if let Some(why) = why_home_node_is_incompatible(context, id, guest, debt)? {
+    let how = match find_return_method(context, id, guest, debt)? {
+        Ok(how) => how,
+        Err(why) => {
+            give_up_return(context, id, debt, &guest.node, &why);
+            return Ok(());
+        }
+    };
+    if let Some(why) = why_partner_cannot_come_along(context, &partners, &debt.home)? {
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
-    let online = ha.nodes.get(&debt.home).is_some_and(|node| node.state == HaNodeState::Online);
-    if online && !ha_lets_guest_stay(id, &debt.home, context.view.cluster()?, ha, context.view.ha_rules()?) {
+    if online && !ha_lets_guest_stay(id, &debt.home, context.view.cluster()?, ha, rules) {
         // HA's rules do not allow the guest on its home node at the moment. The cause may be another guest that is
         // about to leave that node, so wait before giving up.
         if age_at(now, since) >= within {
@@ -165,6 +181,50 @@ pub(super) fn return_ha_guest(
     }
     try_start_return_migration(context, id, guest, debt, how, within);
     context.ensure_not_refused(&key)
+}
+
+/// How the guest migrates to its home node, or why it cannot.
+fn find_return_method(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<Result<MoveMethod, String>, Wait> {
+    wait_for_storages(context, id, guest, debt)?;
+    let view = context.view;
+    Ok(match failback_method(id, guest, view.guest_detail(id)?, &debt.home, &context.case.node, view)? {
+        Ok(how) => why_home_node_is_incompatible(context, id, guest, debt)?.map_or(Ok(how), Err),
+        Err(obstacle) => Err(obstacle.why),
+    })
+}
+
+fn is_return_requested(context: &CaseContext, id: GuestId) -> bool {
+    context.case.owed.guests.get(&id).is_some_and(|debt| is_being_sent_home(context, id, debt))
+}
+
+/// HA migrates a guest's partners along with it and checks nothing, so each must be due and able to return.
+fn why_partner_cannot_come_along(
+    context: &mut CaseContext,
+    partners: &[GuestId],
+    home: &NodeName,
+) -> Result<Option<String>, Wait> {
+    let view = context.view;
+    for id in partners.iter().copied() {
+        let guest = view.listed_guest(id)?;
+        let owed = context.case.owed.guests_to_return().find(|(other, debt)| *other == id && &debt.home == home);
+        let why = match owed.map(|(_, debt)| debt.clone()) {
+            _ if is_failback_disabled(id, view.ha_rules()?) => Some("whose failback is off".to_owned()),
+            None => Some(format!("which stays on {}", guest.node)),
+            Some(debt) => match find_return_method(context, id, guest, &debt)? {
+                Ok(_) => None,
+                Err(why) => Some(format!("which cannot return: {why}")),
+            },
+        };
+        if let Some(why) = why {
+            return Ok(Some(format!("HA keeps it together with guest {id}, {why}")));
+        }
+    }
+    Ok(None)
 }
 
 /// The worker on a guest's node carries out its migration. Without it, HA lists the guest as migrating for ever.
@@ -202,7 +262,11 @@ pub(super) fn will_ha_move_guest_back(
         return Ok(false);
     };
     let open = node.state == HaNodeState::Online && !node.maintenance_requested;
-    Ok(open && name != current_node && !is_failback_disabled(id, context.view.ha_rules()?))
+    if !open || name == current_node {
+        return Ok(false);
+    }
+    let rules = context.view.ha_rules()?;
+    Ok(!is_failback_disabled(id, rules) && would_ha_return_guest_to(id, name, ha, rules))
 }
 
 /// Whether the case's node has failed during the return, and has to pass its health checks again before it gets guests.

@@ -110,7 +110,7 @@ pub(super) fn must_wait_for_first_of_kind(context: &CaseContext, id: GuestId, de
         && !alike().any(|(id, other)| has_returned_unharmed(context, *id, other))
 }
 
-fn is_being_sent_home(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+pub(super) fn is_being_sent_home(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
     let GuestLocation::Returning { since, .. } = debt.at else { return false };
     // A step of this turn is not among the attempts yet.
     since == context.view.now || context.was_tried_in_phase(&StepKey::Return(id))
