@@ -179,11 +179,13 @@ pub struct BackupChecks {
     pub excess_privileges: BTreeMap<String, Vec<String>>,
 }
 
-/// What Proxmox says about the token's expiry and about HA maintenance through its API.
+/// What Proxmox says about the token's expiry and about HA maintenance through its API, and what is new in it.
 pub struct ProxmoxApiChecks {
     pub token_expiry: Result<Option<TokenExpiry>, PortError>,
     /// Empty unless `proxmox.maintenance_api` is set.
     pub maintenance_calls: BTreeMap<NodeName, Result<MaintenanceCallSupport, PortError>>,
+    /// The fields and types that Proxmox lists and this version does not know, as phrases.
+    pub unknown_fields: BTreeSet<String>,
 }
 
 /// A command's result, as text and as JSON.

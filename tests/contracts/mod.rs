@@ -42,6 +42,7 @@ mod pve_discovery;
 mod pve_disk_calls;
 mod pve_disks;
 mod pve_fleet;
+mod pve_known_fields;
 mod pve_loopback;
 mod pve_reads;
 mod pve_recordings;

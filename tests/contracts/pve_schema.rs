@@ -13,12 +13,12 @@ fn calls_of_version_9_2() -> Vec<UntypedCall> {
     calls
 }
 
-/// The excerpt of the schema lacks SDN. If Proxmox refuses those calls, pitlane works without them.
+/// The excerpt of the schema lacks the calls that read SDN. If Proxmox refuses them, pitlane works without them.
 fn calls_without_sdn(version: PveMajorVersion) -> Vec<UntypedCall> {
     example_calls(version).into_iter().filter(|call| !call.name.starts_with("sdn_")).collect()
 }
 
-fn schema_methods() -> Vec<Value> {
+pub fn schema_methods() -> Vec<Value> {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/data/pve/schema.json");
     let mut schema: Value = serde_json::from_slice(&fs::read(path).expect("the schema")).expect("JSON");
     serde_json::from_value(schema["methods"].take()).expect("a list of methods")

@@ -27,6 +27,7 @@ pub mod ha_rules;
 pub mod https;
 mod identity;
 mod inventory;
+pub mod known_fields;
 mod layout;
 mod maintenance;
 pub mod manager;

@@ -9,9 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::{StreamExt, future::join_all, stream};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::locks::MutexExt;
-use pitlane_model::observed::{
-    ClusterSnapshot, Guest, GuestDetail, GuestLiveState, NodeDetail, PveView, ReplicationJob,
-};
+use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, GuestLiveState, NodeDetail, PveView};
 use pitlane_model::seen::{PortError, Seen};
 use tokio::sync::OnceCell;
 
@@ -23,7 +21,7 @@ use super::{
     ha_rules::HaRestrictions,
     observe::{ObservationReader, TimedReading},
     replication_rows,
-    wire::PreconditionsResponse,
+    wire::{PreconditionsResponse, ReplicationJobRow},
 };
 
 /// How many guests are read concurrently. The two call slots per node are the real limit.
@@ -36,7 +34,7 @@ const TASKS_MAX: u32 = 100;
 pub(super) type LiveStatesByNode = BTreeMap<NodeName, Result<BTreeMap<GuestId, GuestLiveState>, PortError>>;
 
 /// Each node's replication jobs. They are read at most once per observation, and only if a guest there has local disks.
-type ReplicationJobCache = BTreeMap<NodeName, OnceCell<Result<Vec<ReplicationJob>, PortError>>>;
+type ReplicationJobCache = BTreeMap<NodeName, OnceCell<Result<Vec<ReplicationJobRow>, PortError>>>;
 
 /// A guest's details, and what its preconditions say about HA's rules.
 type GuestReading = (Seen<GuestDetail>, Option<HaRestrictions>);
@@ -205,15 +203,15 @@ impl ObservationReader<'_> {
                 .await
                 .as_ref()
                 .map_err(PortError::clone)?;
-            detail.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();
+            detail.replicas = replication_rows::replicas_of_guest(id, jobs)?;
         }
         let restrictions = preconditions.and_then(|found| HaRestrictions::from_preconditions(id, &guest.node, &found));
         Ok(((detail, restrictions), at))
     }
 
-    async fn read_replication_jobs(&self, node: &NodeName) -> Result<Vec<ReplicationJob>, PortError> {
+    async fn read_replication_jobs(&self, node: &NodeName) -> Result<Vec<ReplicationJobRow>, PortError> {
         match self.call_before_deadline(calls::replication_jobs(node.as_str()), &self.route).await {
-            Ok(answer) => Ok(replication_rows::replicas_from_rows(&answer.value)),
+            Ok(answer) => Ok(answer.value),
             Err(PveError::NotImplemented { .. }) => Ok(Vec::new()),
             Err(e) => Err(e.into()),
         }

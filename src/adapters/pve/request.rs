@@ -71,6 +71,12 @@ impl<T> PveCall<T> {
         }
     }
 
+    /// The same request, with its response decoded to another type.
+    pub(super) fn with_response_type<U>(self) -> PveCall<U> {
+        let Self { method, path, parameters, executes_on, deadline, sends_token, response_type: _ } = self;
+        PveCall { method, path, parameters, executes_on, deadline, sends_token, response_type: PhantomData }
+    }
+
     pub(crate) fn without_token(self) -> PveCall<T> {
         PveCall { sends_token: false, ..self }
     }

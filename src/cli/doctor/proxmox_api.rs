@@ -1,4 +1,4 @@
-//! The findings about the API token's expiry, and about HA maintenance through the API.
+//! The findings about the API token's expiry, HA maintenance through the API, and the API's unknown fields.
 
 use std::collections::BTreeMap;
 
@@ -28,6 +28,11 @@ pub(super) fn add_proxmox_api_findings(checks: &ProxmoxApiChecks, has_helper: bo
         )),
     }
     add_maintenance_call_findings(&checks.maintenance_calls, has_helper, findings);
+    if !checks.unknown_fields.is_empty() {
+        findings
+            .could_be_added
+            .push(message!("a newer pitlane, because this one does not know {}", format_list(&checks.unknown_fields)));
+    }
 }
 
 fn add_maintenance_call_findings(

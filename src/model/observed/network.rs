@@ -81,6 +81,9 @@ pub struct VnetDetail {
     pub is_status_unread: bool,
     /// The zone is of the type `simple`, which does not connect the nodes.
     pub is_node_local: bool,
+    /// The zone's type, if pitlane does not know it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unknown_zone_type: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

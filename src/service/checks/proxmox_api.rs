@@ -1,4 +1,5 @@
-//! For `doctor`: reads when the API token expires, and which nodes switch HA maintenance through the API.
+//! For `doctor`: reads when the API token expires, which nodes switch HA maintenance through the API, and which of its
+//! fields are unknown.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,8 +21,9 @@ pub(super) async fn probe_proxmox_api(config: &ClusterConfig, clock: Arc<dyn Clo
     let nobody = BTreeSet::new();
     let calls =
         async { if config.rules.maintenance_api { probe_maintenance_calls(&pve).await } else { BTreeMap::new() } };
-    let (token_expiry, maintenance_calls) = tokio::join!(pve.read_token_expiry(&nobody), calls);
-    Some(ProxmoxApiChecks { token_expiry, maintenance_calls })
+    let (token_expiry, maintenance_calls, unknown_fields) =
+        tokio::join!(pve.read_token_expiry(&nobody), calls, pve.find_unknown_fields());
+    Some(ProxmoxApiChecks { token_expiry, maintenance_calls, unknown_fields })
 }
 
 async fn probe_maintenance_calls(

@@ -8,6 +8,7 @@ use tokio::time::Instant;
 
 use super::SurveyReader;
 use crate::pve::calls;
+use crate::pve::known_fields::ObjectList;
 use crate::pve::wire::{SdnZoneRow, VnetRow, VnetStatusRow};
 
 /// It is short, so that a slow answer does not cost the reading of the interfaces.
@@ -58,6 +59,11 @@ fn add_vnet_details(network: &mut NodeNetwork, zones: &[SdnZoneRow], vnets: &[Vn
             vlan: outer_tag.and_then(|tag| u16::try_from(tag.0).ok()),
             is_pending: status == Some("pending"),
             is_status_unread: status.is_none(),
+            unknown_zone_type: zone
+                .kind
+                .as_deref()
+                .filter(|kind| !ObjectList::SdnZones.is_known_type(kind))
+                .map(str::to_owned),
             is_node_local: zone.kind.as_deref() == Some("simple"),
         });
     }
@@ -68,6 +74,18 @@ mod tests {
     use serde_json::{from_value, json};
 
     use super::*;
+
+    #[test]
+    fn a_vnet_keeps_the_type_of_its_zone_only_if_that_is_unknown() {
+        for (kind, expected) in [("evpn", None), ("geneve", Some("geneve"))] {
+            let mut network: NodeNetwork = from_value(json!({"interfaces": {"web": {}}})).expect("a network");
+            let zone = from_value(json!({"zone": "z", "type": kind})).expect("a zone");
+            let vnet = from_value(json!({"vnet": "web", "zone": "z"})).expect("a VNet");
+            add_vnet_details(&mut network, &[zone], &[vnet], &[]);
+            let detail = network.interfaces["web"].vnet.as_ref().expect("details");
+            assert_eq!(detail.unknown_zone_type.as_deref(), expected);
+        }
+    }
 
     #[test]
     fn a_vnet_gets_its_outer_vlan_and_its_status() {

@@ -197,6 +197,8 @@ pub struct RawVerification {
 #[derive(Debug, Clone, Deserialize)]
 pub struct ReplicationJobRow {
     pub id: PerlString,
+    #[serde(rename = "type")]
+    pub kind: Option<PerlString>,
     pub guest: Option<PerlInt>,
     pub target: Option<PerlString>,
     pub disable: Option<PerlBool>,

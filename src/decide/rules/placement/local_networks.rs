@@ -16,13 +16,18 @@ pub(super) fn find_node_local_network(guest: &GuestNeeds, node: &NodeOffer) -> O
 fn check_bridge(name: &str, guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let source = guest.source_network()?;
     let bridge = source.interfaces.get(name)?;
-    if !is_node_local(bridge, source) || guest.is_declared_on_every_node(name) {
+    let unknown_type = bridge.vnet.as_ref().and_then(|vnet| vnet.unknown_zone_type.as_ref());
+    if (unknown_type.is_none() && !is_node_local(bridge, source)) || guest.is_declared_on_every_node(name) {
         return None;
     }
     let remedy = format!(
         "connect guest {} to a network that spans the nodes; if {name} works on every node, add it to packing.every_node_offers",
         guest.id
     );
+    if let Some(kind) = unknown_type {
+        let reason = format!("may have a separate {name}: pitlane does not know the type {kind} of its SDN zone");
+        return Some(UnmetRequirement::new_certain(reason, remedy));
+    }
     let on_target = node.machine.and_then(|machine| machine.network.as_ref()?.interfaces.get(name));
     // The node's address on such a bridge is the gateway of its guests.
     if let Some(gateway) = on_target.and_then(|target| bridge.addresses.difference(&target.addresses).next()) {

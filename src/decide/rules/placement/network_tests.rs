@@ -100,6 +100,7 @@ fn a_vnet_needs_the_bridge_and_vlan_of_its_zone() {
 fn a_network_inside_one_node_is_refused_without_its_gateway_and_warned_of_with_it() {
     let routed = |address: &str| json!({"uplinks": [], "addresses": [address]});
     let vnet = |is_local: bool| json!({"kind": "virtual-network", "uplinks": [], "vnet": {"is_node_local": is_local}});
+    let of_unknown_zone = json!({"kind": "virtual-network", "uplinks": [], "vnet": {"unknown_zone_type": "geneve"}});
     let detail = GuestDetail { bridges: ["vmbr1".to_owned()].into(), ..GuestDetail::default() };
     let row = NodeStatus { online: true, address: None, capacity: None, storages: Default::default() };
     let guest = running_vm_on("pve1");
@@ -110,6 +111,7 @@ fn a_network_inside_one_node_is_refused_without_its_gateway_and_warned_of_with_i
         (json!({"addresses": ["192.0.2.1"]}), json!({"addresses": ["192.0.2.2"]}), None),
         (vnet(true), vnet(true), Some(false)),
         (vnet(false), vnet(false), None),
+        (of_unknown_zone.clone(), of_unknown_zone.clone(), Some(true)),
     ] {
         let source = machine_with_bridge(&source);
         let target = machine_with_bridge(&target);
