@@ -47,6 +47,8 @@ class NodeState:
     configured: list[int]
     busy: list[int]
     tasks: list[str]
+    # Proxmox's error for each task that has failed.
+    task_errors: dict[str, str]
     # How often the update of the suite's own package was installed.
     installations: int
 
@@ -79,6 +81,7 @@ class Cluster:
         self.cut_off: set[str] = set()
         self.known_tasks: set[str] = set()
         self.older_tasks: set[str] = set()
+        self.task_errors: dict[str, str] = {}
         self.last_summary = ""
         self.node_package = pack_node_package()
         options = {"BatchMode": "yes", "ConnectTimeout": 5, "ServerAliveInterval": 5, "ServerAliveCountMax": 3,
@@ -121,7 +124,9 @@ class Cluster:
         readings = map_at_once(self.read_state, [node for node in self.nodes if node not in self.powered_off])
         states = {node: state for node, state in readings.items() if state}
         self.known_tasks.update(task for state in states.values() for task in state.tasks)
-        summary = "".join(f"\n  {node}: {dataclasses.replace(state, tasks=[])}" for node, state in states.items())
+        for state in states.values():
+            self.task_errors |= state.task_errors
+        summary = "".join(f"\n  {node}: {dataclasses.replace(state, tasks=[], task_errors={})}" for node, state in states.items())
         if summary != self.last_summary:
             log.info("the nodes show:%s", summary)
             self.last_summary = summary
@@ -142,6 +147,15 @@ class Cluster:
         self.observe()
         fields = (upid.split(":") for upid in sorted(self.known_tasks - self.older_tasks))
         return [Task(node=field[1], kind=field[5], guest=int(field[6])) for field in fields if field[5] in kinds]
+
+    def describe_last_failed_task(self) -> str | None:
+        """Of those that were seen since `ignore_past_tasks`."""
+        failed = [upid for upid in self.task_errors if upid not in self.older_tasks]
+        if not failed:
+            return None
+        upid = max(failed, key=lambda upid: upid.split(":")[4])
+        fields = upid.split(":")
+        return f"{fields[5]} of guest {fields[6]} on {fields[1]} failed: {self.task_errors[upid]}"
 
     def read_boot_id(self, node: str) -> str:
         return NodeState(**self.call(node, "read_state")).boot_id

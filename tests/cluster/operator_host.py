@@ -96,7 +96,7 @@ class OperatorHost:
         return result
 
     def read(self, *words: object, path: str) -> Any:
-        """One field of a command's JSON, such as `plan.since`; None if it is missing. It steers a story, and never judges one."""
+        """One field of a command's JSON, such as `plan.since`; None if it is missing. It never stands in for what the nodes show."""
         try:
             value = json.loads(self.attempt("--json", *words).stdout)
         except json.JSONDecodeError:

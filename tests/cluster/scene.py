@@ -64,6 +64,10 @@ class Scene:
             wait_until("HA has taken its guests over", lambda: self.cluster.call(self.node, "is_ha_settled"))
         self.cluster.ignore_past_tasks()
 
+    def add_ha_rule(self, name: str, *guests: Guest, node: str | None = None, is_negative: bool = False) -> None:
+        ids = [guest.id for guest in guests]
+        self.cluster.call(self.node, "add_ha_rule", name=name, guests=ids, nodes=[node] if node else [], is_negative=is_negative)
+
     def set_up_pitlane(self, **sections: Any) -> None:
         self.pitlane.init(self.login)
         self.pitlane.configure(self.name, **sections)
@@ -77,6 +81,20 @@ class Scene:
         """A busy node may answer too late for the first verdict. The drain then begins with the next."""
         return ["drain", self.node, "--yes", "--when-clear"]
 
+    def drain_with_killed_command(self) -> None:
+        self.pitlane.start(*self.list_drain_words(), "--wait")
+        self.wait_for_first_migration()
+        self.pitlane.kill()
+        self.pitlane.run(*self.list_drain_words(), "--wait")
+        self.expect_node_drained()
+
+    def finish_with_killed_done(self) -> None:
+        tries_before = len(self.list_migrations())
+        self.pitlane.start("done", self.node, "--wait")
+        wait_until("a guest is on its way home", lambda: len(self.list_migrations()) > tries_before)
+        self.pitlane.kill()
+        self.pitlane.run("done", self.node, "--wait")
+
     def locate_guests(self) -> dict[int, str | None]:
         seen = self.cluster.observe()
         return {guest.id: seen.find_settled_node(guest.id) for guest in self.guests}
@@ -88,6 +106,7 @@ class Scene:
         return not {None, self.node} & set(self.locate_guests().values())
 
     def list_migrations(self) -> list[Task]:
+        """Failed ones too, because a story that allows no migration allows no try either."""
         return self.cluster.list_tasks("qmigrate", "vzmigrate")
 
     def wait_for_first_migration(self) -> None:
@@ -127,7 +146,8 @@ class Scene:
     def expect_one_round_trip(self) -> None:
         """A repeated step would show as a further migration, and a VM that did not move live as a stop."""
         migrated = sorted(task.guest for task in self.list_migrations())
-        expect("each guest migrated once away and once back", migrated == sorted(2 * [guest.id for guest in self.guests]), migrated)
+        drained = [guest.id for guest in self.guests if guest.home == self.node]
+        expect("each guest migrated once away and once back", migrated == sorted(2 * drained), migrated)
         self.expect_no_vm_stopped()
 
     def expect_no_vm_stopped(self) -> None:

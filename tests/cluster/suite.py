@@ -51,6 +51,7 @@ class Suite:
         log.info("=== %s", name)
         self.pitlane.story = name
         began = time.monotonic()
+        self.cluster.ignore_past_tasks()
         scene = Scene(name, self.cluster, self.pitlane, self.survey, self.guest_ids)
         try:
             stories.BY_NAME[name](scene)
@@ -58,13 +59,20 @@ class Suite:
             narrate(f"not run: {reason}")
             self.report.add(name, Outcome.NOT_RUN, reason=str(reason))
         except Failure as failure:
-            narrate(f"FAILED: {failure}")
-            self.report.add(name, Outcome.FAILED, time.monotonic() - began, str(failure))
+            reason = self.explain_failure(failure)
+            narrate(f"FAILED: {reason}")
+            self.report.add(name, Outcome.FAILED, time.monotonic() - began, reason)
             self.log_status()
         else:
             self.report.add(name, Outcome.PASSED, time.monotonic() - began)
         for part, lack in scene.parts_not_run.items():
             self.report.add(f"{name}: {part}", Outcome.NOT_RUN, reason=lack)
+
+    def explain_failure(self, failure: Failure) -> str:
+        """A failed task of Proxmox's is often the cause, and the report is all that a user sends."""
+        first_line = str(failure).partition("\n")[0]
+        task = self.cluster.describe_last_failed_task()
+        return f"{first_line}; {task}" if task else first_line
 
     def log_status(self) -> None:
         if self.pitlane.has_access:

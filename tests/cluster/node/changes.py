@@ -10,6 +10,7 @@ import tempfile
 from .system import APT_SOURCE, FILES, INTERFACES, NAME, run
 
 UNUSED_BRIDGE = "vmbr987"
+HANG_SECONDS_MAX = 180
 
 
 def reboot() -> None:
@@ -45,6 +46,19 @@ def repair_node() -> None:
 def disarm_watchdog() -> None:
     """Without HA guests, the daemons do not arm it again after a restart."""
     run("systemctl", "restart", "pve-ha-lrm", "pve-ha-crm")
+
+
+def hang_cluster_file_system() -> None:
+    """Root's keys are in /etc/pve, so no new SSH login works meanwhile. A timer ends it if the suite cannot."""
+    run("systemd-run", f"--on-active={HANG_SECONDS_MAX}", "--timer-property=AccuracySec=1", "pkill", "-CONT", "-x", "pmxcfs")
+    run("pkill", "-STOP", "-x", "pmxcfs")
+
+
+def resume_cluster_file_system() -> bool:
+    """Returns whether it still hung."""
+    was_stopped = run("ps", "-o", "state=", "-C", "pmxcfs").split() == ["T"]
+    run("pkill", "-CONT", "-x", "pmxcfs")
+    return was_stopped
 
 
 def publish_package() -> bool:

@@ -65,6 +65,16 @@ def add_to_ha(guest: int) -> None:
     run("ha-manager", "add", guest, "--state", "started")
 
 
+def add_ha_rule(name: str, guests: list[int], nodes: list[str], is_negative: bool) -> None:
+    """A rule about nodes if it names any, and else one between its VMs. Older releases have no `affinity` for the first."""
+    options = ["--resources", ",".join(f"vm:{guest}" for guest in guests)]
+    if nodes:
+        options += ["--nodes", ",".join(nodes)]
+    if is_negative or not nodes:
+        options += ["--affinity", "negative" if is_negative else "positive"]
+    run("ha-manager", "rules", "add", "node-affinity" if nodes else "resource-affinity", f"{NAME}-{name}", *options)
+
+
 def back_up(guest: int, storage: str) -> None:
     run("vzdump", guest, "--storage", storage, "--mode", "stop" if is_container(guest) else "snapshot", "--compress", "zstd")
 

@@ -12,6 +12,7 @@ from .state import (
     list_configs,
     list_guests_with_running_task,
     list_ha_resources,
+    list_ha_rules,
     list_nodes_in_maintenance,
     list_volumes,
     read_noout,
@@ -20,6 +21,8 @@ from .system import APT_SOURCE, FILES, JOB_RECORDS, NAME, NODE, PVE, is_ours, re
 
 
 def release_guests_from_ha() -> None:
+    for rule in list_ha_rules():
+        run("ha-manager", "rules", "remove", rule)
     for resource in list_ha_resources():
         run("ha-manager", "remove", resource)
 

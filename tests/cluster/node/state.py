@@ -53,6 +53,7 @@ def read_state() -> dict[str, Any]:
         "configured": sorted(configs),
         "busy": sorted({*locked, *list_guests_with_running_task()}),
         "tasks": list_tasks("index") + list_tasks("active"),
+        "task_errors": read_task_errors(),
         "installations": len(read_file(FILES / "installations").splitlines()),
     }
 
@@ -94,6 +95,19 @@ def list_tasks(file: str) -> list[str]:
     return [upid for upid in upids if is_ours(upid.split(":")[6])]
 
 
+def read_task_errors() -> dict[str, str]:
+    """The last line of a failed migration says only that it was aborted, so the log's first error is preferred."""
+    errors = {}
+    lists = read_file("/var/log/pve/tasks/index") + read_file("/var/log/pve/tasks/active")
+    for upid, status in re.findall(r"^(UPID:\S+) (?:[01] )?[0-9A-F]{8} (.+)$", lists, re.MULTILINE):
+        fields = upid.split(":")
+        if is_ours(fields[6]) and status != "OK" and not status.startswith("WARNINGS"):
+            # Logs are sorted into folders by the last digit of their task's start time.
+            first_error = re.search(r"ERROR: (.+)", read_file(f"/var/log/pve/tasks/{fields[4][-1]}/{upid}"))
+            errors[upid] = first_error[1] if first_error else status
+    return errors
+
+
 def list_guests_with_running_task() -> list[int]:
     """A task's ID holds the ID and the start time of its process."""
     guests = []
@@ -122,6 +136,16 @@ def is_ha_settled() -> bool:
 def list_ha_resources() -> list[str]:
     resources = re.findall(r"^(vm|ct): *(\d+)", read_file(PVE / "ha/resources.cfg"), re.MULTILINE)
     return [f"{kind}:{guest}" for kind, guest in resources if is_ours(guest)]
+
+
+def list_ha_rules() -> list[str]:
+    return re.findall(rf"^\S+: *({NAME}-\S+)", read_file(PVE / "ha/rules.cfg"), re.MULTILINE)
+
+
+def list_options_of_node_rules() -> list[str]:
+    """Empty on Proxmox VE 8, which has groups instead of rules."""
+    module = "PVE::HA::Rules::NodeAffinity"
+    return run("perl", f"-M{module}", "-e", f'print join(" ", keys %{{{module}->options()}})', may_fail=True).split()
 
 
 def read_noout() -> list[str]:

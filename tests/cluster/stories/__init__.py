@@ -3,11 +3,12 @@ from collections.abc import Callable
 
 from scene import Scene
 
-from . import drains, recoveries, replication, returns, updates
+from . import drains, ha_rules, recoveries, replication, returns, updates
 
 BY_NAME: dict[str, Callable[[Scene], None]] = {
     "first-drain": drains.first_drain,
     "cancelled-drain": drains.cancelled_drain,
+    "ha-rules": ha_rules.ha_rules,
     "flapping-fan": drains.flapping_fan,
     "missing-bridge": returns.missing_bridge,
     "dead-ha-daemon": returns.dead_ha_daemon,

@@ -20,16 +20,8 @@ def first_drain(scene: Scene) -> None:
     pitlane.kill()
     scene.set_up_pitlane()
 
-    pitlane.start(*scene.list_drain_words(), "--wait")
-    scene.wait_for_first_migration()
-    pitlane.kill()
-    pitlane.run(*scene.list_drain_words(), "--wait")
-    scene.expect_node_drained()
-
-    pitlane.start("done", scene.node, "--wait")
-    wait_until("a guest is on its way home", lambda: len(scene.list_migrations()) > len(scene.guests))
-    pitlane.kill()
-    pitlane.run("done", scene.node, "--wait")
+    scene.drain_with_killed_command()
+    scene.finish_with_killed_done()
     scene.expect_all_as_before()
     scene.expect_one_round_trip()
 

@@ -110,7 +110,15 @@ def expect_no_second_start(scene: Scene, guest: Guest) -> None:
     """The node still answers on its management network, so pitlane can know better than the operator."""
     narrate(f"{scene.node} still answers by SSH")
     wait_for_outage(scene)
-    scene.pitlane.run("recovery", "off", scene.node, "--serial", SERIAL_NUMBER, exit_codes=(0, EXIT_REFUSED))
+    expect_confirmation_refused(scene)
+
+    narrate(f"pmxcfs hangs on {scene.node}, and with it the API and root's login")
+    scene.cluster.call(scene.node, "hang_cluster_file_system")
+    try:
+        expect_confirmation_refused(scene)
+    finally:
+        has_hung_throughout = scene.cluster.call(scene.node, "resume_cluster_file_system")
+    expect("pmxcfs still hung when pitlane refused", has_hung_throughout)
 
     def runs_only_at_home() -> bool:
         if plan := read_offered_plan(scene):
@@ -120,6 +128,12 @@ def expect_no_second_start(scene: Scene, guest: Guest) -> None:
     expect_for(WATCH_SECONDS, f"guest {guest.id} is not started a second time", runs_only_at_home)
     scene.cluster.restore_network(scene.node)
     scene.expect_all_as_before()
+
+
+def expect_confirmation_refused(scene: Scene) -> None:
+    result = scene.pitlane.run("recovery", "off", scene.node, "--serial", SERIAL_NUMBER, exit_codes=(EXIT_REFUSED,))
+    reason = " ".join((result.stdout + result.stderr).split())
+    expect(f"the reason is that {scene.node} answers", "it answers at" in reason, reason)
 
 
 def expect_page_about_second_start(scene: Scene, guest: Guest) -> None:

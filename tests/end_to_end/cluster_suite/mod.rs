@@ -43,6 +43,11 @@ fn the_fan_and_the_cut_off_node_pass() {
 }
 
 #[test]
+fn the_drain_with_ha_rules_passes() {
+    run_in_sandbox(expect_stories_to_pass(&["ha-rules"]));
+}
+
+#[test]
 fn broken_returns_pass() {
     run_in_sandbox(expect_stories_to_pass(&["missing-bridge", "dead-ha-daemon"]));
 }
@@ -81,7 +86,7 @@ fn ctrl_c_in_a_drain_leaves_nothing() {
         assert!(Command::new("kill").args(["-INT", &pid]).status().await.expect("it starts").success());
 
         let output = CliOutput::from(suite.wait_with_output().await.expect("it ends"));
-        assert!(output.code == 130 && output.out.contains("0 passed, 0 failed, 12 not run"), "{output:?}");
+        assert!(output.code == 130 && output.out.contains("0 passed, 0 failed, 13 not run"), "{output:?}");
         assert_nothing_is_left(&cluster);
     });
 }

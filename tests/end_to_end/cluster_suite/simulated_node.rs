@@ -1,16 +1,17 @@
 //! Answers the requests of `tests/cluster/node` from the simulated cluster. Its guests have no data, so their checksums
 //! prove nothing here.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::observed::GuestKind;
+use pitlane::model::observed::{AffinityKind, GuestKind, NodeAffinity, ResourceAffinity};
 use pitlane::model::on_off::OnOff;
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::node_changes::{SimInterfaceChange, SimNodeChange};
-use pitlane::sim::world::{GIB, PartitionKind, SimActor, SimNodeState};
+use pitlane::sim::world::{GIB, PartitionKind, SimActor, SimNodeState, SimTaskState};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -27,6 +28,16 @@ struct NodeRequest {
     request: String,
     guest: Option<GuestId>,
     storage: Option<String>,
+    #[serde(flatten)]
+    rule: Option<RuleRequest>,
+}
+
+#[derive(Deserialize)]
+struct RuleRequest {
+    name: String,
+    guests: BTreeSet<GuestId>,
+    nodes: Vec<NodeName>,
+    is_negative: bool,
 }
 
 /// Listens for `pages/bin/simulated-node` until the test ends.
@@ -59,7 +70,8 @@ fn answer_request(world: &mut SimCluster, request: &NodeRequest) -> Option<Value
         "read_noout" => return Some(json!(list_noout(world))),
         "list_traces_of_pitlane" => return Some(json!(list_traces_of_pitlane())),
         "has_finished_booting" => return Some(json!(world.nodes[node].state == SimNodeState::Up)),
-        "is_ha_settled" => return Some(json!(true)),
+        "is_ha_settled" | "resume_cluster_file_system" => return Some(json!(true)),
+        "list_options_of_node_rules" => return Some(json!(["affinity"])),
         "checksum_guest" => return Some(json!(CHECKSUM)),
         "create_vm" | "create_container" => {
             create_guest(world, request);
@@ -93,14 +105,18 @@ fn change_node(world: &mut SimCluster, request: &NodeRequest) {
             world.node_boots(&request.node);
         }
         "add_to_ha" => add_to_ha(world, request),
+        "add_ha_rule" => add_ha_rule(world, request.rule.as_ref().expect("the request describes it")),
         "release_guests_from_ha" => {
+            world.ha.node_rules.clear();
+            world.ha.avoid_rules.clear();
+            world.ha.guest_rules.clear();
             world.ha.resources.clear();
             world.ha.services.clear();
         }
         "disarm_watchdog" => world.ha.nodes.get_mut(&request.node).expect("a member").watchdog = false,
         "remove_guests" => world.guests.retain(|_, guest| guest.node != request.node),
         "clear_flags" => clear_flags(world),
-        "await_idle_guests" | "remove_volumes_and_files" => {}
+        "await_idle_guests" | "remove_volumes_and_files" | "hang_cluster_file_system" => {}
         unknown => panic!("the simulated node does not know {unknown}"),
     }
 }
@@ -128,12 +144,17 @@ fn read_state(world: &SimCluster, node: &NodeName) -> Value {
     let busy = locked.chain(tasks().filter(|task| task.is_running()).filter_map(|task| task.guest));
     let mut processes: Vec<GuestId> = world.guests_running_on(node).map(|(id, _)| *id).collect();
     processes.extend(world.guests_running_twice().into_iter().filter(|(_, on)| on == node).map(|(id, _)| id));
+    let errors = tasks().filter_map(|task| match &task.state {
+        SimTaskState::Ended { status, .. } if status != "OK" => Some((&task.upid.0, status)),
+        _ => None,
+    });
     let upgrades = world.effects.iter().filter(|effect| effect.kind == "upgrade" && effect.subject == node.as_str());
     json!({
         "boot_id": world.nodes[node].since, "online": list_online_members(world, node),
         "maintenance": list_nodes_in_maintenance(world), "processes": processes,
         "configured": configured().map(|(id, _)| id).collect::<Vec<_>>(), "busy": busy.collect::<Vec<_>>(),
         "tasks": tasks().map(|task| &task.upid).collect::<Vec<_>>(), "installations": upgrades.count(),
+        "task_errors": errors.collect::<BTreeMap<_, _>>(),
     })
 }
 
@@ -175,6 +196,20 @@ fn add_to_ha(world: &mut SimCluster, request: &NodeRequest) {
     let managed = SimCluster::builder(3).with_vm(id, request.node.as_str()).with_ha_guests(&[id]).build().ha;
     world.ha.resources.extend(managed.resources);
     world.ha.services.extend(managed.services);
+}
+
+fn add_ha_rule(world: &mut SimCluster, request: &RuleRequest) {
+    let rule = request.name.clone();
+    let guests = request.guests.clone();
+    if request.nodes.is_empty() {
+        let kind = if request.is_negative { AffinityKind::Apart } else { AffinityKind::Together };
+        world.ha.guest_rules.push(ResourceAffinity { rule, guests, kind });
+        return;
+    }
+
+    let nodes = request.nodes.iter().map(|node| (node.clone(), 0)).collect();
+    let rules = if request.is_negative { &mut world.ha.avoid_rules } else { &mut world.ha.node_rules };
+    rules.push(NodeAffinity { rule, guests, nodes, strict: false });
 }
 
 /// Like the real request, it goes back to version 1 and counts the installations anew.
