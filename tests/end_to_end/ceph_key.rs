@@ -95,7 +95,7 @@ impl CephKeyFixture {
 
     fn new_ceph_client(&self) -> CephClient {
         let program = CephProgram {
-            program: "/usr/bin/ceph".into(),
+            program: self.lab.get_fact("program").into(),
             conf: self.site.path("new/ceph.conf"),
             keyring: self.site.path("new").join(KEYRING),
             name: "client.pitlane".to_owned(),

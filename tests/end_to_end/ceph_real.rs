@@ -1,7 +1,6 @@
 //! The Ceph adapter against real Ceph daemons: three hosts, two OSDs each, three monitors, two managers.
 
 use std::fs;
-use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -21,7 +20,7 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
 
 fn ceph_program(lab: &LabEnvironment) -> CephProgram {
     CephProgram {
-        program: PathBuf::from("/usr/bin/ceph"),
+        program: lab.get_fact("program").into(),
         conf: lab.get_fact("conf").into(),
         keyring: lab.get_fact("keyring").into(),
         name: lab.get_fact("name"),
@@ -41,7 +40,7 @@ pub fn run_ceph_admin(lab: &LabEnvironment, args: &[&str]) -> Value {
 }
 
 pub fn run_ceph_as(lab: &LabEnvironment, name: &str, keyring: &str, args: &[&str]) -> std::process::Output {
-    Command::new("/usr/bin/ceph")
+    Command::new(lab.get_fact("program"))
         .args(["--conf", &lab.get_fact("conf"), "--name", name, "--keyring", &lab.get_fact(keyring)])
         .args(["--connect-timeout", "20", "--format", "json"])
         .args(args)
@@ -82,7 +81,6 @@ async fn the_ceph_adapter_works_against_real_daemons() {
 }
 
 pub async fn check_ceph_view(ceph: &CephClient) {
-    // The managers' own pool may still be creating its one placement group.
     let clean = |seen: &Seen<CephView>| {
         seen.last_value().is_some_and(|view| !view.pgs.is_empty() && view.unclean_pg_counts_by_state().is_empty())
     };

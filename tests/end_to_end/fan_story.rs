@@ -75,10 +75,11 @@ async fn a_failed_fan_leads_to_drain_repair_and_return() {
     let helpers = HelperLabs::start(&site, &["pve2", "pve3"], Some(&real_ceph));
     site.write_file("policies/fan.yaml", FAN_POLICY);
     site.write_config(&format!(
-        "mode: approve\n{REAL_CEPH_CONFIG}{}prometheus: {{url: \"{}\"}}\nceph: {{client: {{program: /usr/bin/ceph, conf: {}, \
+        "mode: approve\n{REAL_CEPH_CONFIG}{}prometheus: {{url: \"{}\"}}\nceph: {{client: {{program: {}, conf: {}, \
          keyring: {}}}}}\n",
         helpers.config_section(),
         alarms.get_fact("prometheus"),
+        ceph.get_fact("program"),
         ceph.get_fact("conf"),
         ceph.get_fact("keyring")
     ));

@@ -1,4 +1,5 @@
 """A real Debian system in a directory, made by mmdebstrap. Needs root."""
+import fcntl
 import subprocess
 
 from checks import check
@@ -8,15 +9,33 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 def archive(suite, kept, included):
     """The system with the packages `included`, which stays in the directory `kept` for the next time."""
-    path = kept / (suite + ".tar")
-    if not path.exists():
-        kept.mkdir(parents=True, exist_ok=True)
-        new = kept / (suite + ".new.tar")
-        # With mounts of its own: killed, it leaves none in the chroot.
-        subprocess.run(["unshare", "--mount", "mmdebstrap", "--quiet", "--mode=root", "--variant=apt", "--include=" + included, suite,
-                        str(new)], check=True)
-        new.rename(path)
+    return make_once(kept / (suite + ".tar"), suite, included)
+
+
+def directory(suite, kept, included):
+    """The same unpacked, for those who change nothing in it."""
+    return make_once(kept / suite, suite, included)
+
+
+def make_once(path, suite, included):
+    """mmdebstrap tells an archive from a directory by the name's ending. Another lab that comes meanwhile waits."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with open(path.parent / (suite + ".lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not path.exists():
+            new = path.with_name("new-" + path.name)
+            subprocess.run(["rm", "-rf", "--one-file-system", str(new)], check=True)
+            # With mounts of its own: killed, it leaves none in the chroot.
+            subprocess.run(["unshare", "--mount", "mmdebstrap", "--quiet", "--mode=root", "--variant=apt", "--include=" + included,
+                            *host_apt_options(), suite, str(new)], check=True)
+            new.rename(path)
     return path
+
+
+def host_apt_options():
+    """mmdebstrap ignores this machine's apt configuration, which says whether its mirror may be a snapshot with expired lists."""
+    dump = subprocess.run(["apt-config", "dump", "Acquire::Check-Valid-Until"], capture_output=True, text=True, check=True)
+    return ["--aptopt=" + line for line in dump.stdout.splitlines()]
 
 
 class System:
