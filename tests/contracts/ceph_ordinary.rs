@@ -66,7 +66,6 @@ fn replay_of_tag(tag: &str) -> Arc<CephReplay> {
         ("quorum_status", quorum),
         ("osd crush rule dump", rules),
         ("mgr dump", mgr_dump("pve1", &["pve2"])),
-        ("osd df", recorded_body(&format!("ceph-{tag}-osd-df"))),
         ("osd ok-to-stop 3", recorded_body(&format!("ceph-{tag}-ok-to-stop-3"))),
     ] {
         replay.set_outputs(command, [scripted_output(0, &answer, "")]);
@@ -90,7 +89,7 @@ async fn a_dead_osd_is_not_missing_once_ceph_has_recovered() {
     let view = read_view(&replay).await;
     assert_eq!((view.missing_osds(), view.harmless_down_osds()), (vec![], vec![OsdId(3)]));
     let answer = query_ok_to_stop(&replay, 3, &view).await;
-    assert!(answer.ok && answer.ok_pgs == 0 && answer.empty, "{answer:?}");
+    assert!(answer.ok && answer.ok_pgs == 0, "{answer:?}");
 
     let mut in_still = view.clone();
     in_still.osds.get_mut(&OsdId(3)).expect("it is there").r#in = true;
@@ -110,7 +109,8 @@ async fn an_osd_without_weight_is_recognised_as_empty() {
     let view = read_view(&replay).await;
     assert_eq!(view.weightless, BTreeSet::from([OsdId(3)]));
     assert!(view.missing_osds().is_empty() && view.harmless_down_osds().is_empty());
-    assert!(query_ok_to_stop(&replay, 3, &view).await.empty);
+    let answer = query_ok_to_stop(&replay, 3, &view).await;
+    assert!(answer.ok && answer.ok_pgs == 0, "{answer:?}");
 }
 
 #[test]
@@ -158,15 +158,60 @@ async fn daemon_metadata_is_not_requested_for_daemons_named_after_their_nodes() 
     assert!(!replay.commands_run().iter().any(|asked| asked.ends_with(" metadata") && asked != "osd metadata"));
 }
 
+/// The severities of each health check that Ceph's daemons send.
+fn sent_health_checks() -> BTreeMap<&'static str, &'static str> {
+    let lines = include_str!("../data/ceph/health-checks.txt").lines().filter(|line| !line.starts_with('#'));
+    lines.map(|line| line.split_once(' ').expect("a code and its severities")).collect()
+}
+
+#[test]
+fn the_table_has_the_health_codes_that_the_daemons_send() {
+    let sent: BTreeSet<&str> = sent_health_checks().into_keys().collect();
+    let listed: BTreeSet<&str> = HEALTH_CODES.iter().map(|code| code.name).collect();
+    assert_eq!(sent.symmetric_difference(&listed).collect::<Vec<_>>(), [""; 0].each_ref());
+}
+
+#[test]
+fn notices_block_no_drain_and_only_these_errors_let_it_pass() {
+    let codes_where = |severity: &str, blocks: bool| -> Vec<&str> {
+        let is_blocker = |code: &str| health_impact(code, false, &BTreeSet::new()) >= HealthImpact::No;
+        let checks = sent_health_checks().into_iter();
+        checks
+            .filter(|(code, sent)| sent.contains(severity) && is_blocker(code) == blocks)
+            .map(|(code, _)| code)
+            .collect()
+    };
+    assert_eq!(codes_where("OK", true), [""; 0]);
+    assert_eq!(
+        codes_where("ERR", false),
+        [
+            "AUTH_INSECURE_SERVICE_KEY_TYPE",
+            "AUTH_INSECURE_SERVICE_TICKETS",
+            "DAEMON_OLD_VERSION",
+            "MDS_CLIENTS_BROKEN_ROOTSQUASH",
+            "MGR_MODULE_ERROR",
+            "OSD_UNREACHABLE"
+        ]
+    );
+}
+
 /// The table in `docs/reference/ceph-health-codes.md` must match the code. `PITLANE_BLESS=1` rewrites it.
 #[test]
 fn the_ceph_document_lists_every_health_code_with_its_effect() {
     let path = repo_root().join("docs/reference/ceph-health-codes.md");
     let page = fs::read_to_string(&path).expect("the page");
-    let head = "| code | counts as | what it says | what helps |\n|---|---|---|---|\n";
+    let head = "| code | Ceph's severity | counts as | what it says | what helps |\n|---|---|---|---|---|\n";
+    let severities = sent_health_checks();
     let (before, _) = page.split_once(head).expect("the head of the table");
     let row = |code: &pitlane::model::ceph_codes::CephHealthCode| {
-        format!("| `{}` | {} | {} | {} |\n", code.name, code.impact.description(), code.meaning, code.remedy)
+        let severity = severities[code.name];
+        format!(
+            "| `{}` | {severity} | {} | {} | {} |\n",
+            code.name,
+            code.impact.description(),
+            code.meaning,
+            code.remedy
+        )
     };
     let table: String = HEALTH_CODES.iter().map(row).collect();
     let now = format!("{before}{head}{table}");

@@ -322,6 +322,43 @@ async fn metadata_servers_are_listed_by_name() {
     assert_eq!(servers, [("node1", None), ("node2", Some("labfs"))]);
 }
 
+/// The recorded filesystem has the ID 1 and its rank 0 on node2. Each row describes the standby on node1.
+#[tokio::test(start_paused = true)]
+async fn a_standby_replaces_only_what_ceph_would_give_it() {
+    let follows =
+        |rank: Option<u32>| serde_json::json!({ "name": "node1", "state": "up:standby-replay", "rank": rank });
+    let prefers = |id: i64| serde_json::json!({ "name": "node1", "state": "up:standby", "join_fscid": id });
+    let usual_flags = 18;
+    let refuses_standby_of_others = usual_flags + 128;
+    for (standby, flags, expected) in [
+        (follows(Some(0)), usual_flags, true),
+        (follows(Some(1)), usual_flags, false),
+        (follows(None), usual_flags, false),
+        (prefers(2), usual_flags, true),
+        (prefers(2), refuses_standby_of_others, false),
+        (prefers(1), refuses_standby_of_others, true),
+        (prefers(-1), refuses_standby_of_others, true),
+    ] {
+        let replay = Arc::new(CephReplay::new_healthy());
+        let mut status = replay.next_json("status");
+        let mut dump = replay.next_json("fs dump");
+        status["fsmap"]["by_rank"] = serde_json::json!([{ "rank": 0 }]);
+        dump["filesystems"][0]["mdsmap"]["flags"] = flags.into();
+        if standby["state"] == "up:standby" {
+            dump["standbys"][0] = standby.clone();
+        } else {
+            dump["standbys"] = serde_json::json!([]);
+            dump["filesystems"][0]["mdsmap"]["info"]["gid_1"] = standby.clone();
+        }
+        replay.set_outputs("status", [scripted_output(0, &status, "")]);
+        replay.set_outputs("fs dump", [scripted_output(0, &dump, "")]);
+
+        let view = replay.new_client().observe_ceph().await.last_value().cloned().expect("a view");
+        let server = |name: &str| view.mds.iter().find(|mds| mds.name == name).expect("a server");
+        assert_eq!(server("node1").may_replace(server("node2")), expected, "{standby}, flags {flags}");
+    }
+}
+
 /// A setting that Ceph leaves out stays unknown, and is not taken for its default.
 #[tokio::test(start_paused = true)]
 async fn the_settings_for_several_metadata_servers_are_read() {

@@ -5,7 +5,6 @@
 //! because it takes half a minute to start, and each leaves it healthy.
 
 use std::collections::BTreeSet;
-use std::net::TcpListener;
 use std::time::Duration;
 
 use pitlane::model::api::views::VerdictWithPlan;
@@ -17,7 +16,7 @@ use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
 
 use crate::end_to_end::alarm_chain::run_lab_checked;
-use crate::end_to_end::ceph_real::run_ceph_admin;
+use crate::end_to_end::ceph_real::{run_ceph_admin, run_ceph_as};
 use crate::end_to_end::lab::LabEnvironment;
 use crate::end_to_end::site::{MANUAL_POLICY, TestSite};
 
@@ -59,8 +58,9 @@ async fn an_unhealthy_real_ceph_never_gets_a_wrong_pass() {
 impl CephVerdictFixture {
     fn write_config(&self, limits: &str) {
         self.site.write_config(&format!(
-            "mode: approve\nlimits: {{{limits}}}\npolicies: policies\nceph: {{client: {{program: /usr/bin/ceph, conf: {}, \
+            "mode: approve\nlimits: {{{limits}}}\npolicies: policies\nceph: {{client: {{program: {}, conf: {}, \
              keyring: {}}}}}\n",
+            self.ceph.get_fact("program"),
             self.ceph.get_fact("conf"),
             self.ceph.get_fact("keyring")
         ));
@@ -134,14 +134,14 @@ impl CephVerdictFixture {
         self.wait_for_clear_verdict("pve2").await;
     }
 
-    /// A manager module whose port is taken puts a healthy cluster into HEALTH_ERR. The verdict must depend on the
+    /// A manager module that has failed puts a healthy cluster into HEALTH_ERR. The verdict must depend on the
     /// individual health codes and on which of them are listed as benign.
     async fn check_benign_and_blocking_health_codes(&self) {
-        let taken = TcpListener::bind("127.0.0.1:0").expect("a free port");
-        let port = taken.local_addr().expect("bound").port().to_string();
-        self.ceph_admin(&["config", "set", "mgr", "mgr/prometheus/server_addr", "127.0.0.1"]);
-        self.ceph_admin(&["config", "set", "mgr", "mgr/prometheus/server_port", &port]);
-        self.ceph_admin(&["mgr", "module", "enable", "prometheus"]);
+        self.ceph_admin(&["mgr", "module", "enable", "selftest"]);
+        // The module's commands are refused until the manager has restarted.
+        let throw = ["mgr", "self-test", "background", "start", "throw_exception"];
+        let try_throw = async || run_ceph_as(&self.ceph, "client.admin", "admin_keyring", &throw);
+        self.site.wait_until("the module", LONG_TIMEOUT, try_throw, |output| output.status.success()).await;
         let failed = |v: &Value| v["status"] == "HEALTH_ERR" && v["checks"]["MGR_MODULE_ERROR"].is_object();
         self.wait_for_ceph_output("a module that failed", &["health"], failed).await;
         self.wait_for_clear_verdict("pve2").await;
@@ -171,7 +171,7 @@ impl CephVerdictFixture {
         self.ceph_admin(&["osd", "set-nearfull-ratio", "0.85"]);
         self.write_config(LIMITS);
         assert_eq!(self.site.run_cli("alice", &["reload"]).await.code, 0);
-        self.ceph_admin(&["mgr", "module", "disable", "prometheus"]);
+        self.ceph_admin(&["mgr", "module", "disable", "selftest"]);
         self.wait_for_ceph_output("health", &["health"], |v| v["status"] == "HEALTH_OK").await;
     }
 
@@ -195,6 +195,15 @@ impl CephVerdictFixture {
         self.site.wait_until("the last majority stays on", LONG_TIMEOUT, safe, no).await;
         run_lab_checked(&self.ceph, "start-daemon", &["mon.pve3"]);
         self.site.wait_until("safe again", LONG_TIMEOUT, safe, yes).await;
+
+        self.let_osd_4_miss_a_write().await;
+        let degraded = |safe: &Option<Value>| {
+            safe.as_ref()
+                .is_some_and(|s| s["Err"].as_str().is_some_and(|no| no.contains("not clean: 1 active+recover")))
+        };
+        self.site.wait_until("one of the two complete copies stays on", LONG_TIMEOUT, safe, degraded).await;
+        self.ceph_admin(&["osd", "unset", "norecover"]);
+        self.site.wait_until("safe after the recovery", LONG_TIMEOUT, safe, yes).await;
 
         self.site.world.lock().expect("unhurt").technician_opens_node(&NodeName::from("pve1"));
         run_lab_checked(&self.ceph, "kill-host", &["1"]);
@@ -220,6 +229,24 @@ impl CephVerdictFixture {
         assert_eq!(self.host_flags(), json!({}), "given back");
         assert!(self.site.displaced_guests().is_empty(), "{:?}", self.site.displaced_guests());
         assert_eq!(self.site.run_cli("bob", &["--json", "owed"]).await.out.trim(), "[]");
+    }
+
+    /// Leaves all OSDs up, and one placement group without its copy on osd.4. Its primary OSD is on pve1, so Ceph 20
+    /// does not examine it when asked about that host.
+    async fn let_osd_4_miss_a_write(&self) {
+        let is_placed_so = |object: &String| {
+            let map = self.ceph_admin(&["osd", "map", "lab", object]);
+            let has_osd_4 = map["acting"].as_array().is_some_and(|osds| osds.contains(&json!(4)));
+            has_osd_4 && map["acting_primary"].as_u64().is_some_and(|osd| osd < 2)
+        };
+        let object = (0..100).map(|n| format!("object-{n}")).find(is_placed_so).expect("one in six is");
+
+        self.ceph_admin(&["osd", "set", "norecover"]);
+        run_lab_checked(&self.ceph, "kill-daemon", &["osd.4"]);
+        self.wait_for_ceph_output("osd.4 down", &["osd", "tree"], |tree| down_osds_in_tree(tree) == [4].into()).await;
+        run_lab_checked(&self.ceph, "write-object", &[&object]);
+        run_lab_checked(&self.ceph, "start-daemon", &["osd.4"]);
+        self.wait_for_ceph_output("osd.4 up", &["osd", "tree"], |tree| down_osds_in_tree(tree).is_empty()).await;
     }
 
     async fn move_active_manager_to_pve1(&self) {
@@ -292,7 +319,7 @@ impl CephVerdictFixture {
     /// Ignores failure, because the code may have cleared in the meantime.
     fn mute_health_code(&self, code: &str) {
         let words = ["health", "mute", code, "1h", "--sticky"];
-        crate::end_to_end::ceph_real::run_ceph_as(&self.ceph, "client.admin", "admin_keyring", &words);
+        run_ceph_as(&self.ceph, "client.admin", "admin_keyring", &words);
     }
 }
 

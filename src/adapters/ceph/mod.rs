@@ -38,8 +38,8 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout_at};
 use tracking::{NooutTracker, machine_by_daemon_name, unlocated_daemon_addresses_by_kind};
 use wire::{
-    CephStatusResponse, FsDumpResponse, MgrDumpResponse, OkToStopResponse, OsdDfResponse, OsdDumpResponse,
-    OsdFlagsResponse, OsdTreeResponse, QuorumStatusResponse, RawCrushRule, RawDaemonMetadata, RawOsdMetadata,
+    CephStatusResponse, FsDumpResponse, MgrDumpResponse, OkToStopResponse, OsdDumpResponse, OsdFlagsResponse,
+    OsdTreeResponse, QuorumStatusResponse, RawCrushRule, RawDaemonMetadata, RawOsdMetadata,
 };
 
 /// Deadlines for calls to Ceph.
@@ -307,19 +307,7 @@ impl CephClient {
         if body.ok_to_stop != (answer.rc == 0) {
             return garbled("its exit code and its body disagree");
         }
-        let ok = body.ok_to_stop;
-        let ok_pgs = body.num_ok_pgs;
-        let bad_pgs = body.num_not_ok_pgs;
-        let empty = ok && ok_pgs == 0 && self.are_osds_empty(&osds, deadline).await;
-        Ok(OkToStop { asked: osds, ok, ok_pgs, bad_pgs, empty })
-    }
-
-    /// Whether these OSDs exist and hold no placement groups, according to `osd df`. `ok-to-stop` cannot show this,
-    /// because it reports no placement groups for nonexistent OSDs too.
-    async fn are_osds_empty(&self, osds: &BTreeSet<OsdId>, deadline: Instant) -> bool {
-        let Ok(answer) = self.query_json::<OsdDfResponse>(&CephCommand::OsdDf, deadline).await else { return false };
-        let pgs = |id: &OsdId| answer.nodes.iter().find(|osd| osd.id == i64::from(id.0)).map(|osd| osd.pgs);
-        osds.iter().all(|id| pgs(id) == Some(0))
+        Ok(OkToStop { asked: osds, ok: body.ok_to_stop, ok_pgs: body.num_ok_pgs, bad_pgs: body.num_not_ok_pgs })
     }
 
     /// Converts the result of `ok-to-stop` to an observation dated now. The result describes the moment of the last

@@ -8,7 +8,7 @@ use pitlane_model::observed::{CephHealthCheck, CephView, FilesystemSettings, Met
 use super::error::CephError;
 use super::wire::{
     CephStatusResponse, FsDumpResponse, MgrDumpResponse, OsdDumpResponse, OsdTreeResponse, QuorumStatusResponse,
-    RawCrushRule, RawHealth, RawOsdMetadata, RawPgMap,
+    RawCrushRule, RawHealth, RawMdsInfo, RawOsdMetadata, RawPgMap, RawStandbyMds,
 };
 use super::{hosts, pools};
 
@@ -70,17 +70,39 @@ fn filesystem_settings(dump: &FsDumpResponse) -> BTreeMap<String, FilesystemSett
     settings.collect()
 }
 
-/// A standby-replay MDS counts as a standby for its own filesystem.
 fn metadata_servers(dump: FsDumpResponse) -> Vec<MetadataServer> {
-    let standby = dump.standbys.into_iter().map(|mds| MetadataServer { name: mds.name, serves: None });
-    let serving = dump.filesystems.into_iter().flat_map(|fs| {
-        let name = fs.mdsmap.fs_name;
-        fs.mdsmap.info.into_values().map(move |mds| MetadataServer {
-            serves: (!mds.state.starts_with("up:standby")).then(|| name.clone()),
-            name: mds.name,
-        })
+    let standby = dump.standbys.iter().map(|mds| MetadataServer {
+        name: mds.name.clone(),
+        only_for: filesystems_open_to(mds, &dump),
+        ..MetadataServer::default()
     });
-    standby.chain(serving).collect()
+    let with_rank = dump
+        .filesystems
+        .iter()
+        .flat_map(|fs| fs.mdsmap.info.values().map(|mds| metadata_server_with_rank(mds, &fs.mdsmap.fs_name)));
+    standby.chain(with_rank).collect()
+}
+
+/// A server in standby-replay replaces only the rank that it follows, and none if that is unknown.
+fn metadata_server_with_rank(mds: &RawMdsInfo, filesystem: &str) -> MetadataServer {
+    let name = mds.name.clone();
+    let rank = mds.rank.and_then(|rank| u32::try_from(rank).ok());
+    if mds.state.starts_with("up:standby") {
+        let only_for = rank.map(|_| filesystem.to_owned()).into_iter().collect();
+        return MetadataServer { name, serves: None, rank, only_for: Some(only_for) };
+    }
+    MetadataServer { name, serves: Some(filesystem.to_owned()), rank, only_for: None }
+}
+
+/// A standby that prefers one filesystem also serves the others, unless they refuse that. `None` stands for all.
+fn filesystems_open_to(standby: &RawStandbyMds, dump: &FsDumpResponse) -> Option<BTreeSet<String>> {
+    /// `CEPH_MDSMAP_REFUSE_STANDBY_FOR_ANOTHER_FS`
+    const REFUSE_STANDBY_FOR_ANOTHER_FS: u64 = 1 << 7;
+    let preferred = standby.join_fscid.filter(|id| *id >= 0)?;
+    let open = dump.filesystems.iter().filter(|fs| {
+        fs.id == Some(preferred) || fs.mdsmap.flags.is_some_and(|flags| flags & REFUSE_STANDBY_FOR_ANOTHER_FS == 0)
+    });
+    Some(open.map(|fs| fs.mdsmap.fs_name.clone()).collect())
 }
 
 fn health_checks(health: RawHealth) -> BTreeMap<String, CephHealthCheck> {

@@ -71,7 +71,7 @@ pub(crate) struct RawFsMap {
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct FsDumpResponse {
-    pub standbys: Vec<RawDaemon>,
+    pub standbys: Vec<RawStandbyMds>,
     pub filesystems: Vec<RawFilesystem>,
 }
 
@@ -84,7 +84,15 @@ impl FsDumpResponse {
 }
 
 #[derive(Debug, Deserialize)]
+pub(crate) struct RawStandbyMds {
+    pub name: String,
+    /// The ID of the filesystem that it prefers (`mds_join_fs`), or -1.
+    pub join_fscid: Option<i64>,
+}
+
+#[derive(Debug, Deserialize)]
 pub(crate) struct RawFilesystem {
+    pub id: Option<i64>,
     pub mdsmap: RawMdsMap,
 }
 
@@ -102,6 +110,7 @@ pub(crate) struct RawMdsInfo {
     pub name: String,
     /// The server's state, such as `up:active`, `up:standby-replay` or `up:rejoin`.
     pub state: String,
+    pub rank: Option<i64>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -240,18 +249,6 @@ pub(crate) struct RawOsdMetadata {
 pub(crate) struct RawDaemonMetadata {
     pub name: String,
     pub hostname: Option<String>,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct OsdDfResponse {
-    pub nodes: Vec<RawOsdUsage>,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct RawOsdUsage {
-    pub id: i64,
-    /// The number of placement groups that the OSD holds.
-    pub pgs: u64,
 }
 
 #[derive(Clone, Debug, Deserialize)]

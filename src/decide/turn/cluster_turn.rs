@@ -14,8 +14,8 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::{
     abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, escalate_to_drain_if_required,
     initial_in_place_state, is_queueable, leaked_silences, observe_arrivals, observe_guests, observe_silence,
-    prepare_phase, report_passed_deadlines, reset_soak_timer, run_phase, set_or_escalate_wait,
-    withdraw_approval_from_trial,
+    prepare_phase, release_noout_for_healing, report_passed_deadlines, reset_soak_timer, run_phase,
+    set_or_escalate_wait, withdraw_approval_from_trial,
 };
 use crate::features::customers::inform_customers;
 use crate::features::notices::{add_fault_notices, add_quorum_notices, add_self_health_notices};
@@ -233,11 +233,14 @@ fn advance_case(context: &mut CaseContext) {
     observe_silence(context);
     escalate_to_drain_if_required(context);
     abort_if_late(context);
+    let healing = release_noout_for_healing(context);
     for _ in 0..PHASES_PER_TURN_MAX {
         prepare_phase(context);
         match run_helper_phase(context).unwrap_or_else(|| run_phase(context)) {
             Err(wait) => {
-                set_or_escalate_wait(context, wait);
+                // A danger takes priority over a failure to clear noout, because a technician may be at the machine.
+                let is_danger = matches!(context.case.phase, Phase::HandedOver { .. }) && wait.needs_operator_action();
+                set_or_escalate_wait(context, healing.err().filter(|_| !is_danger).unwrap_or(wait));
                 break;
             }
             Ok(phase) => {

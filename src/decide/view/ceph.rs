@@ -227,7 +227,7 @@ pub(crate) fn unknown_daemon_host_wait<T: std::fmt::Display>(kind: &str, names: 
 }
 
 /// Whether a placement group in this state is active, lacks a copy, and is not recovering one.
-fn is_stuck_undersized(state: &str) -> bool {
+pub(crate) fn is_stuck_undersized(state: &str) -> bool {
     const SETTLED: [&str; 4] = ["active", "undersized", "degraded", "remapped"];
     let words: Vec<&str> = state.split('+').collect();
     ["active", "undersized"].iter().all(|word| words.contains(word)) && words.iter().all(|word| SETTLED.contains(word))

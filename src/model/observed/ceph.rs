@@ -122,13 +122,18 @@ fn has_every_copy(pg_state: &str) -> bool {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CephHealthCheck {
-    /// `HEALTH_WARN` or `HEALTH_ERR`.
+    /// `HEALTH_WARN` or `HEALTH_ERR`, or `HEALTH_OK` for a notice.
     pub severity: String,
     pub summary: String,
     pub muted: bool,
 }
 
 impl CephHealthCheck {
+    /// Whether Ceph's own status ignores the check: it is muted, or only a notice.
+    pub fn is_ignored_by_ceph(&self) -> bool {
+        self.muted || self.severity == "HEALTH_OK"
+    }
+
     /// The summary, marked if the check is muted, so that it is not confusing next to `HEALTH_OK`.
     pub fn summary_with_muted_marker(&self) -> String {
         if self.muted { format!("{} (muted)", self.summary) } else { self.summary.clone() }
@@ -150,11 +155,27 @@ pub struct Osd {
 }
 
 /// A metadata server. Proxmox names it after its node; with any other name, its machine is unknown.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MetadataServer {
     pub name: String,
     /// The filesystem that it serves; `None` for a standby.
     pub serves: Option<String>,
+    /// The rank that it holds, or that it follows in standby-replay.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rank: Option<u32>,
+    /// The filesystems to which a standby is limited; `None` if every one may use it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub only_for: Option<BTreeSet<String>>,
+}
+
+impl MetadataServer {
+    /// Whether Ceph lets this server take over from an active one.
+    pub fn may_replace(&self, active: &Self) -> bool {
+        let Some(filesystem) = &active.serves else { return false };
+        let fits_filesystem = self.only_for.as_ref().is_none_or(|names| names.contains(filesystem));
+        let fits_rank = self.rank.is_none() || self.rank == active.rank;
+        self.serves.is_none() && fits_filesystem && fits_rank
+    }
 }
 
 /// The settings that let several metadata servers work on one filesystem. `None` means that Ceph does not report one.
@@ -201,13 +222,13 @@ pub enum PoolKind {
 
 /// The answer of `osd ok-to-stop` for a set of OSDs. Ceph checks only that the data stays available, not that it stays
 /// redundant. It also approves OSDs that do not exist and hosts that are already down.
+///
+/// Ceph 20 examines a placement group only if one of these OSDs is the last in its list of copies. So a no is right, but
+/// a yes and its count prove nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OkToStop {
     pub asked: BTreeSet<OsdId>,
     pub ok: bool,
     pub ok_pgs: u64,
     pub bad_pgs: u64,
-    /// Ceph counted no placement groups, and `osd df` confirms that these OSDs hold none.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub empty: bool,
 }

@@ -94,7 +94,11 @@ mod tests {
     use crate::observed::MetadataServer;
 
     fn find_statement(active: usize, settings: Option<(Option<usize>, Option<bool>)>) -> Option<String> {
-        let mds = (0..active).map(|rank| MetadataServer { name: format!("pve{rank}"), serves: Some("fs".into()) });
+        let mds = (0..active).map(|rank| MetadataServer {
+            name: format!("pve{rank}"),
+            serves: Some("fs".into()),
+            ..MetadataServer::default()
+        });
         let settings = settings.map(|(max_mds, allow_standby_replay)| {
             ("fs".to_owned(), FilesystemSettings { max_mds, allow_standby_replay })
         });

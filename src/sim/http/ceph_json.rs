@@ -53,7 +53,7 @@ pub(super) fn render_status(view: &CephView) -> Value {
         },
         "fsmap": {
             "epoch": 1, "by_rank": view.mds.iter().filter(|mds| mds.serves.is_some()).enumerate().map(render_mds_rank).collect::<Vec<_>>(),
-            "up:standby": view.mds.iter().filter(|mds| mds.serves.is_none()).count(),
+            "up:standby": view.mds.iter().filter(|mds| mds.rank.is_none()).count(),
         },
         "mgrmap": render_mgr_dump(view),
         "servicemap": { "epoch": 1, "modified": "2026-01-01T00:00:00.000000+0000", "services": {} },
@@ -70,8 +70,9 @@ pub(super) fn render_fs_dump(view: &CephView) -> Value {
     let standby = |mds: &MetadataServer| json!({ "gid": 4300, "name": mds.name, "rank": -1, "state": "up:standby" });
     let mut served: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();
     for (n, mds) in view.mds.iter().enumerate() {
-        if let Some(fs) = &mds.serves {
-            let info = json!({ "gid": 4200 + n, "name": mds.name, "rank": 0, "state": "up:active" });
+        if let Some(fs) = mds.serves.as_ref().or_else(|| mds.only_for.as_ref()?.first()) {
+            let state = if mds.serves.is_some() { "up:active" } else { "up:standby-replay" };
+            let info = json!({ "gid": 4200 + n, "name": mds.name, "rank": mds.rank, "state": state });
             served.entry(fs).or_default().insert(format!("gid_{}", 4200 + n), info);
         }
     }
@@ -84,7 +85,7 @@ pub(super) fn render_fs_dump(view: &CephView) -> Value {
     };
     json!({
         "epoch": 1, "filesystems": served.into_iter().map(filesystem).collect::<Vec<_>>(),
-        "standbys": view.mds.iter().filter(|mds| mds.serves.is_none()).map(standby).collect::<Vec<_>>(),
+        "standbys": view.mds.iter().filter(|mds| mds.rank.is_none()).map(standby).collect::<Vec<_>>(),
     })
 }
 

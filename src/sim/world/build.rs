@@ -396,6 +396,7 @@ impl SimClusterBuilder {
             noout_gone: BTreeMap::new(),
             versions: BTreeMap::new(),
             mds: BTreeMap::new(),
+            mds_follows: BTreeMap::new(),
             standby_replay: BTreeSet::new(),
             stopped_mons: BTreeSet::new(),
         });

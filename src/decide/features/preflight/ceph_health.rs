@@ -75,7 +75,7 @@ pub(super) fn add_ceph_health_code_findings(
     for (code, health) in &ceph.checks {
         let reason =
             || Wait::Ceph(CephWait::CephHealth { code: code.clone(), summary: health.summary_with_muted_marker() });
-        match health_impact(code, health.muted, &context.view.rules.limits.ceph_benign) {
+        match health_impact(code, health.is_ignored_by_ceph(), &context.view.rules.limits.ceph_benign) {
             HealthImpact::Nothing | HealthImpact::Elsewhere => {}
             HealthImpact::Warning => result.add_warning(reason()),
             _ if expected_codes.contains(&code.as_str()) => {

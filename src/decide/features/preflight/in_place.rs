@@ -20,7 +20,7 @@ use super::budgets::check_budgets;
 use super::ceph_flags::check_ceph_flags;
 use super::ceph_health::add_ceph_health_code_findings;
 use super::context::{CheckContext, CheckResult};
-use super::ok_to_stop::is_pg_count_suspiciously_zero;
+use super::ok_to_stop::add_blocker_for_joint_stop;
 use super::redundancy::judge_remaining_copies;
 use super::window::evaluate_work_window_check;
 use crate::rules::cluster_needs::{count_pool_osds, max_copies_on_host};
@@ -170,22 +170,18 @@ fn evaluate_osds_ok_to_stop(
 ) -> Result<CheckResult, Wait> {
     let serviced_osds = serviced_osds.clone()?;
     let answer = context.view.osds_ok_to_stop(context.node, serviced_osds)?;
-    let mut result =
-        CheckResult::new(format!("{} together, {} placement groups", describe_osds(serviced_osds), answer.ok_pgs));
+    let mut result = CheckResult::new(format!(
+        "{} together, {} placement groups examined",
+        describe_osds(serviced_osds),
+        answer.ok_pgs + answer.bad_pgs
+    ));
     if !answer.ok {
         result.add_blocker(DiskWait::DisksNeeded {
             osds: serviced_osds.iter().copied().collect(),
             bad_pgs: answer.bad_pgs,
         });
-    }
-    let ceph = context.view.ceph_status()?;
-    let up: BTreeSet<OsdId> =
-        serviced_osds.iter().filter(|id| ceph.osds.get(id).is_some_and(|osd| osd.up)).copied().collect();
-    if is_pg_count_suspiciously_zero(&up, answer, ceph) {
-        let host = context.view.crush_host(context.node)?.cloned();
-        result.add_blocker(CephWait::NoPgsCounted {
-            host: host.ok_or(CephWait::HostUnknown { node: context.node.clone() })?,
-        });
+    } else {
+        add_blocker_for_joint_stop(context.view.ceph_status()?, serviced_osds, answer, &mut result);
     }
     Ok(result)
 }

@@ -1,5 +1,9 @@
-//! Checks that every CephFS filesystem keeps a metadata server. An active one on the node needs a standby elsewhere.
+//! Checks that every CephFS filesystem keeps a metadata server. An active one on the node needs a standby elsewhere
+//! that may replace it.
 
+use std::collections::BTreeSet;
+
+use pitlane_model::observed::MetadataServer;
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{CephWait, Wait};
@@ -22,7 +26,7 @@ pub(super) fn check_metadata_servers(context: &CheckContext) -> VerdictCheck {
 fn evaluate_metadata_servers(context: &CheckContext) -> Result<CheckResult, Wait> {
     let ceph = context.view.ceph_status()?;
     let mut here = Vec::new();
-    let mut standing_by = 0;
+    let mut standbys = Vec::new();
     let mut unknown = Vec::new();
     for mds in &ceph.mds {
         let leaves = context.view.would_daemon_stop_with_node(&format!("mds.{}", mds.name), context.node)?;
@@ -30,21 +34,42 @@ fn evaluate_metadata_servers(context: &CheckContext) -> Result<CheckResult, Wait
             unknown.push(&mds.name);
         }
         match (&mds.serves, leaves) {
-            (Some(filesystem), Some(true) | None) => here.push(filesystem.clone()),
-            (None, Some(false)) => standing_by += 1,
+            (Some(_), Some(true) | None) => here.push(mds),
+            (None, Some(false)) => standbys.push(mds),
             _ => {}
         }
     }
     let mut result = CheckResult::new(format!(
         "{} active on it, {} elsewhere",
         format_count(here.len(), "metadata server"),
-        format_count(standing_by, "standby")
+        format_count(standbys.len(), "standby")
     ));
-    if here.len() > standing_by {
+
+    let filesystems = filesystems_without_replacement(&here, standbys);
+    if !filesystems.is_empty() {
         result.add_blocker(match unknown.as_slice() {
-            [] => Wait::Ceph(CephWait::NoStandbyMds { filesystems: here.into_iter().collect() }),
+            [] => Wait::Ceph(CephWait::NoStandbyMds { filesystems }),
             some => unknown_daemon_host_wait("metadata server", some),
         });
     }
     Ok(result)
+}
+
+/// Each standby replaces one server. Like Ceph, this first takes one in standby-replay, then one that is limited to some
+/// filesystems.
+fn filesystems_without_replacement(
+    stopping: &[&MetadataServer],
+    mut standbys: Vec<&MetadataServer>,
+) -> BTreeSet<String> {
+    standbys.sort_by_key(|mds| (mds.rank.is_none(), mds.only_for.is_none()));
+    let mut filesystems = BTreeSet::new();
+    for active in stopping {
+        match standbys.iter().position(|standby| standby.may_replace(active)) {
+            Some(index) => {
+                standbys.remove(index);
+            }
+            None => filesystems.extend(active.serves.clone()),
+        }
+    }
+    filesystems
 }

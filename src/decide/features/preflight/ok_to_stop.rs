@@ -4,11 +4,12 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::OsdId;
-use pitlane_model::observed::{CephView, OkToStop, Osd};
+use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
+use crate::rules::cluster_needs::ensure_pools_keep_min_size;
 
 pub(super) fn check_ok_to_stop(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::OkToStop;
@@ -35,9 +36,9 @@ fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait>
     let stop = context.view.host_ok_to_stop(host)?;
     let osds: BTreeSet<OsdId> = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
     let mut result = CheckResult::new(format!(
-        "{} OSDs together, {} placement groups stay available",
+        "{} OSDs together, {} placement groups examined",
         stop.asked.len(),
-        stop.ok_pgs
+        stop.ok_pgs + stop.bad_pgs
     ));
     // The query may also include the OSDs that other cases have taken out.
     if !osds.is_subset(&stop.asked) {
@@ -46,19 +47,30 @@ fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait>
     }
     if !stop.ok {
         result.add_blocker(CephWait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs });
-    } else if is_pg_count_suspiciously_zero(&osds, stop, ceph) {
+    } else if stop.ok_pgs == 0 && has_missing_osd(&osds, ceph) {
+        // Ceph approves OSDs that are down. For OSDs that run, Ceph 20 may count nothing although all is well.
         result.add_blocker(CephWait::NoPgsCounted { host: host.clone() });
+    } else {
+        add_blocker_for_joint_stop(ceph, &osds, stop, &mut result);
     }
     Ok(result)
 }
 
-/// Whether Ceph answered "ok to stop" without counting any placement group, although these OSDs should hold some. Ceph
-/// answers like that for OSDs that are already down. For new or emptied OSDs a count of zero is correct.
-pub(super) fn is_pg_count_suspiciously_zero(osds: &BTreeSet<OsdId>, answer: &OkToStop, ceph: &CephView) -> bool {
-    let clean = ceph.unclean_pg_counts_by_state().is_empty();
-    let should_hold = |id: &OsdId| {
-        let out = |osd: &Osd| !osd.r#in && clean || osd.up && answer.empty;
-        !ceph.weightless.contains(id) && ceph.osds.get(id).is_some_and(|osd| !out(osd))
-    };
-    answer.ok && answer.ok_pgs == 0 && !ceph.pools.is_empty() && osds.iter().any(should_hold)
+fn has_missing_osd(osds: &BTreeSet<OsdId>, ceph: &CephView) -> bool {
+    !ceph.pools.is_empty() && ceph.missing_osds().iter().any(|id| osds.contains(id) && !ceph.weightless.contains(id))
+}
+
+/// Ceph's yes proves nothing, so the copies are counted if other cases have taken OSDs out. The check `redundancy` counts
+/// them for the node's own OSDs.
+pub(super) fn add_blocker_for_joint_stop(
+    ceph: &CephView,
+    own: &BTreeSet<OsdId>,
+    answer: &OkToStop,
+    result: &mut CheckResult,
+) {
+    if !answer.asked.is_subset(own)
+        && let Err(too_few) = ensure_pools_keep_min_size(ceph, &answer.asked)
+    {
+        result.add_blocker(too_few);
+    }
 }

@@ -24,8 +24,8 @@ use super::overdue::{
 use super::software_checks::outdated_osds_reason;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{
-    check_still_member, confirm_safe_to_power_off_now, hold_silence, keep_flags_set_after_handover, release_noout,
-    release_silence, unexpected_guests_wait,
+    check_still_member, confirm_safe_to_power_off_now, hold_silence, keep_flags_set_after_handover, release_silence,
+    unexpected_guests_wait,
 };
 use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
@@ -38,12 +38,7 @@ const API_BACK_WITHIN: Duration = Duration::from_secs(180);
 const REFUSED_AFTER_DOWNLOAD: i32 = 3;
 
 pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
-    // `heal` means that an operator has chosen to release noout, so that Ceph rebuilds the node's copies elsewhere.
-    let flags_held = if context.case.heal {
-        release_noout(context)
-    } else {
-        check_still_member(context).and_then(|()| keep_flags_set_after_handover(context))
-    };
+    let flags_held = check_still_member(context).and_then(|()| keep_flags_set_after_handover(context));
     let was_stuck = work.is_stuck();
     let progress = advance_work_stage(context, &mut work, flags_held);
     // The work has just become stuck, so drop any earlier cancellation. The person who cancelled did not know of this

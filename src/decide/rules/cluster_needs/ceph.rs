@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::case::Case;
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::{CephPool, CephView, NodeStatus, Osd, PoolKind, is_host_level_or_above};
 use pitlane_model::wait::{CephWait, Wait};
 
-use crate::view::{ConversionResult, DecisionView};
+use crate::view::{ConversionResult, DecisionView, is_stuck_undersized};
 
 /// The part of Ceph that stops working when a node fails.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -62,6 +63,54 @@ pub(crate) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Res
     let left = view.count_monitors_without_node(node)?;
     let monitors = view.ceph_status()?.monitors.len();
     Ok((left * 2 <= monitors).then_some(CephWait::MonQuorumAtRisk { left, monitors }.into()))
+}
+
+/// Checks that these OSDs may stop although Ceph 20's `ok-to-stop` overlooks placement groups: while one of them runs, no
+/// copy may be missing, except those on OSDs that are down. The caller has made sure that cases explain these OSDs.
+///
+/// # Errors
+/// Some placement groups lack other copies, or Ceph cannot be observed.
+pub(crate) fn ensure_no_other_copy_is_missing(
+    case: &Case,
+    stopping: &BTreeSet<OsdId>,
+    view: &DecisionView,
+) -> Result<(), Wait> {
+    let ceph = view.ceph_status()?;
+    if !stopping.iter().any(|id| ceph.osds.get(id).is_some_and(|osd| osd.up)) {
+        return Ok(());
+    }
+
+    // An OSD that was out before the work began has no copies to miss.
+    let has_down_osd = ceph.osds.iter().any(|(id, osd)| !osd.up && (osd.r#in || !case.parts.osds_out.contains(id)));
+    if has_down_osd && ceph.unclean_pg_counts_by_state().keys().all(|state| is_stuck_undersized(state)) {
+        return Ok(());
+    }
+    view.ensure_pgs_clean()
+}
+
+/// Checks by the pools' rules that each keeps `min_size` copies without these OSDs, which may be on several hosts.
+///
+/// # Errors
+/// The first pool that would stop.
+pub(crate) fn ensure_pools_keep_min_size(ceph: &CephView, stopping: &BTreeSet<OsdId>) -> Result<(), Wait> {
+    let mut by_host = BTreeMap::<&HostName, Vec<&OsdId>>::new();
+    for (id, osd) in ceph.osds.iter().filter(|(id, _)| stopping.contains(id)) {
+        by_host.entry(&osd.host).or_default().push(id);
+    }
+
+    for pool in &ceph.pools {
+        let osds_per_host = by_host.values().map(|osds| count_pool_osds(ceph, pool, osds.iter().copied()));
+        // Hosts in one rack or room hold one copy between them, and only Ceph knows whether these hosts are.
+        let have = if pool.failure_domain != "host" && is_host_level_or_above(&pool.failure_domain) {
+            copies_after_host_losses(pool, osds_per_host.max())
+        } else {
+            copies_after_host_losses(pool, osds_per_host)
+        };
+        if have < pool.min_size {
+            return Err(CephWait::TooFewCopies { pool: pool.name.clone(), have, need: pool.min_size }.into());
+        }
+    }
+    Ok(())
 }
 
 /// How many copies of the pool's worst-affected placement group remain while the host is down.
@@ -203,6 +252,37 @@ mod tests {
             2,
             "somebody's own bucket type may lie below the host"
         );
+    }
+
+    #[test]
+    fn two_hosts_lose_two_copies_unless_they_may_share_a_failure_domain() {
+        let may_stop = |domain: &str, size: u32, stopping: &[u32]| {
+            let osd = |id: u32| Osd {
+                host: format!("pve{}", id / 2).as_str().into(),
+                up: true,
+                r#in: true,
+                version: None,
+                class: None,
+            };
+            let pool = CephPool {
+                name: "vm".to_owned(),
+                kind: PoolKind::Replicated,
+                size,
+                min_size: 2,
+                failure_domain: domain.to_owned(),
+                per_host: None,
+                class: None,
+            };
+            let ceph = CephView {
+                osds: (0..8).map(|id| (OsdId(id), osd(id))).collect(),
+                pools: vec![pool],
+                ..CephView::default()
+            };
+            ensure_pools_keep_min_size(&ceph, &stopping.iter().copied().map(OsdId).collect()).is_ok()
+        };
+        assert!(may_stop("host", 3, &[0, 1]) && !may_stop("host", 3, &[1, 2]) && may_stop("host", 4, &[1, 2]));
+        assert!(may_stop("osd", 3, &[0]) && !may_stop("osd", 3, &[0, 1]));
+        assert!(may_stop("rack", 3, &[1, 2]) && !may_stop("rack", 2, &[1]));
     }
 
     /// The test cluster has NVMe disks in every node. One node also has hard disks for an archive pool.

@@ -14,7 +14,8 @@ pub(super) mod spare_nodes;
 pub(super) mod storage_servers;
 
 pub(crate) use ceph::{
-    CephStoppage, CopyMargin, copies_left_without_host, count_pool_osds, max_copies_on_host, stoppages_by_failed_node,
+    CephStoppage, CopyMargin, copies_left_without_host, count_pool_osds, ensure_no_other_copy_is_missing,
+    ensure_pools_keep_min_size, max_copies_on_host, stoppages_by_failed_node,
 };
 pub use design::ClusterDesign;
 use pitlane_model::ids::NodeName;

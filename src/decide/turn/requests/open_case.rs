@@ -113,7 +113,7 @@ pub(super) fn apply_request_to_case(
         RequestKind::Heal { .. } => match (&context.case.owed.noout, &context.case.phase) {
             (Some((host, _)), _) if is_node_out_of_service(context.view, &context.case) => {
                 let host = host.clone();
-                // This only records the operator's choice. The phases release noout.
+                // This only records the operator's choice. `release_noout_for_healing` acts on it.
                 context.case.heal = true;
                 context.record_event(HoldEvent::HealingAllowed { by, host });
                 Ok(())

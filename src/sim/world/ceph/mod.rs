@@ -62,6 +62,9 @@ pub struct SimCeph {
     /// The metadata servers by node. An active one has the name of its file system, and a standby has `None`.
     #[serde(default)]
     pub mds: BTreeMap<NodeName, Option<String>>,
+    /// For each standby that is in standby-replay, the active server that it follows.
+    #[serde(default)]
+    pub mds_follows: BTreeMap<NodeName, NodeName>,
     /// The file systems that have `allow_standby_replay` set.
     #[serde(default)]
     pub standby_replay: BTreeSet<String>,
@@ -110,6 +113,9 @@ pub struct SimPg {
     /// The backfill replaces a copy that is lost, instead of moving one.
     #[serde(default)]
     pub(crate) lacks_copy: bool,
+    /// An OSD of `acting` that runs, but has missed writes and waits for their recovery.
+    #[serde(default)]
+    pub(crate) outdated: Option<OsdId>,
 }
 
 /// A machine without power does not refuse connections, so its OSDs count as up for about half a minute.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::ids::OsdId;
+use pitlane_model::ids::{HostName, OsdId};
 use pitlane_model::observed::OkToStop;
 use pitlane_model::time::{Time, age_at, time_after};
 
@@ -27,7 +27,7 @@ impl SimCeph {
             let pgs = (0..pgs_per_pool)
                 .map(|pg| {
                     let home = self.pick_osds(at, pg, size, by_host, &all);
-                    SimPg { acting: home.clone(), home, moving_until: Time::MIN, lacks_copy: false }
+                    SimPg { acting: home.clone(), home, moving_until: Time::MIN, lacks_copy: false, outdated: None }
                 })
                 .collect();
             self.pools[at].pgs = pgs;
@@ -110,6 +110,29 @@ impl SimCeph {
         self.changed = now;
     }
 
+    /// Lets `osd` miss a write to one PG that it shares with the primary OSD `primary`. Returns whether there is one.
+    pub fn miss_write(&mut self, osd: OsdId, primary: OsdId, now: Time) -> bool {
+        let mut pgs = self.pools.iter_mut().flat_map(|pool| &mut pool.pgs);
+        let Some(pg) = pgs.find(|pg| pg.acting.first() == Some(&primary) && pg.acting.contains(&osd)) else {
+            return false;
+        };
+        pg.outdated = Some(osd);
+        self.changed = now;
+        true
+    }
+
+    pub fn recover_missed_writes(&mut self, now: Time) {
+        self.pools.iter_mut().flat_map(|pool| &mut pool.pgs).for_each(|pg| pg.outdated = None);
+        self.changed = now;
+    }
+
+    /// Lists this host's copies first, as a CRUSH rule does for the site of its first `take` step.
+    pub fn list_copies_first(&mut self, host: &HostName) {
+        for pg in self.pools.iter_mut().flat_map(|pool| &mut pool.pgs) {
+            pg.acting.sort_by_key(|id| self.osds.get(id).is_none_or(|osd| &osd.host != host));
+        }
+    }
+
     /// Counts the PGs by state as the manager sees them, which lags the OSD map by a few seconds.
     pub(super) fn count_pgs_by_state(&self, now: Time) -> BTreeMap<String, u64> {
         let mut states: BTreeMap<&str, u64> = BTreeMap::new();
@@ -133,6 +156,9 @@ impl SimCeph {
         if alive < min_size {
             return "undersized+degraded+peered";
         }
+        if alive < osds.len() && pg.outdated.is_some() {
+            return "active+recovery_wait+undersized+degraded";
+        }
         if alive < osds.len() {
             return "active+undersized+degraded";
         }
@@ -140,28 +166,44 @@ impl SimCeph {
         let returned = osds.iter().filter(|o| o.up && o.since > Time::UNIX_EPOCH).map(|o| secs(&o)).min();
         match returned {
             Some(secs) if (PEERING_FROM_SECS..PEERING_UNTIL_SECS).contains(&secs) => "peering",
+            _ if pg.outdated.is_some() => "active+recovery_wait+degraded",
             _ if now < pg.moving_until && pg.lacks_copy => "active+undersized+degraded+remapped+backfilling",
             _ if now < pg.moving_until => "active+remapped+backfilling",
             _ => "active+clean",
         }
     }
 
-    /// Returns the manager's `ok-to-stop` answer for a set of OSDs. It considers only availability, and approves OSDs
-    /// that do not exist or are already down.
+    /// Returns the manager's `ok-to-stop` answer for a set of OSDs. Ceph 20 examines a PG only if its last complete copy
+    /// is on one of them.
+    pub(super) fn report_ok_to_stop(&self, osds: &BTreeSet<OsdId>) -> OkToStop {
+        if self.versions.values().any(|version| version.starts_with("20.")) {
+            return self.examine_pgs(osds, |copies| copies.last().is_some_and(|id| osds.contains(id)));
+        }
+        self.compute_ok_to_stop_answer(osds)
+    }
+
+    /// Returns the right answer to `ok-to-stop`. It considers only availability, and approves OSDs that do not exist or
+    /// are already down.
     pub fn compute_ok_to_stop_answer(&self, osds: &BTreeSet<OsdId>) -> OkToStop {
+        self.examine_pgs(osds, |copies| copies.iter().any(|id| osds.contains(id)))
+    }
+
+    /// `is_examined` gets the OSDs that have a PG's complete copies.
+    fn examine_pgs(&self, osds: &BTreeSet<OsdId>, is_examined: impl Fn(&[OsdId]) -> bool) -> OkToStop {
         let works = |id: &OsdId| self.osds.get(id).is_some_and(|o| o.up);
         let mut ok_pgs = 0;
         let mut bad_pgs = 0;
         for placed in &self.pools {
             for pg in &placed.pgs {
-                if !pg.acting.iter().any(|id| osds.contains(id) && works(id)) {
+                let copies: Vec<OsdId> =
+                    pg.acting.iter().copied().filter(|id| works(id) && pg.outdated != Some(*id)).collect();
+                if !is_examined(&copies) {
                     continue;
                 }
-                let left = pg.acting.iter().filter(|id| works(id) && !osds.contains(id)).count();
+                let left = copies.iter().filter(|id| !osds.contains(id)).count();
                 if left >= placed.pool.min_size as usize { ok_pgs += 1 } else { bad_pgs += 1 }
             }
         }
-        let empty = ok_pgs + bad_pgs == 0 && osds.iter().all(|id| self.pg_count(*id) == 0);
-        OkToStop { asked: osds.clone(), ok: bad_pgs == 0, ok_pgs, bad_pgs, empty }
+        OkToStop { asked: osds.clone(), ok: bad_pgs == 0, ok_pgs, bad_pgs }
     }
 }

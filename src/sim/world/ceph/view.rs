@@ -46,7 +46,7 @@ impl SimCluster {
         match (&ceph.active_mgr, ceph.mgr_lost) {
             (None, _) => Err(PortError::TooSlow("no manager answers".into())),
             (_, Some(_)) => Err(PortError::Refused("EAGAIN: PGs have unknown state".into())),
-            _ => Ok(ceph.compute_ok_to_stop_answer(osds)),
+            _ => Ok(ceph.report_ok_to_stop(osds)),
         }
     }
 
@@ -78,9 +78,9 @@ impl SimCluster {
             pools: ceph.pools.iter().map(|placed| placed.pool.clone()).collect(),
             mds: ceph
                 .mds
-                .iter()
-                .filter(|(node, _)| self.is_ceph_reachable_on(node))
-                .map(|(node, serves)| observed::MetadataServer { name: node.to_string(), serves: serves.clone() })
+                .keys()
+                .filter(|node| self.is_ceph_reachable_on(node))
+                .map(|node| metadata_server(ceph, node))
                 .collect(),
             filesystems: ceph
                 .mds
@@ -159,6 +159,21 @@ fn nodes_by_daemon_name(ceph: &SimCeph) -> BTreeMap<String, String> {
         own.map(|(name, node)| (format!("{kind}.{name}"), node.to_string())).collect::<Vec<_>>()
     };
     of("mon", &ceph.mons).into_iter().chain(of("mgr", &ceph.mgrs)).collect()
+}
+
+/// The active servers of a filesystem have their ranks in the order of their names.
+fn metadata_server(ceph: &SimCeph, node: &NodeName) -> observed::MetadataServer {
+    let name = node.to_string();
+    if let Some(active) = ceph.mds_follows.get(node) {
+        let active = metadata_server(ceph, active);
+        let only_for = Some(active.serves.into_iter().collect());
+        return observed::MetadataServer { name, serves: None, rank: active.rank, only_for };
+    }
+
+    let serves = ceph.mds.get(node).cloned().flatten();
+    let earlier = ceph.mds.range(..node.clone()).filter(|(_, other)| **other == serves).count();
+    let rank = serves.as_ref().and_then(|_| u32::try_from(earlier).ok());
+    observed::MetadataServer { name, serves, rank, only_for: None }
 }
 
 fn filesystem_settings(ceph: &SimCeph, name: &str) -> observed::FilesystemSettings {

@@ -31,6 +31,22 @@ fn a_healthy_cluster_is_clean_and_one_host_may_stop() {
     assert!(answer.ok && answer.ok_pgs > 0);
 }
 
+/// A real 20.2.4 counted 11 of 33 placement groups for a host that had a copy of each.
+#[test]
+fn ceph_20_examines_each_placement_group_for_one_host_only() {
+    let mut world = ceph_cluster(3);
+    let all: u64 = ceph_view(&world).pgs.values().sum();
+    let count = |world: &SimCluster| {
+        ["pve1", "pve2", "pve3"].map(|host| world.query_ok_to_stop(&osds_of_host(world, host)).expect("answers").ok_pgs)
+    };
+    assert_eq!(count(&world), [all; 3]);
+
+    world.ceph.as_mut().expect("Ceph").versions = (0..6).map(|id| (OsdId(id), "20.2.4".to_owned())).collect();
+    assert_eq!(count(&world).iter().sum::<u64>(), all);
+    world.ceph.as_mut().expect("Ceph").list_copies_first(&host_name("pve1"));
+    assert_eq!(count(&world)[0], 0);
+}
+
 #[test]
 fn two_hosts_may_not_stop_together() {
     let world = ceph_cluster(3);

@@ -6,8 +6,9 @@ use pitlane_model::journal::{DiskEvent, DrainEvent, JournalEvent, PlanEvent, Rep
 use pitlane_model::proof::{DrainedProof, EmptyObservation};
 use pitlane_model::rates::DrainTimes;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{AlarmWait, ApprovalWait, CephWait, DiskWait, DrainWait, HaWait, RepairWait, Wait};
+use pitlane_model::wait::{AlarmWait, ApprovalWait, CephWait, DrainWait, HaWait, RepairWait, Wait};
 
+use super::handed_over::ensure_disks_are_not_needed;
 use super::presence::detect_node_death;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
@@ -22,6 +23,8 @@ use crate::rules::emptiness::confirm_node_is_empty;
 use crate::view::Reading;
 
 pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    // An operator who let Ceph heal meant the node's earlier absence. The work that begins here needs noout again.
+    context.case.heal = false;
     let next = advance_drain(context);
     // A guest outside the approved plan needs a new verdict and a new approval. The flags stay set meanwhile.
     if let Err(Wait::Approval(ApprovalWait::OutsideApproval { guest })) = &next {
@@ -154,10 +157,7 @@ fn hand_over_disks_without_drain(context: &mut CaseContext) -> Result<Phase, Wai
     // Unreachable: the caller has matched this phase.
     let Phase::Draining { clearance, .. } = &context.case.phase else { return Err(RepairWait::Technician.into()) };
     let osds = clearance.plan().in_place.clone();
-    let answer = context.view.osds_ok_to_stop(&node, &osds)?;
-    if !answer.ok {
-        return Err(DiskWait::DisksNeeded { osds: osds.into_iter().collect(), bad_pgs: answer.bad_pgs }.into());
-    }
+    ensure_disks_are_not_needed(&context.case, &osds, context.view)?;
     let host = context.view.crush_host(&node)?.ok_or_else(|| CephWait::HostUnknown { node: node.clone() })?;
     let beside = context.view.ceph_status()?.osds_on_host(host).map(|(id, _)| *id).collect();
     context.record_event(DiskEvent::HandedOverInPlace { node, osds: osds.iter().copied().collect() });

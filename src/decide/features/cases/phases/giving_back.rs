@@ -50,17 +50,18 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
     if let Some(phase) = stop_return_for_later_fault(context)? {
         return Ok(phase);
     }
+    // After `pitlane heal`, the turn is clearing noout already, without waiting for the node and its OSDs.
+    if let Some((host, _)) = context.case.owed.noout.as_ref().filter(|_| context.case.heal) {
+        return Err(FlagWait::NooutStillSet { host: host.clone() }.into());
+    }
     if let CaseEnding::Retired { .. } = why {
         give_up_returns_to_node(context);
         try_abandon_locate_leds(context, "its node is retired");
         release_noout(context)?;
     } else {
         if context.case.owed.noout.is_some() {
-            // After `pitlane heal`, noout is cleared without waiting for the node and its OSDs.
-            if !context.case.heal {
-                check_node_back(context)?;
-                wait_for_clean_ceph(context)?;
-            }
+            check_node_back(context)?;
+            wait_for_clean_ceph(context)?;
             release_noout(context)?;
         }
         check_node_back(context)?;

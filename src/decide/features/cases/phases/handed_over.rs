@@ -24,10 +24,10 @@ use super::work_hold::ensure_work_may_finish;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
     hold_silence, keep_flags_set_after_handover, light_locate_leds, note_cancellation_on_work_order, open_work_order,
-    release_noout, release_silence, warn_on_work_order, work_order_status,
+    release_silence, warn_on_work_order, work_order_status,
 };
 use crate::gate::find_second_failure;
-use crate::rules::cluster_needs::obstacle_to_power_off;
+use crate::rules::cluster_needs::{ensure_no_other_copy_is_missing, ensure_pools_keep_min_size, obstacle_to_power_off};
 use crate::rules::disk_service::find_disks_to_service;
 use crate::rules::drain_plan::needs_ha_maintenance;
 use crate::rules::emptiness::{active_guests_on, confirm_node_is_empty};
@@ -60,10 +60,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     // If a person has brought the guests back and cleared all flags, none is set again. `is_undone` says that this is
     // so now, `was_undone_by_hand` that it has been so at any time.
     let is_undone = record_if_undone_by_hand(context);
-    // An operator's `pitlane heal` lets Ceph rebalance, so noout is released, also for a node that died.
-    let flags_held = if context.case.heal {
-        release_noout(context)
-    } else if membership.is_err() {
+    let flags_held = if membership.is_err() {
         membership
     } else if is_undone.is_err() || context.case.owed.was_undone_by_hand {
         is_undone.clone().map(drop)
@@ -268,12 +265,15 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
     if let Some(host) = view.crush_host(&case.node)?
         && view.cluster()?.is_online(&case.node)
     {
+        let ceph = view.ceph_status()?;
+        ensure_no_other_copy_is_missing(case, &ceph.osds_on_host(host).map(|(id, _)| *id).collect(), view)?;
         let stop = view.host_ok_to_stop(host)?;
         if !stop.ok {
             return Err(CephWait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs }.into());
         }
+        ensure_pools_keep_min_size(ceph, &stop.asked)?;
         // A person who let Ceph heal has chosen to do without noout.
-        if !case.heal && !view.ceph_status()?.has_noout(host) {
+        if !case.heal && !ceph.has_noout(host) {
             return Err(FlagWait::NooutPending { host: host.clone() }.into());
         }
     }
@@ -316,11 +316,22 @@ fn confirm_osds_may_stop_now(case: &Case, osds: &BTreeSet<OsdId>, view: &Decisio
     if let Some(wait) = find_second_failure(case, view)? {
         return Err(wait);
     }
+    ensure_disks_are_not_needed(case, osds, view)?;
+    Ok(view.now)
+}
+
+/// Checks that no data depends on these OSDs, by Ceph's word and by pitlane's own count.
+pub(super) fn ensure_disks_are_not_needed(
+    case: &Case,
+    osds: &BTreeSet<OsdId>,
+    view: &DecisionView,
+) -> Result<(), Wait> {
+    ensure_no_other_copy_is_missing(case, osds, view)?;
     let ok_to_stop = view.osds_ok_to_stop(&case.node, osds)?;
     if !ok_to_stop.ok {
         return Err(DiskWait::DisksNeeded { osds: osds.iter().copied().collect(), bad_pgs: ok_to_stop.bad_pgs }.into());
     }
-    Ok(view.now)
+    ensure_pools_keep_min_size(view.ceph_status()?, &ok_to_stop.asked)
 }
 
 #[cfg(test)]

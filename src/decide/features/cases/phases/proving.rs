@@ -17,9 +17,7 @@ use super::health_checks::{ProofFailure, required_proof_checks, run_proof_check}
 use super::presence::{check_still_member, detect_node_death};
 use super::undone_by_hand::record_if_undone_by_hand;
 use crate::features::case_context::CaseContext;
-use crate::features::cases::effects::{
-    is_ticket_open_again, keep_flags_set_after_handover, release_noout, release_silence,
-};
+use crate::features::cases::effects::{is_ticket_open_again, keep_flags_set_after_handover, release_silence};
 use crate::features::cases::in_place::ensure_osds_back_and_list_new;
 use crate::features::cases::inventory::journal_replaced_parts;
 use crate::features::cases::node_comparison::{is_node_starting, track_differences};
@@ -57,10 +55,6 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         return Ok(died);
     }
     if !context.view.cluster()?.is_online(&node) {
-        // An operator has asked to let Ceph rebalance (`pitlane heal`), which noout on the offline node would prevent.
-        if context.case.heal {
-            release_noout(context)?;
-        }
         check_still_member(context)?;
         return Err(ClusterWait::NodeNotBack.into());
     }

@@ -7,7 +7,7 @@ use pitlane_model::journal::RepairEvent;
 use pitlane_model::wait::{DrainWait, RepairWait, Wait};
 
 use crate::features::case_context::CaseContext;
-use crate::features::cases::effects::{open_work_order, release_noout, release_silence};
+use crate::features::cases::effects::{open_work_order, release_silence};
 
 pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let node = context.case.node.clone();
@@ -16,10 +16,6 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
     // The failure was not caused by maintenance, so the silence is ended to let its alerts reach people. The case goes
     // on even if that fails.
     drop(release_silence(context));
-    // An operator has asked to let Ceph rebalance (`pitlane heal`), which a noout from the drain would prevent.
-    if context.case.heal {
-        release_noout(context)?;
-    }
     if cluster.is_online(&node) {
         // The node came back by itself or lost only a storage, and its fault remains. It gets a new verdict, and the
         // flags stay set meanwhile.

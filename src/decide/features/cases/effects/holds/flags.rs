@@ -228,6 +228,20 @@ fn is_failed_node_proved_without_maintenance(context: &CaseContext) -> bool {
         && context.step_failure(&SET_MAINTENANCE).is_some()
 }
 
+/// Clears noout if an operator has asked to let Ceph heal (`pitlane heal`). The case's phase goes on meanwhile.
+///
+/// # Errors
+/// The flag cannot be cleared.
+pub(crate) fn release_noout_for_healing(context: &mut CaseContext) -> Result<(), Wait> {
+    if !context.case.heal {
+        return Ok(());
+    }
+    match release_noout(context) {
+        Err(Wait::Flag(FlagWait::NooutStillSet { .. })) => Ok(()),
+        released => released,
+    }
+}
+
 /// Clears pitlane's noout, and drops the debt once the flag is observed to be gone.
 pub(crate) fn release_noout(context: &mut CaseContext) -> Result<(), Wait> {
     let Some((host, debt)) = context.case.owed.noout.clone() else { return Ok(()) };
