@@ -38,6 +38,8 @@ pub(super) fn parse_repeat_rule(text: &str, first: Date) -> Option<(RepeatRule, 
         match name {
             "INTERVAL" if frequency.is_some() => rule.interval = value.parse().ok().filter(|interval| *interval > 0)?,
             "UNTIL" => until = Some(value.to_owned()),
+            // Some programs write -1 for a series without an end.
+            "COUNT" if value == "-1" => {}
             "COUNT" => count = Some(value.parse::<usize>().ok()?),
             "WKST" => rule.week_start = parse_weekday(value)?,
             "BYMONTH" => rule.months = parse_numbers(value, 12)?,
@@ -57,6 +59,14 @@ pub(super) fn parse_repeat_rule(text: &str, first: Date) -> Option<(RepeatRule, 
         rule.until = days.nth(count.checked_sub(1)?);
     }
     Some((rule, until))
+}
+
+/// Whether occurrences may begin at another time of day than the first one.
+pub(super) fn may_repeat_within_a_day(text: &str) -> bool {
+    text.to_ascii_uppercase().split(';').any(|part| {
+        matches!(part, "FREQ=SECONDLY" | "FREQ=MINUTELY" | "FREQ=HOURLY")
+            || (part.starts_with("BYHOUR=") && part.contains(','))
+    })
 }
 
 fn take_missing_parts_from_first_day(rule: &mut RepeatRule) {

@@ -14,8 +14,12 @@ fn calendar_file(events: &[&str]) -> String {
 
 /// The days from 2026 to 2028 that the events cover.
 fn covered_days(events: &[&str], usage: EventUse) -> String {
+    days_covered_by_file(&calendar_file(events), usage)
+}
+
+fn days_covered_by_file(file: &str, usage: EventUse) -> String {
     let mut mistakes = Mistakes::default();
-    let read = parse_icalendar(calendar_file(events).as_bytes(), usage, &mut mistakes).expect("events");
+    let read = parse_icalendar(file.as_bytes(), usage, &mut mistakes).unwrap_or_else(|why| panic!("{why}: {mistakes}"));
     assert_eq!(mistakes, Mistakes::default());
     let days = date(2026, 1, 1).series(1.day()).take_while(|day| day.year() < 2029);
     let days = days.filter(|day| read.iter().any(|event| event.covers_day(*day)));
@@ -63,7 +67,10 @@ fn an_event_closes_every_day_that_it_touches_in_the_calendars_zone() {
         ("DTSTART:20261224|RRULE:FREQ=DAILY;COUNT=3|EXDATE:20261225", "261224 261226"),
         ("DTSTART:20261224T000000|RRULE:FREQ=DAILY;UNTIL=20261224T230000Z", "261224 261225"),
         ("DTSTART;VALUE=DATE:20261224|RRULE:FREQ=DAILY;UNTIL=20261224T230000Z", "261224 261225"),
+        ("DTSTART;VALUE=DATE:20261224|RRULE:FREQ=DAILY;COUNT=3|EXDATE:20261224T230000Z", "261224 261226"),
+        ("DTSTART:20261224T080000|RRULE:FREQ=HOURLY;UNTIL=20261225T020000", "261224 261225"),
         ("DTSTART:20261204|RRULE:FREQ=WEEKLY;UNTIL=20261211", "261204 261211"),
+        ("DTSTART:20261204|RRULE:FREQ=WEEKLY;COUNT=-1;UNTIL=20261211", "261204 261211"),
         ("DTSTART:20261204|RRULE:FREQ=WEEKLY;INTERVAL=2;BYDAY=MO,FR;COUNT=3", "261204 261214 261218"),
         ("DTSTART:20261223T230000Z|RRULE:FREQ=YEARLY;UNTIL=20271223T230000Z", "261224 271224"),
     ] {
@@ -90,6 +97,118 @@ fn every_repeat_rule_closes_its_days() {
         let event = format!("DTSTART;VALUE=DATE:{first}|RRULE:FREQ={rule}");
         assert_eq!(covered_days(&[&event], EventUse::ClosedDays(&TimeZone::UTC)), expected, "{event}");
     }
+}
+
+#[test]
+fn a_zone_that_only_the_file_defines_has_its_offsets() {
+    let eastern = "BEGIN:STANDARD|DTSTART:16010101T020000|TZOFFSETFROM:-0400|TZOFFSETTO:-0500|\
+        RRULE:FREQ=YEARLY;INTERVAL=1;BYDAY=1SU;BYMONTH=11|END:STANDARD|\
+        BEGIN:DAYLIGHT|DTSTART:16010101T020000|TZOFFSETFROM:-0500|TZOFFSETTO:-0400|\
+        RRULE:FREQ=YEARLY;INTERVAL=1;BYDAY=2SU;BYMONTH=3|END:DAYLIGHT";
+    let ends_summer_time = eastern.replace("BYMONTH=3", "BYMONTH=3;UNTIL=20260308T070000Z");
+    let listed = "BEGIN:DAYLIGHT|DTSTART:20260308T020000|RDATE:20270314T020000|TZOFFSETFROM:-0500|TZOFFSETTO:-0400|\
+        END:DAYLIGHT|BEGIN:STANDARD|DTSTART:20261101T020000|TZOFFSETFROM:-0400|TZOFFSETTO:-0500|END:STANDARD";
+    let fixed = "BEGIN:STANDARD|DTSTART:16010101T000000|TZOFFSETFROM:+0530|TZOFFSETTO:+0530|END:STANDARD";
+    for (definition, start, expected) in [
+        (eastern, "20270313T193000", "270314"),
+        (eastern, "20270314T193000", "270314"),
+        (eastern, "20271106T193000", "271106"),
+        (eastern, "20271107T193000", "271108"),
+        (&ends_summer_time, "20260701T193000", "260701"),
+        (&ends_summer_time, "20270701T193000", "270702"),
+        (listed, "20260101T193000", "260102"),
+        (listed, "20261201T193000", "261202"),
+        (listed, "20270701T193000", "270701"),
+        (fixed, "20270701T052900", "270630"),
+        (fixed, "20270701T053000", "270701"),
+    ] {
+        for (id, parameter) in
+            [("Eastern Standard Time", "Eastern Standard Time"), (r"(UTC) A\, B\; C", "\"(UTC) A, B; C\"")]
+        {
+            let zone =
+                format!("BEGIN:VTIMEZONE|TZID:{id}|{definition}|END:VTIMEZONE|END:VCALENDAR").replace('|', "\r\n");
+            let file = calendar_file(&[&format!("DTSTART;TZID={parameter}:{start}")]).replace("END:VCALENDAR", &zone);
+            assert_eq!(days_covered_by_file(&file, EventUse::ClosedDays(&TimeZone::UTC)), expected, "{file}");
+        }
+    }
+}
+
+#[test]
+fn an_empty_property_says_nothing() {
+    for empty in ["RRULE:", "EXRULE:", "RDATE:", "EXDATE;VALUE=DATE:", "DTEND:", "DURATION:", "EXDATE:20260502,"] {
+        assert_eq!(covered_days(&[&format!("DTSTART:20260501|{empty}")], EventUse::Holidays), "260501", "{empty}");
+    }
+}
+
+#[test]
+fn a_listed_period_has_its_own_length() {
+    for (periods, expected) in [
+        ("RDATE;VALUE=PERIOD:20270405T080000Z/PT2H", "270305 270405"),
+        (
+            "RDATE;VALUE=PERIOD:20270405T230000Z/PT2H,20270501T080000Z/20270503T000000Z",
+            "270305 270405 270406 270501 270502",
+        ),
+        ("RDATE;TZID=Asia/Tokyo;VALUE=PERIOD:20270405T080000/20270405T100000", "270305 270404 270405"),
+        ("RDATE;VALUE=PERIOD:20270405T080000Z/P2D|EXDATE:20270405T080000Z", "270305"),
+    ] {
+        let event = format!("DTSTART:20270305T080000Z|DTEND:20270305T100000Z|{periods}");
+        assert_eq!(covered_days(&[&event], EventUse::ClosedDays(&TimeZone::UTC)), expected, "{event}");
+    }
+}
+
+#[test]
+fn only_the_present_revision_of_a_series_and_of_each_occurrence_counts() {
+    let series = "UID:a|SEQUENCE:2|DTSTART:20270706|RRULE:FREQ=WEEKLY;UNTIL=20270721|EXDATE:20270720";
+    for (others, expected) in [
+        (&["RECURRENCE-ID:20270713|DTSTART:20270714|RRULE:FREQ=WEEKLY|RDATE:20280101|SEQUENCE:2"][..], "270706 270714"),
+        (&["SEQUENCE:1|DTSTART:20270705|RRULE:FREQ=WEEKLY"], "270706 270713"),
+        (&["DTSTART:20270705"], "270706 270713"),
+        (&["SEQUENCE:10|DTSTART:20270705"], "270705"),
+        (&["SEQUENCE:3|DTSTART:20270706|STATUS:CANCELLED"], ""),
+        // Some feeds give all their events one UID.
+        (&["SEQUENCE:2|DTSTART:20271224"], "270706 270713 271224"),
+        (
+            &[
+                "RECURRENCE-ID:20270713|DTSTART:20270715|SEQUENCE:4",
+                "RECURRENCE-ID:20270713|DTSTART:20270714|SEQUENCE:3",
+            ],
+            "270706 270715",
+        ),
+        // The occurrence was moved, and then deleted.
+        (&["RECURRENCE-ID:20270720|DTSTART:20270722|SEQUENCE:1"], "270706 270713"),
+        // It belonged to an earlier revision of the series.
+        (&["RECURRENCE-ID:20270727|DTSTART:20270728|RRULE:FREQ=WEEKLY|SEQUENCE:1"], "270706 270713"),
+        (&["RECURRENCE-ID:20270713|DTSTART:20270714|SEQUENCE:1"], "270706 270714"),
+    ] {
+        let others: Vec<_> = others.iter().map(|event| format!("UID:a|{event}")).collect();
+        let mut events = vec!["DTSTART:20200101", series];
+        events.extend(others.iter().map(String::as_str));
+        for _ in 0..2 {
+            assert_eq!(covered_days(&events, EventUse::ClosedDays(&TimeZone::UTC)), expected, "{events:?}");
+            events.reverse();
+        }
+    }
+}
+
+#[test]
+fn a_change_for_all_later_occurrences_moves_or_ends_the_series() {
+    let series = "UID:a|DTSTART:20270706T100000Z|RRULE:FREQ=WEEKLY;INTERVAL=2;COUNT=4";
+    let from = |day: &str, rest: &str| format!("UID:a|RECURRENCE-ID;RANGE=THISANDFUTURE:{day}T100000Z|{rest}");
+    let moved = from("20270720", "DTSTART:20270721T230000Z|DURATION:PT2H");
+    let cancelled = from("20270817", "DTSTART:20270817T100000Z|STATUS:CANCELLED");
+    let closed = |events: &[&str]| covered_days(events, EventUse::ClosedDays(&TimeZone::UTC));
+    assert_eq!(closed(&[series, &moved]), "270706 270721 270722 270804 270805 270818 270819");
+    assert_eq!(closed(&[series, &cancelled, &moved]), "270706 270721 270722 270804 270805");
+}
+
+#[test]
+fn summer_time_moves_only_the_occurrences_that_it_affects() {
+    let berlin = TimeZone::get("Europe/Berlin").expect("a zone");
+    let file = calendar_file(&["DTSTART:20870115T223000Z|RRULE:FREQ=MONTHLY"]);
+    let read =
+        parse_icalendar(file.as_bytes(), EventUse::ClosedDays(&berlin), &mut Mistakes::default()).expect("events");
+    let is_closed = |(month, day)| read.iter().any(|event| event.covers_day(date(2088, month, day)));
+    assert_eq!([(1, 15), (1, 16), (7, 15), (7, 16)].map(is_closed), [true, false, false, true]);
 }
 
 #[test]

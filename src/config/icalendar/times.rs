@@ -3,9 +3,8 @@
 use jiff::SignedDuration;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
-use pitlane_model::calendar::NamedTimeZone;
 
-use super::Property;
+use super::zones::EventZone;
 
 pub(super) const BAD_DATE: &str = "one of its dates is missing or does not exist";
 
@@ -14,34 +13,24 @@ pub(super) struct WrittenTime {
     pub local: DateTime,
     pub has_time: bool,
     /// `None` for a date, and for a time without a zone that is known.
-    pub zone: Option<TimeZone>,
+    pub zone: Option<EventZone>,
 }
 
 impl WrittenTime {
-    /// Parses `20261224`, `20261224T120000` or `20261224T120000Z`, which is a part of the value of `property`.
-    pub(super) fn parse(text: &str, property: &Property) -> Result<Self, &'static str> {
+    /// Parses `20261224`, `20261224T120000` or `20261224T120000Z`. `zone` is that of the property with this text.
+    pub(super) fn parse(text: &str, zone: Option<&EventZone>) -> Result<Self, &'static str> {
         let date = parse_date(text).ok_or(BAD_DATE)?;
         let Some((_, time)) = text.split_once('T') else {
             return Ok(Self { local: date.to_datetime(Time::midnight()), has_time: false, zone: None });
         };
-        let zone =
-            if time.ends_with('Z') { Some(TimeZone::UTC) } else { property.parameter("TZID").and_then(find_zone) };
+        let zone = if time.ends_with('Z') { Some(EventZone::Named(TimeZone::UTC)) } else { zone.cloned() };
         let time = Time::strptime("%H%M%S", time.trim_end_matches('Z')).map_err(|_| BAD_DATE)?;
         Ok(Self { local: date.to_datetime(time), has_time: true, zone })
     }
 }
 
-/// Some programs put a path before the zone's name, as in `/mozilla.org/20050126_1/Europe/Berlin`.
-pub(super) fn find_zone(id: &str) -> Option<TimeZone> {
-    let endings = id.rmatch_indices('/').take(3).map(|(at, _)| &id[at + 1..]);
-    [id].into_iter()
-        .chain(endings)
-        .find_map(|name| name.parse::<NamedTimeZone>().ok())
-        .map(|zone| zone.time_zone().clone())
-}
-
-pub(super) fn convert_zone(local: DateTime, from: &TimeZone, to: &TimeZone) -> Result<DateTime, &'static str> {
-    Ok(to.to_datetime(from.to_timestamp(local).map_err(|_| BAD_DATE)?))
+pub(super) fn convert_zone(local: DateTime, from: &EventZone, to: &EventZone) -> Result<DateTime, &'static str> {
+    Ok(to.to_datetime(from.to_timestamp(local)?))
 }
 
 /// Parses the day of `20261224` or `20261224T120000Z`.
