@@ -14,12 +14,11 @@ use crate::alert::{EpisodeKey, ListedAlert};
 use crate::json::pairs;
 use crate::time::{Time, age_at};
 
-/// How many consecutive complete polls must miss an alert before it counts as ended. A restart of Alertmanager can
-/// explain one or two.
+/// How many consecutive complete polls must miss an alert before it counts as ended.
 const MISSING_POLLS: u32 = 3;
-/// Polls closer together than this count as one, because Prometheus needs some seconds to resend its alerts to a
+/// How long the polls must have missed it. With its defaults, Prometheus takes up to 120 s to resend a firing alert to a
 /// restarted Alertmanager.
-const COUNTED_APART: Duration = Duration::from_secs(20);
+const MISSING_TIME: Duration = Duration::from_secs(150);
 
 /// The union of the alerts that all Alertmanager instances list.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -38,10 +37,11 @@ pub struct AlarmsView {
     pub missing: BTreeMap<EpisodeKey, MissedPolls>,
 }
 
-/// The number of consecutive complete polls that missed an alert, and the time of the last one.
+/// The number of consecutive complete polls that missed an alert, and the times of the first and the last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MissedPolls {
     pub polls: u32,
+    pub first: Time,
     pub last: Time,
 }
 
@@ -66,9 +66,8 @@ impl AlarmsView {
             let listed: BTreeSet<EpisodeKey> = self.listed.iter().map(|l| l.episode.key()).collect();
             let missing = firing.difference(&listed).map(|key| {
                 let count = match previous.and_then(|previous| previous.missing.get(key)) {
-                    None => MissedPolls { polls: 1, last: at },
-                    Some(same) if age_at(at, same.last) < COUNTED_APART => *same,
-                    Some(more) => MissedPolls { polls: more.polls.saturating_add(1), last: at },
+                    None => MissedPolls { polls: 1, first: at, last: at },
+                    Some(more) => MissedPolls { polls: more.polls.saturating_add(1), last: at, ..*more },
                 };
                 (key.clone(), count)
             });
@@ -79,7 +78,9 @@ impl AlarmsView {
 
     /// The alerts that enough polls have missed to count as ended, even if no end is ever reported.
     pub fn vanished_episodes(&self) -> Vec<EpisodeKey> {
-        let gone = self.missing.iter().filter(|(_, missing)| missing.polls >= MISSING_POLLS);
+        let gone = self.missing.iter().filter(|(_, missing)| {
+            missing.polls >= MISSING_POLLS && age_at(missing.last, missing.first) >= MISSING_TIME
+        });
         gone.map(|(key, _)| key.clone()).collect()
     }
 }
@@ -129,31 +130,31 @@ mod tests {
     #[test]
     fn three_complete_polls_without_an_alert_end_it() {
         assert_eq!(
-            alert_ended_after_each_poll(&[(0, true, false), (30, true, false), (60, true, false)]),
+            alert_ended_after_each_poll(&[(0, true, false), (300, true, false), (600, true, false)]),
             [false, false, true]
         );
     }
 
     #[test]
-    fn polls_in_quick_succession_count_once() {
-        let hurried = [(0, true, false), (5, true, false), (19, true, false), (20, true, false)];
-        assert_eq!(alert_ended_after_each_poll(&hurried), [false; 4]);
+    fn an_alert_does_not_end_before_prometheus_would_have_resent_it() {
+        let polls = [0, 30, 60, 90, 120, 149, 150].map(|second| (second, true, false));
+        assert_eq!(alert_ended_after_each_poll(&polls), [false, false, false, false, false, false, true]);
     }
 
     #[test]
     fn a_poll_that_lists_it_begins_the_count_anew() {
         let poll_results =
-            [(0, true, false), (30, true, false), (60, true, true), (90, true, false), (120, true, false)];
+            [(0, true, false), (90, true, false), (180, true, true), (270, true, false), (360, true, false)];
         assert_eq!(alert_ended_after_each_poll(&poll_results), [false; 5]);
     }
 
     #[test]
     fn a_member_that_does_not_answer_begins_the_count_anew() {
         let poll_results =
-            [(0, true, false), (30, true, false), (60, false, false), (90, true, false), (120, true, false)];
+            [(0, true, false), (90, true, false), (180, false, false), (270, true, false), (360, true, false)];
         assert_eq!(alert_ended_after_each_poll(&poll_results), [false; 5]);
         assert_eq!(
-            alert_ended_after_each_poll(&[(0, false, false), (60, false, false), (120, false, false)]),
+            alert_ended_after_each_poll(&[(0, false, false), (90, false, false), (180, false, false)]),
             [false; 3]
         );
     }

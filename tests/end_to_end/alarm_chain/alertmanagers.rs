@@ -10,11 +10,10 @@ use super::AlarmChain;
 use crate::end_to_end::lab::LabEnvironment;
 use crate::end_to_end::site::{EVENT_TIMEOUT, TestSite};
 
-/// Enough for polling to end an episode: that takes three absences at least twenty seconds apart, with a poll every
-/// thirty.
-const RESOLVE_BY_POLL_TIMEOUT: Duration = Duration::from_secs(180);
+/// Enough for polling to end an episode: that takes 150 s of absence, with a poll every 30 to 60 s.
+const RESOLVE_BY_POLL_TIMEOUT: Duration = Duration::from_secs(330);
 /// Longer than complete polls would need to end an episode.
-const STAYS_OPEN_FOR: Duration = Duration::from_secs(75);
+const STAYS_OPEN_FOR: Duration = Duration::from_secs(195);
 
 fn test_cluster() -> SimCluster {
     SimCluster::builder(3)

@@ -23,8 +23,8 @@ use crate::end_to_end::site::MANUAL_POLICY;
 /// The time limit for one block of commands.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(180);
 /// How long a read-only command is repeated until it prints the documented output. The slowest is the end of an alert
-/// that Alertmanager had not delivered yet: it must be missing from three polls, which are at least 30 s apart.
-const OUTPUT_TIMEOUT: Duration = Duration::from_secs(240);
+/// that Alertmanager had not delivered yet: it must be missing from the polls for 150 s.
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(330);
 /// Configuration that shortens pitlane's intervals for tests.
 const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
 
