@@ -80,6 +80,8 @@ pub(crate) struct OutgoingMail<'a> {
     pub body: &'a str,
     pub at: Time,
     pub important: bool,
+    /// Whether the mail tells auto-responders not to reply (RFC 3834). Help desks make no ticket of such a mail.
+    pub is_marked_automatic: bool,
 }
 
 /// A recipient whom the server refused permanently.
@@ -263,14 +265,14 @@ impl SmtpClient {
     }
 
     fn build_headers(&self, mail: &OutgoingMail<'_>, id: &str, to: &[Mailbox]) -> MessageBuilder {
-        // This header tells auto-responders (out of office, ticket systems) not to reply: RFC 3834.
-        let automatic = raw_header("Auto-Submitted", "auto-generated");
         let mut message = Message::builder()
             .from(self.named_sender(mail.sender))
             .message_id(Some(id.to_owned()))
             .date(SystemTime::from(mail.at).max(SystemTime::UNIX_EPOCH))
-            .subject(sanitize_line(mail.subject, SUBJECT_MAX))
-            .raw_header(automatic);
+            .subject(sanitize_line(mail.subject, SUBJECT_MAX));
+        if mail.is_marked_automatic {
+            message = message.raw_header(raw_header("Auto-Submitted", "auto-generated"));
+        }
         for to in to {
             message = message.to(to.clone());
         }

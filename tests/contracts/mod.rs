@@ -76,6 +76,7 @@ mod sim_world;
 mod tickets_helpdesks;
 mod tickets_server;
 mod tickets_shapes;
+mod tickets_statuses;
 mod tickets_survey;
 mod tickets_systems;
 mod webhook;

@@ -147,7 +147,8 @@ fn healthy_response(heard: &TicketRequest) -> (u16, Value) {
 fn describe_ticket(ticket: &ExternalTicket) -> String {
     let id = if ticket.case_link == CaseLink::Id { "carries the id" } else { "without the id" };
     let owner = ticket.owner.as_deref().unwrap_or("nobody");
-    format!("{} {:?} {id}, {owner}", ticket.name, ticket.status)
+    let pitlane::adapters::tickets::TicketStatus::Known(status) = ticket.status else { panic!("{}", ticket.status) };
+    format!("{} {status:?} {id}, {owner}", ticket.name)
 }
 
 fn describe_result(said: Result<Vec<String>, pitlane::adapters::tickets::TicketError>) -> String {

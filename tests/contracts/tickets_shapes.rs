@@ -65,8 +65,15 @@ pub fn mock_jira(tickets: &mut MockTicketStore, request: &TicketRequest) -> Mock
         });
     }
     let show = |row: &MockTicket| {
+        let category = match row.status.as_str() {
+            "To Do" | "Selected for Development" => "new",
+            "In Arbeit" => "indeterminate",
+            "Done" | "Cancelled" | "Fertig" | "Abgebrochen" => "done",
+            _ => "undefined",
+        };
         json!({"id": row.number.to_string(), "key": format!("OPS-{}", row.number), "fields": {
-            "summary": row.title, "labels": [row.id], "assignee": null, "status": {"id": "3", "name": row.status}}})
+            "summary": row.title, "labels": [row.id], "assignee": null,
+            "status": {"id": "3", "name": row.status, "statusCategory": {"key": category}}}})
     };
     let parts: Vec<&str> = request.path.trim_start_matches("/rest/api/3/").split('/').collect();
     let line = (request.method.as_str(), parts.as_slice());

@@ -60,8 +60,8 @@ impl MockTicketStore {
     }
 }
 
-struct TicketSystemSetup {
-    name: &'static str,
+pub struct TicketSystemSetup {
+    pub name: &'static str,
     values: &'static str,
     secrets: &'static [&'static str],
     handler: TicketMockHandler,
@@ -74,7 +74,7 @@ struct TicketSystemSetup {
     auth_error: &'static str,
 }
 
-const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
+pub const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
     TicketSystemSetup {
         name: "jira",
         values: "{user: robot@example.org, project: OPS, type: Task, open_status: To Do, done_status: Done, cancelled_status: Cancelled}",
@@ -167,15 +167,15 @@ const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
     },
 ];
 
-struct TicketFixture {
+pub struct TicketFixture {
     tickets: Arc<Mutex<MockTicketStore>>,
     requests: Arc<Mutex<Vec<TicketRequest>>>,
     _dir: tempfile::TempDir,
-    config: HttpTicketConfig,
+    pub config: HttpTicketConfig,
 }
 
 impl TicketFixture {
-    async fn start(setup: &TicketSystemSetup) -> Self {
+    pub async fn start(setup: &TicketSystemSetup) -> Self {
         let shelf: Arc<Mutex<MockTicketStore>> = Arc::default();
         let state = shelf.clone();
         let shape = setup.handler;
@@ -214,15 +214,15 @@ impl TicketFixture {
     }
 
     /// Creates a client with nothing cached, as after a restart of pitlane.
-    fn new_client(&self) -> HttpTickets {
+    pub fn new_client(&self) -> HttpTickets {
         HttpTickets::new(self.config.clone()).expect("a good configuration")
     }
 
-    fn stored_tickets(&self) -> Vec<MockTicket> {
+    pub fn stored_tickets(&self) -> Vec<MockTicket> {
         self.tickets.lock().expect("unhurt").rows.clone()
     }
 
-    fn set_ticket_status(&self, status: &str) {
+    pub fn set_ticket_status(&self, status: &str) {
         self.tickets.lock().expect("unhurt").rows[0].status = status.to_owned();
     }
 }
@@ -400,18 +400,6 @@ async fn a_session_is_closed_after_rate_limiting_or_a_cancelled_read() {
 }
 
 #[tokio::test]
-async fn a_status_that_the_template_does_not_name_is_an_error() {
-    for setup in TICKET_SYSTEMS {
-        let fixture = TicketFixture::start(&setup).await;
-        let name = setup.name;
-        open_work_order(&new_ticket_adapter(fixture.new_client())).await.unwrap_or_else(|why| panic!("{name}: {why}"));
-        fixture.set_ticket_status("77");
-        let result = work_order_status(&new_ticket_adapter(fixture.new_client())).await.expect_err(name);
-        assert!(matches!(&result, PortError::BadResponse(why) if why.contains("\"77\"")), "{name}: {result}");
-    }
-}
-
-#[tokio::test]
 async fn a_malformed_response_is_not_taken_for_an_empty_list() {
     for setup in TICKET_SYSTEMS {
         let mut fixture = TicketFixture::start(&setup).await;
@@ -427,4 +415,25 @@ async fn a_malformed_response_is_not_taken_for_an_empty_list() {
         let creates = other.requests.lock().expect("unhurt").iter().filter(|h| h.body.get("title").is_some()).count();
         assert_eq!(creates, 0, "{name}: a ticket was made blindly");
     }
+}
+
+#[tokio::test]
+async fn the_templates_name_what_a_new_account_needs() {
+    let read_template = |name| std::fs::read_to_string(template_path(name)).expect("shipped");
+    assert!(read_template("servicenow").contains("snc_basic_auth_api_access"));
+
+    let jira = read_template("jira");
+    let (_, after_host) = jira.split_once("https://api.atlassian.com").expect("the address for a token with scopes");
+    let prefix = after_host.split([' ', '\n', ',', '.']).next().expect("a path").to_owned();
+    assert_eq!(prefix, "/ex/jira/CLOUD-ID");
+
+    let mut fixture = TicketFixture::start(&TICKET_SYSTEMS[0]).await;
+    let tickets = fixture.tickets.clone();
+    let gateway = start_ticket_server(move |heard: &TicketRequest| {
+        let path = heard.path.strip_prefix("/ex/jira/CLOUD-ID")?.to_owned();
+        mock_jira(&mut tickets.lock().expect("unhurt"), &TicketRequest { path, ..heard.clone() })
+    })
+    .await;
+    fixture.config.url = gateway.url.join(&prefix).expect("an address");
+    assert_eq!(open_work_order(&new_ticket_adapter(fixture.new_client())).await, Ok("OPS-17".to_owned()));
 }

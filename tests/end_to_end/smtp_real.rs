@@ -278,6 +278,12 @@ async fn a_mailed_work_order_is_one_thread_and_is_kept_on_the_board() {
             (ids[0].clone(), ids[0].clone())
         );
     }
+    for letter in &letters {
+        assert!(
+            !letter["text"].as_str().expect("a text").contains("Auto-Submitted"),
+            "a help desk would drop {letter}"
+        );
+    }
     assert_eq!(mail_header(&letters[0], "Subject"), "pve2: fan [pitlane:lab:case-7]");
     let text = letters[0]["text"].as_str().expect("a text");
     assert!(text.contains("- Ask pitlane before you begin.") && text.contains("pitlane done 7"), "{text}");

@@ -44,6 +44,7 @@ impl MailChannel {
             body: &render_mail_body(notice, pages_url.as_deref()),
             at: notice.at,
             important: notice.urgency == NoticeUrgency::Page,
+            is_marked_automatic: true,
         };
         mailer.send(&mail).await
     }
@@ -83,7 +84,16 @@ impl Notifier for MailChannel {
 impl CustomerChannel for MailChannel {
     async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
         let LetterMessage { id, thread, at, reply_to, sender, subject, body, calendar, .. } = message;
-        let letter = OutgoingMail { key: id, thread: Some(thread), sender, subject, body, at: *at, important: false };
+        let letter = OutgoingMail {
+            key: id,
+            thread: Some(thread),
+            sender,
+            subject,
+            body,
+            at: *at,
+            important: false,
+            is_marked_automatic: true,
+        };
         match self.mailer.send_with_calendar(&letter, address, reply_to, calendar).await {
             Err(SmtpError::AllRefused(why)) => RouteOutcome::Bounced(why),
             Err(

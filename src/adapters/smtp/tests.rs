@@ -37,6 +37,7 @@ fn sample_mail<'a>(subject: &'a str, body: &'a str) -> OutgoingMail<'a> {
         body,
         at,
         important: true,
+        is_marked_automatic: true,
     }
 }
 

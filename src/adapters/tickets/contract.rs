@@ -20,7 +20,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::locks::MutexExt;
-use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
+use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::settings::tickets::ticket_correlation_id;
 use pitlane_model::step::{StepId, WorkOrder};
@@ -28,6 +28,7 @@ use pitlane_model::time::{Time, age_at};
 use pitlane_ports::{Clock, TicketPort};
 
 use super::error::TicketError;
+use super::status::TicketStatus;
 
 /// A ticket as the external system reports it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +38,7 @@ pub struct ExternalTicket {
     /// The identifier that users see.
     pub name: String,
     pub case_link: CaseLink,
-    pub status: WorkOrderStatus,
+    pub status: TicketStatus,
     pub title: String,
     pub owner: Option<String>,
     pub url: Option<String>,
@@ -262,8 +263,8 @@ impl TeamTickets {
         };
         // A person's clone of the ticket has a different title, so it does not count as a duplicate.
         let duplicate = |t: &&ExternalTicket| t.number != first.number && t.title == first.title;
-        for extra in all.iter().filter(duplicate).filter(|t| !is_finished(t.status)) {
-            if is_finished(self.refresh_ticket(extra, &id).await?.status) {
+        for extra in all.iter().filter(duplicate).filter(|t| t.status.is_open()) {
+            if !self.refresh_ticket(extra, &id).await?.status.is_open() {
                 continue;
             }
             let text = format!("A duplicate of {}, which counts. There is nothing to do here.", first.name);
@@ -284,13 +285,13 @@ impl TeamTickets {
         self.api.set_status(number, status, text).await?;
         let now = self.api.read_ticket(number, correlation_id).await?;
         let applied = match status {
-            TargetStatus::Open => !is_finished(now.status),
-            TargetStatus::Closed | TargetStatus::Cancelled => is_finished(now.status),
+            TargetStatus::Open => now.status.is_open(),
+            TargetStatus::Closed | TargetStatus::Cancelled => now.status.is_finished(),
         };
         if applied {
             return Ok(());
         }
-        let why = format!("{} is {}", now.name, status_label(now.status));
+        let why = format!("{} is {}", now.name, now.status);
         Err(TicketError::NotApplied { system: self.system.clone(), doing: "changing the ticket's status", why })
     }
 
@@ -328,7 +329,7 @@ impl TeamTickets {
             first = self.resolve_case_ticket(case).await?;
         }
         let first = first.ok_or_else(|| TicketError::NoTicket(id.clone()))?;
-        if is_finished(first.status) {
+        if first.status.is_finished() {
             // The ticket is already closed: it dates from before the store was reset, or somebody closed it at once.
             // Either way, reopen it so that the work must be reported done again.
             self.set_status_and_verify(&first.number, &id, TargetStatus::Open, "").await?;
@@ -371,7 +372,7 @@ impl TeamTickets {
         if let Some(OpenedTicket { name, number: Some(number) }) = self.remembered_opened_ticket(case) {
             match self.api.read_ticket(&number, &id).await {
                 Ok(ticket) if ticket.case_link == CaseLink::Id => {
-                    return Ok(to_work_order_view(ExternalTicket { name, ..ticket }));
+                    return self.to_work_order_view(ExternalTicket { name, ..ticket });
                 }
                 // The ticket is deleted, is inaccessible or has lost its correlation field. Search for another ticket
                 // with the same correlation id.
@@ -381,13 +382,19 @@ impl TeamTickets {
         }
         let all = self.find_case_tickets(case, SearchScope::Field).await?;
         let found = all.into_iter().find(|ticket| ticket.case_link == CaseLink::Id);
-        found.map(to_work_order_view).ok_or(TicketError::NoTicket(id))
+        self.to_work_order_view(found.ok_or(TicketError::NoTicket(id))?)
     }
-}
 
-fn to_work_order_view(ticket: ExternalTicket) -> WorkOrderView {
-    let ExternalTicket { name, status, owner, url, .. } = ticket;
-    WorkOrderView { ticket: TicketRef(name), status, owner, url }
+    fn to_work_order_view(&self, ticket: ExternalTicket) -> Result<WorkOrderView, TicketError> {
+        let ExternalTicket { name, status, owner, url, .. } = ticket;
+        let TicketStatus::Known(status) = status else {
+            return Err(TicketError::BadResponse {
+                system: self.system.clone(),
+                why: format!("ticket {name} is {status}"),
+            });
+        };
+        Ok(WorkOrderView { ticket: TicketRef(name), status, owner, url })
+    }
 }
 
 #[async_trait]
@@ -403,8 +410,13 @@ impl TicketPort for TeamTickets {
         if self.api.has_comment(&ticket.number, &comment_marker_for_step(key)).await? {
             return Ok(());
         }
-        if is_finished(ticket.status) {
-            self.set_status_and_verify(&ticket.number, &self.correlation_id(case), TargetStatus::Open, text).await?;
+        if !ticket.status.is_open() {
+            match self.set_status_and_verify(&ticket.number, &self.correlation_id(case), TargetStatus::Open, text).await
+            {
+                // An unknown status may be an open one that the workflow cannot take back. It never counts as done.
+                Err(TicketError::Refused { .. } | TicketError::NotApplied { .. }) if !ticket.status.is_finished() => {}
+                result => result?,
+            }
         }
         Ok(self.api.add_comment(&ticket.number, &comment_marker_for_step(key), text).await?)
     }
@@ -420,7 +432,7 @@ impl TicketPort for TeamTickets {
             return Ok(self.fail_if_empty_search_is_unreliable(case).await?);
         };
         self.comment_once(&ticket.number, key, text).await?;
-        if !is_finished(ticket.status) {
+        if !ticket.status.is_finished() {
             self.set_status_and_verify(&ticket.number, &self.correlation_id(case), TargetStatus::Closed, text).await?;
         }
         self.opened.lock_ignoring_poison().remove(&case);
@@ -440,19 +452,6 @@ impl TicketPort for TeamTickets {
             Ok(view) => Seen::known(view, at),
             Err(error) => PortError::from(error).into(),
         }
-    }
-}
-
-fn is_finished(status: WorkOrderStatus) -> bool {
-    matches!(status, WorkOrderStatus::Done | WorkOrderStatus::Cancelled)
-}
-
-fn status_label(status: WorkOrderStatus) -> &'static str {
-    match status {
-        WorkOrderStatus::Open => "open",
-        WorkOrderStatus::InProgress => "in progress",
-        WorkOrderStatus::Done => "done",
-        WorkOrderStatus::Cancelled => "cancelled",
     }
 }
 

@@ -83,6 +83,8 @@ impl MailTickets {
             body: &format!("{}\n\n{}\n\n{id}\n", text.trim_end(), instructions_for_reporting_work_done(case)),
             at: self.clock.now(),
             important: false,
+            // No mail loop can form, because pitlane reads no replies.
+            is_marked_automatic: false,
         };
         let missed = self.smtp.send(&mail).await?;
         if missed.is_empty() {

@@ -13,6 +13,7 @@ mod linked;
 mod mail;
 mod mirrored;
 mod rt;
+mod status;
 
 pub use cached::CachedTickets;
 pub use contract::{
@@ -25,6 +26,7 @@ pub use mail::MailTickets;
 pub use mirrored::MirroredTickets;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 pub use rt::{RequestTracker, RtConfig};
+pub use status::TicketStatus;
 
 /// Lists the calls that pitlane can make to ticket systems.
 ///

@@ -5,8 +5,10 @@
 # The account needs: Browse projects, Create issues, Edit issues, Transition issues, Add comments.
 # The project needs transitions between the three statuses, without required fields. The create screen of the issue type needs Labels and
 # Description, and no other required field.
-# If your workflow has other statuses than those at the end of this file, copy it beside pitlane.yaml, list them all, and write
-# template: ./jira.yaml.
+# A token with scopes, as service accounts have, works only with url: https://api.atlassian.com/ex/jira/CLOUD-ID and needs read:jira-work,
+# write:jira-work and read:jira-user. Your site shows its cloud ID at /_edge/tenant_info.
+# If your workflow ends in other statuses than those in values and at the end of this file, copy it beside pitlane.yaml, add them, and
+# write template: ./jira.yaml.
 # For Jira Data Center, change in a copy: /rest/api/2/, a Bearer token in Authorization, plain text instead of the document format in
 # body, and POST /rest/api/2/search in find.
 # Never run against the product: checked against a local server that answers in the documented shapes.
@@ -25,6 +27,7 @@ find:
     number: /key
     title: /fields/summary
     status: /fields/status/name
+    status_category: /fields/status/statusCategory/key
     owner: /fields/assignee/displayName
     id: /fields/labels
 create:
@@ -46,6 +49,7 @@ read:
     number: /key
     title: /fields/summary
     status: /fields/status/name
+    status_category: /fields/status/statusCategory/key
     owner: /fields/assignee/displayName
     id: /fields/labels
 comment:
@@ -94,10 +98,10 @@ cancel:
 check:
   - {path: /rest/api/3/myself}
   - {path: "/rest/api/3/project/{{ values.project }}"}
-# As the workflow spells them.
+# As the workflow spells them. Jira's categories, which it does not translate, are new, indeterminate and done.
 statuses:
-  open: [To Do, Open, Reopened, Backlog]
-  in_progress: [In Progress, In Review]
+  open: [To Do, Open, Reopened, Backlog, new]
+  in_progress: [In Progress, In Review, indeterminate]
   done: [Done, Resolved, Closed]
   cancelled: [Cancelled, Canceled, Won't Do]
 # Its search follows what is written within seconds as a rule, and within minutes at times.

@@ -2,6 +2,7 @@
 #   values:        user, table (for example incident), group (the assignment group's name), close_code (as your form
 #                  offers it)
 #   secret_files:  password
+# Where the instance restricts basic authentication, the account also needs the role snc_basic_auth_api_access, or it gets 401.
 # Never run against the product: checked against a local server that answers in the documented shapes.
 system: ServiceNow
 headers:

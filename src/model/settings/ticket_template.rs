@@ -162,6 +162,8 @@ pub struct TicketTemplateParts {
     pub name: Option<JsonPointer>,
     pub title: JsonPointer,
     pub status: JsonPointer,
+    /// A coarser status, which is looked up in `statuses` if `status` is not there. It never counts as done.
+    pub status_category: Option<JsonPointer>,
     pub owner: Option<JsonPointer>,
     /// The field with the correlation id; a text, or a list of them. Not given: the id in the title counts.
     pub id: Option<JsonPointer>,

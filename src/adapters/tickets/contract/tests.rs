@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::observed::WorkOrderStatus;
 use pitlane_net::http::HttpCallError;
 
 use super::*;
@@ -39,11 +40,12 @@ impl FakeTicketSystem {
     }
 
     fn ticket_status(&self, number: usize) -> WorkOrderStatus {
-        self.lock_state().tickets[number - 1].status
+        let TicketStatus::Known(status) = self.lock_state().tickets[number - 1].status else { panic!("it is unknown") };
+        status
     }
 
     fn set_status_manually(&self, number: usize, status: WorkOrderStatus) {
-        self.lock_state().tickets[number - 1].status = status;
+        self.lock_state().tickets[number - 1].status = TicketStatus::Known(status);
     }
 }
 
@@ -65,7 +67,7 @@ impl TicketSystem for FakeTicketSystem {
         let number = (data.tickets.len() + 1).to_string();
         let taken = data.unique && data.tickets.iter().any(|t| t.case_link == CaseLink::Id);
         let case_link = if taken || data.drops_field { CaseLink::TitleOnly } else { CaseLink::Id };
-        let status = WorkOrderStatus::Open;
+        let status = TicketStatus::Known(WorkOrderStatus::Open);
         let name = format!("T{number}");
         let title = ticket.title.clone();
         data.tickets.push(ExternalTicket { name, number, case_link, status, title, owner: None, url: None });
@@ -96,11 +98,11 @@ impl TicketSystem for FakeTicketSystem {
         let mut data = self.lock_state();
         let hears = !data.ignores_status_changes;
         for ticket in data.tickets.iter_mut().filter(|t| hears && t.number == number) {
-            ticket.status = match to {
+            ticket.status = TicketStatus::Known(match to {
                 TargetStatus::Open => WorkOrderStatus::Open,
                 TargetStatus::Closed => WorkOrderStatus::Done,
                 TargetStatus::Cancelled => WorkOrderStatus::Cancelled,
-            };
+            });
         }
         Ok(())
     }
@@ -368,4 +370,18 @@ fn nine_is_lower_than_ten() {
     let mut all = ["OPS-10", "10", "OPS-9", "9"];
     all.sort_by_key(|number| natural_sort_key_for_ticket(number));
     assert_eq!(all, ["9", "10", "OPS-9", "OPS-10"]);
+}
+
+#[tokio::test]
+async fn the_technician_is_told_even_if_an_unknown_status_cannot_be_left() {
+    let system = FakeTicketSystem::default();
+    let port = new_ticket_port(&system);
+    port.open_work_order(&step_id("work-order"), CASE, &sample_work_order()).await.expect("a ticket");
+    system.lock_state().tickets[0].status = TicketStatus::Unknown { why: "waiting".into(), is_finished: false };
+    system.lock_state().ignores_status_changes = true;
+
+    assert_eq!(port.reopen_work_order(&step_id("reopen"), CASE, "Again.").await, Ok(()));
+    let still_open = port.close_work_order(&step_id("close"), CASE, "Called off.").await.expect_err("it is not closed");
+    assert!(still_open.message().ends_with("T1 is waiting"), "{still_open}");
+    assert_eq!(Vec::from_iter(system.lock_state().comments.iter().map(|(.., text)| text)), ["Again.", "Called off."]);
 }

@@ -13,12 +13,14 @@ use async_trait::async_trait;
 use client::TemplatedClient;
 use minijinja::Value as TemplateValue;
 use pitlane_model::settings::ticket_template::{JsonPointer, TicketTemplate, TicketTemplateParts};
+use pitlane_model::settings::tickets::TicketStatusNames;
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::{StatusCode, Url};
 use serde_json::{Map, Value};
 
 use super::contract::{CaseLink, ExternalTicket, NewTicket, SearchScope, TargetStatus, TicketSystem};
 use super::error::TicketError;
+use super::status::TicketStatus;
 use crate::template::{TemplateContext, non_null_value_at, scalar_to_string};
 
 /// The most tickets that a search for one case may return. With more results, the ticket system is assumed to have
@@ -47,7 +49,8 @@ impl HttpTickets {
     /// # Errors
     /// The configured address or certificates are invalid.
     pub fn new(config: HttpTicketConfig) -> Result<Self, TicketError> {
-        let template = config.template.clone();
+        let mut template = config.template.clone();
+        add_configured_statuses(&mut template.statuses, &config.values);
         Ok(Self { client: Arc::new(TemplatedClient::new(config)?), template })
     }
 
@@ -76,12 +79,8 @@ impl HttpTickets {
             _ => return Ok(None),
         };
         let number = need(&pointers.number, "number")?;
-        let status_name = need(&pointers.status, "status")?;
-        let status = self.template.statuses.parse_status(&status_name).ok_or_else(|| {
-            self.bad_response_error(format!(
-                "ticket {number} is {status_name:?}, which the template's statuses do not name"
-            ))
-        })?;
+        let category = pointers.status_category.as_ref().and_then(|pointer| non_null_value_at(body, pointer));
+        let status = self.parse_status(&need(&pointers.status, "status")?, category.and_then(scalar_to_string));
         let name =
             pointers.name.as_ref().and_then(|pointer| non_null_value_at(body, pointer)).and_then(scalar_to_string);
         let owner =
@@ -98,6 +97,20 @@ impl HttpTickets {
             owner: owner.filter(|who| !who.is_empty()),
             url,
         }))
+    }
+
+    /// A category stands in for a status that the template does not name. It cannot tell done from called off.
+    fn parse_status(&self, name: &str, category: Option<String>) -> TicketStatus {
+        let statuses = &self.template.statuses;
+        let of_category = category.and_then(|category| statuses.parse_status(&category)).map(TicketStatus::Known);
+        match (statuses.parse_status(name), of_category) {
+            (Some(status), _) => TicketStatus::Known(status),
+            (None, Some(status)) if status.is_open() => status,
+            (None, finished) => TicketStatus::Unknown {
+                why: format!("{name:?}, which the template's statuses do not name; add it in a copy of the template"),
+                is_finished: finished.is_some(),
+            },
+        }
     }
 
     /// Reads the tickets with these numbers, and keeps those that carry the correlation id.
@@ -122,6 +135,23 @@ impl HttpTickets {
 
     fn template_variables_for_ticket(&self, number: &str) -> BTreeMap<&'static str, TemplateValue> {
         [("ticket", ticket_number_to_template_value(number))].into()
+    }
+}
+
+/// The statuses that pitlane itself sets need not be in the template too. They go first, because a ticket's text names
+/// the first word for "done". That word may also serve for cancelled tickets.
+fn add_configured_statuses(statuses: &mut TicketStatusNames, values: &BTreeMap<String, String>) {
+    let unnamed = |key: &str, statuses: &TicketStatusNames| {
+        values.get(key).filter(|name| statuses.parse_status(name).is_none()).cloned()
+    };
+    if let Some(name) = unnamed("open_status", statuses) {
+        statuses.open.insert(0, name);
+    }
+    if let Some(name) = unnamed("done_status", statuses) {
+        statuses.done.insert(0, name);
+    }
+    if let Some(name) = unnamed("cancelled_status", statuses) {
+        statuses.cancelled.insert(0, name);
     }
 }
 

@@ -30,6 +30,7 @@ use super::contract::{
     CaseLink, ExternalTicket, NewTicket, SearchScope, TargetStatus, TicketSetupReport, TicketSystem,
 };
 use super::error::TicketError;
+use super::status::TicketStatus;
 
 /// The most search results that are read. No case has more tickets than this.
 const FOUND_MAX: usize = 50;
@@ -148,15 +149,13 @@ impl RequestTracker {
     fn parse_ticket(&self, body: &Value, correlation_id: &str) -> Result<ExternalTicket, TicketError> {
         let raw = wire::parse_ticket(body, &self.config.field)
             .ok_or_else(|| self.http.bad_response_error("a ticket without number, subject or status"))?;
-        let status = self.config.statuses.parse_status(&raw.status).ok_or_else(|| {
-            self.http.bad_response_error(format!(
-                "ticket {} is {:?}, which tickets.statuses does not know; add the word there",
-                raw.number, raw.status
-            ))
-        })?;
-        let status = match (status, &raw.owner) {
-            (WorkOrderStatus::Open, Some(_)) => WorkOrderStatus::InProgress,
-            (status, _) => status,
+        let status = match (self.config.statuses.parse_status(&raw.status), &raw.owner) {
+            (Some(WorkOrderStatus::Open), Some(_)) => TicketStatus::Known(WorkOrderStatus::InProgress),
+            (Some(status), _) => TicketStatus::Known(status),
+            (None, _) => TicketStatus::Unknown {
+                why: format!("{:?}, which tickets.statuses does not know; add the word there", raw.status),
+                is_finished: false,
+            },
         };
         let case_link = if raw.id.as_deref() == Some(correlation_id) { CaseLink::Id } else { CaseLink::TitleOnly };
         let number = raw.number.to_string();
