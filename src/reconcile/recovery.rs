@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -20,7 +20,7 @@ use pitlane_model::time::{Time, age_at, is_within_last};
 use super::backup_descriptions::add_backup_descriptions;
 use super::script_versions::add_script_versions;
 use super::stored_catalog::reload_catalog;
-use super::{Ports, Reconciler, observe};
+use super::{Ports, Reconciler, TurnInputs, observe};
 
 /// The minimum time between two renewals of the catalog, or two loads of it from the store. Without this limit, a drain
 /// would cause one in every turn, because the guest list keeps changing.
@@ -38,6 +38,8 @@ const JUST_STARTED_SECS: u64 = 120;
 #[derive(Default)]
 pub(super) struct LastRenewal {
     renewed: Option<(Time, u64)>,
+    /// The configuration of the last renewal.
+    inputs: Weak<TurnInputs>,
     /// When an outage last asked for the list of backups, as of the last renewal.
     request: Option<Time>,
     /// The backups whose content outages had to guess, as of the last renewal.
@@ -74,7 +76,10 @@ impl Reconciler {
             };
             let mut last = self.recovery_refresh.lock().await;
             let listed = guest_list_hash(cluster, &snapshot.state);
+            // An operator who has fixed a token restarts or reloads, and then expects the failed reads to be repeated.
+            let is_config_new = !Weak::ptr_eq(&last.inputs, &Arc::downgrade(&inputs));
             let due = CatalogReadPlan::is_backup_poll_due(snapshot.state.card_counts.read_at, &snapshot.state, now)
+                || is_config_new
                 || last.has_early_reads
                 || last.are_descriptions_due(now);
             let request = recovery::backup_lists_requested_at(&snapshot.state);
@@ -87,12 +92,13 @@ impl Reconciler {
                 return Ok(());
             }
             last.renewed = Some((now, listed));
+            last.inputs = Arc::downgrade(&inputs);
             last.request = request;
             last.guessed_backups = guessed;
             let catalog = reload_catalog(&*ports.records, &snapshot.observed).await?.catalog;
             let is_overtaken = || is_new(recovery::backup_lists_requested_at(&self.snapshot.borrow().state), request);
             let readings = {
-                let due = CatalogReadPlan::new(&catalog, cluster, &snapshot.state, now);
+                let due = CatalogReadPlan::new(&catalog, cluster, &snapshot.state, now, is_config_new);
                 let privileges = snapshot.observed.pve.privileges.last_value();
                 read_recovery_info(ports, due, cluster, privileges, &snapshot.state, is_overtaken).await
             };
@@ -109,7 +115,10 @@ impl Reconciler {
                     (recovery::merge_catalog_readings(&catalog, readings, &state, seen, &rules, &mut cards), cards)
                 })
             };
-            let (Some(merged), mut cards) = merging.await? else { return Ok(()) };
+            let (Some(mut merged), mut cards) = merging.await? else { return Ok(()) };
+            if is_config_new {
+                recovery::retry_failed_descriptions(&mut merged);
+            }
             let interruption = self.wait_until_outage_needs_lists(request);
             let mut described =
                 add_backup_descriptions(merged, ports, &snapshot, &rules, is_urgent, interruption).await?;

@@ -2,6 +2,7 @@
 //!
 //! - `backed-up 101 5h [on nas] [notes TEXT] [gib 500] [unfinished] [unverified]`: adds a backup of that age. The
 //!   nightly job then skips the guest.
+//! - `verified 101 29h failed`; also `ok`: the server verifies the newest backup that has at least that age.
 //! - `pruned 101`: deletes all its backups.
 //! - `made 101 1h`: sets the age of its `ctime`.
 //! - `replaced 101 by NAME [clone]`: another guest takes its ID, and the old backups stay.
@@ -25,6 +26,14 @@ pub(crate) fn apply_backup_command(world: &mut SimCluster, words: &[&str]) -> Re
             let backup =
                 with_backup_details(SimBackup { at: time_ago(world, aged)?, ..world.nightly_backup() }, details)?;
             world.backups.custom_backups.entry(parse_guest_id(guest)?).or_default().push(backup);
+        }
+        ["verified", guest, aged, state @ ("ok" | "failed")] => {
+            let newest = time_ago(world, aged)?;
+            let backups = world.backups.custom_backups.get_mut(&parse_guest_id(guest)?).ok_or("no such backups")?;
+            let backup = backups.iter_mut().filter(|backup| backup.at <= newest).max_by_key(|backup| backup.at);
+            let backup = backup.ok_or("no backup is so old")?;
+            backup.verified = Some(*state == "ok");
+            backup.verified_at = Some(world.now);
         }
         ["pruned", guest] => drop(world.backups.custom_backups.insert(parse_guest_id(guest)?, Vec::new())),
         ["made", guest, aged] => {

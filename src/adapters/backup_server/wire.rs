@@ -48,6 +48,7 @@ pub struct SnapshotRow {
 #[derive(Debug, Deserialize)]
 struct SnapshotVerification {
     state: String,
+    upid: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -73,6 +74,9 @@ pub fn backups_from_snapshots(storage: &str, rows: &[SnapshotRow]) -> Result<Vec
             // Proxmox VE gives an unfinished snapshot the size 1.
             bytes: row.size.unwrap_or(1),
             verified: GuestBackup::parse_verification_state(row.verification.as_ref().map(|it| it.state.as_str())),
+            verified_at: GuestBackup::parse_verification_time(
+                row.verification.as_ref().and_then(|it| it.upid.as_deref()),
+            ),
             volume: format!("{storage}:backup/{kind}/{id}/{}", at.strftime("%Y-%m-%dT%H:%M:%SZ")),
             key: row.fingerprint.clone().or_else(|| row.is_encrypted().then(|| "1".to_owned())),
             notes: row.comment.as_deref().and_then(|notes| notes.lines().next()).map(sanitize_name),

@@ -102,6 +102,7 @@ struct ListedVolume {
 #[derive(Deserialize)]
 struct ListedVerification {
     state: Option<String>,
+    upid: Option<String>,
 }
 
 /// Perl prints a value as a number or as a string, depending on how it was last used.
@@ -135,7 +136,12 @@ impl ListedVolume {
             guest: GuestId(guest),
             at,
             bytes: size.and_then(|size| u64::try_from(size).ok()).unwrap_or(0),
-            verified: GuestBackup::parse_verification_state(self.verification.and_then(|it| it.state).as_deref()),
+            verified: GuestBackup::parse_verification_state(
+                self.verification.as_ref().and_then(|it| it.state.as_deref()),
+            ),
+            verified_at: GuestBackup::parse_verification_time(
+                self.verification.as_ref().and_then(|it| it.upid.as_deref()),
+            ),
             volume: self.volid,
             key: self.encrypted.map(PerlScalar::into_text),
             notes: self.notes.and_then(|notes| notes.into_text().lines().next().map(sanitize_name)),

@@ -20,6 +20,7 @@ pub(super) fn backup_from_row(row: &wire::BackupRow) -> Option<GuestBackup> {
         at: Time::from_second(row.ctime?.0).ok()?,
         bytes: row.size.map_or(0, |size| u64::try_from(size.0).unwrap_or(0)),
         verified: GuestBackup::parse_verification_state(row.verification.as_ref().and_then(|it| it.state.as_deref())),
+        verified_at: GuestBackup::parse_verification_time(row.verification.as_ref().and_then(|it| it.upid.as_deref())),
     })
 }
 

@@ -125,6 +125,9 @@ pub struct GuestBackup {
     pub bytes: u64,
     /// The result of a backup server's verification; `None` if the backup was not verified.
     pub verified: Option<bool>,
+    /// When the task of that verification began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verified_at: Option<Time>,
     /// The volume ID, such as `pbs:backup/vm/101/2026-01-01T01:00:00Z`.
     #[serde(default)]
     pub volume: String,
@@ -143,6 +146,13 @@ impl GuestBackup {
             "failed" => Some(false),
             _ => None,
         }
+    }
+
+    /// Takes `verified_at` from a Backup Server's task ID, `UPID:NODE:PID:PSTART:TASK:STARTTIME:…`. It has one field more
+    /// than that of Proxmox VE.
+    pub fn parse_verification_time(upid: Option<&str>) -> Option<Time> {
+        let seconds = i64::from_str_radix(upid?.split(':').nth(5)?, 16).ok()?;
+        Time::from_second(seconds).ok()
     }
 
     /// Whether the backup is still running or was aborted. A backup server lists such a snapshot without a size, which

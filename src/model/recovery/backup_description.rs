@@ -24,6 +24,16 @@ pub struct DescriptionFailure {
     /// How many attempts in a row have failed.
     pub attempts: u32,
     pub failed_at: Time,
+    /// The backup server has refused the nodes' login for this backup, so it would refuse a restore too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_denied: bool,
+}
+
+impl DescriptionFailure {
+    /// Whether an error of a node's backup client says that the Backup Server does not let it read the backup.
+    pub fn is_denial(error: &str) -> bool {
+        ["backup owner check failed", "no permissions on /datastore"].iter().any(|part| error.contains(part))
+    }
 }
 
 /// The content of one backup, as far as it is known.

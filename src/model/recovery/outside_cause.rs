@@ -10,12 +10,17 @@ use super::{GuestExecution, RestoreJob, RestoreJobState, RestoreJobStatus, Resto
 const BACKUP_DEFECTS: &[&str] = &[
     "bad decrypt",
     "blob too small",
+    "cannot find chunk",
     "checksum",
+    "chunk cryptmode",
     "chunk is missing",
     "corrupt",
+    "could not fetch object",
     "crc error",
     "damaged",
+    "decode backup manifest",
     "decoding error",
+    "failed to parse chunk",
     "invalid blob magic",
     "manifest does not contain",
     "missing chunk",
@@ -25,6 +30,7 @@ const BACKUP_DEFECTS: &[&str] = &[
     "not in gzip format",
     "premature end",
     "read short extent",
+    "unable to access chunk",
     "unable to decrypt blob",
     "unable to load blob",
     "unable to load chunk",
@@ -163,6 +169,13 @@ mod tests {
             "restore failed: blob too small (0 bytes)",
             "wrong size for file 'drive-scsi0.img.fidx' (8 != 4)",
             r#"reading file "/store/.chunks/0a1b/0a1b2c" failed: No such file or directory"#,
+            // A datastore on S3, without and with its cache.
+            "restore failed: cannot find chunk with digest 0a1b2c",
+            "restore failed: could not fetch object with key 0a1b2c",
+            "restore failed: unable to access chunk with digest 0a1b2c",
+            "restore failed: Failed to parse chunk 0a1b2c - failed to fill whole buffer",
+            "restore failed: Index and chunk CryptMode don't match.",
+            "decode backup manifest blob failed - Unknown frame descriptor",
         ] {
             assert!(is_defect(line), "{line}");
         }

@@ -61,6 +61,9 @@ pub struct BackupCopy {
     /// The storage, such as `pbs`, or `local@pve2` for a node-local one.
     pub store: String,
     pub backup: GuestBackup,
+    /// An older backup on this storage has failed verification, and nothing shows that this one is unaffected.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_share_damage: bool,
 }
 
 /// The cluster-wide part of the recovery info, written together with that of the guests.

@@ -99,6 +99,9 @@ pub struct SimBackup {
     pub store: String,
     pub at: Time,
     pub verified: Option<bool>,
+    /// When it was verified, if not at once.
+    #[serde(default)]
+    pub verified_at: Option<Time>,
     /// The key that the backup is encrypted with. No simulated storage has a key.
     pub key: Option<String>,
 }
@@ -300,6 +303,7 @@ impl SimCluster {
                 bytes: stored.bytes.unwrap_or_else(|| self.bytes_in_backup(*id, guest, stored.at)),
                 notes: stored.notes.clone(),
                 verified: stored.verified,
+                verified_at: stored.verified.map(|_| stored.verified_at.unwrap_or(stored.at)),
                 volume: self.backup_volume_id(*id, guest.kind, stored),
                 key: stored.key.clone(),
             }));

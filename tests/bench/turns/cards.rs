@@ -128,8 +128,17 @@ fn generate_guest(id: GuestId, row: &Guest, now: Time) -> GuestRecoveryInfo {
     for days in 0..3 {
         let at = Time::from_second(now.as_second() - 3600 - days * DAY_SECS).expect("a near instant");
         let volume = format!("backup:backup/{}/{id}/{at}", if row.kind == GuestKind::Lxc { "ct" } else { "vm" });
-        let backup = GuestBackup { guest: id, at, bytes, verified: Some(true), volume, key: None, notes: None };
-        guest.backups.push(BackupCopy { store: "backup".to_owned(), backup });
+        let backup = GuestBackup {
+            guest: id,
+            at,
+            bytes,
+            verified: Some(true),
+            verified_at: None,
+            volume,
+            key: None,
+            notes: None,
+        };
+        guest.backups.push(BackupCopy { store: "backup".to_owned(), backup, may_share_damage: false });
     }
     let description = BackupDescription { name: guest.name.clone(), memory: guest.memory, setup: guest.setup.clone() };
     guest.descriptions.insert(guest.backups[0].backup.volume.clone(), description);

@@ -1,6 +1,7 @@
 //! Tests the adapter for Proxmox Backup Server against a served one: whatever goes wrong is an error, never a shorter
 //! list.
 
+mod recordings;
 mod schema;
 pub mod served;
 

@@ -20,8 +20,10 @@ pub fn find_violations(path: &str, part: &str, value: &Value) -> Vec<String> {
 
 fn collect_violations(at: &str, kind: &Value, value: &Value, into: &mut Vec<String>) {
     match (kind, value) {
+        (Value::String(name), _) if name == "*" => {}
+        (Value::String(name), Value::Null) if name.starts_with('$') && name.ends_with('?') => {}
         (Value::String(name), _) if name.starts_with('$') => {
-            collect_violations(at, &SCHEMA["types"][&name[1..]], value, into)
+            collect_violations(at, &SCHEMA["types"][name.trim_matches(['$', '?'])], value, into)
         }
         (Value::String(name), _) if is_scalar_of_type(name, value) => {}
         (Value::Array(item), Value::Array(items)) => {

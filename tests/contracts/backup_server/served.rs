@@ -31,7 +31,7 @@ pub struct ServedBackups {
     pub broken: Option<(u16, String)>,
     /// The target of each request.
     pub requests: Vec<String>,
-    violations: Vec<String>,
+    pub(super) violations: Vec<String>,
 }
 
 /// Dropping it closes the port, and fails the test if the schema was violated.
@@ -107,7 +107,7 @@ async fn handle_request(
 }
 
 impl ServedBackups {
-    fn answer_call(&mut self, path: &str, query: &BTreeMap<String, String>) -> (u16, String) {
+    pub(super) fn answer_call(&mut self, path: &str, query: &BTreeMap<String, String>) -> (u16, String) {
         let in_store = path.strip_prefix(DATASTORES).and_then(|rest| rest.split_once('/'));
         let call = in_store.map_or(path.to_owned(), |(_, last)| format!("{DATASTORES}STORE/{last}"));
         self.violations.extend(find_violations(&call, "parameters", &json!(query)));
@@ -155,19 +155,23 @@ impl ServedBackups {
             // Only the token's own groups, of which there are none.
             Ok(Vec::new())
         } else {
-            Err((403, "permission check failed".to_owned()))
+            let path = path.trim_end_matches('/');
+            Err((403, format!("permission check failed - missing Datastore.Audit|Datastore.Backup on {path}")))
         }
     }
 
     /// The counts include the groups without an owner.
     fn report_status(&self) -> Value {
         let mut counts = Map::new();
-        for kind in ["vm", "ct", "host"] {
+        for kind in ["vm", "ct", "host", "other"] {
             let of_kind = |rows: &Vec<Value>| rows.iter().filter(|row| row["backup-type"] == kind).cloned().collect();
             let namespaces: Vec<Vec<Value>> = self.snapshots.values().map(of_kind).collect();
             let groups: usize = namespaces.iter().map(|rows| list_groups(rows).as_array().map_or(0, Vec::len)).sum();
             let snapshots: usize = namespaces.iter().map(Vec::len).sum();
-            counts.extend((groups > 0).then(|| (kind.to_owned(), json!({"groups": groups, "snapshots": snapshots}))));
+            counts.insert(
+                kind.to_owned(),
+                json!((groups > 0).then(|| json!({"groups": groups, "snapshots": snapshots}))),
+            );
         }
         json!({"total": 1_000_000, "used": 1_000, "avail": 999_000, "counts": counts})
     }

@@ -93,9 +93,10 @@ fn a_hanging_list_leaves_time_for_the_later_ones() {
 #[test]
 fn a_backup_has_its_verification() {
     let rows = r#"[{"volid":"pbs:backup/vm/101/2026-01-01T01:00:00Z","vmid":"101","ctime":1767229200,"size":5,
-        "verification":{"state":"failed","upid":"x"}},{"volid":"pbs:backup/other.tar","ctime":1}]"#;
+        "verification":{"state":"failed","upid":"UPID:pbs1:00000715:000DDC2D:00000007:6955D4A0:verify:main:root@pam:"}},{"volid":"pbs:backup/other.tar","ctime":1}]"#;
     let rows: Vec<wire::BackupRow> = serde_json::from_str(rows).expect("rows");
     let found: Vec<GuestBackup> = rows.iter().filter_map(backup_from_row).collect();
     assert_eq!(found.len(), 1);
     assert_eq!((found[0].guest, found[0].bytes, found[0].verified), (GuestId(101), 5, Some(false)));
+    assert_eq!(found[0].verified_at.map(|at| at.as_second()), Some(0x6955_D4A0));
 }

@@ -191,6 +191,7 @@ pub struct BackupRow {
 pub struct RawVerification {
     /// The result of the verification: `ok`, `failed` or `none`.
     pub state: Option<PerlString>,
+    pub upid: Option<PerlString>,
 }
 
 /// A row of `/nodes/N/replication`: jobs whose guest is on N.

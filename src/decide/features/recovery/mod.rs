@@ -33,7 +33,7 @@ use plan::RecoveryFacts;
 pub(crate) use plan::is_test_waiting_for_backups;
 pub use plan::{
     DescriptionRead, DescriptionReadPlan, DescriptionSource, backup_lists_requested_at, guessed_backups_in_outages,
-    plan_description_reads, record_description,
+    plan_description_reads, record_description, retry_failed_descriptions,
 };
 pub use power::plan_power_reads;
 pub(super) use readiness::guest_cards_for_verdict;

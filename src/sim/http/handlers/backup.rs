@@ -66,6 +66,8 @@ impl SimApiCall<'_> {
             (false, true) => "tar.zst",
         };
         let state = backup.verified.map(|good| if good { "ok" } else { "failed" });
+        let started = backup.verified_at.unwrap_or(backup.at).as_second();
+        let upid = format!("UPID:pbs:00000400:00000800:00000001:{started:08X}:verificationjob:main:root@pam:");
         json_object([
             ("volid", Some(json!(backup.volume))),
             ("encrypted", backup.key.as_ref().map(|key| json!(key))),
@@ -76,7 +78,7 @@ impl SimApiCall<'_> {
             ("vmid", Some(json!(backup.guest.0))),
             ("ctime", Some(json!(backup.at.as_second()))),
             ("size", Some(json!(backup.bytes))),
-            ("verification", state.map(|state| json!({ "state": state, "upid": "UPID:pbs:verify" }))),
+            ("verification", state.map(|state| json!({ "state": state, "upid": upid }))),
         ])
     }
 

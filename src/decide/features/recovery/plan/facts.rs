@@ -42,11 +42,13 @@ impl<'a> RecoveryFacts<'a> {
         Self { view, rules, guests, cluster, nodes, servers, losses, tests: RestoreTestIndex::new(&view.state.trials) }
     }
 
-    pub(crate) fn backup_stores(&self) -> BackupStores<'a> {
+    pub(crate) fn backup_stores(&self) -> BackupStores<'_> {
         BackupStores {
             stores: &self.cluster.stores,
             privileges: &self.cluster.privileges,
             limits: &self.view.rules.limits.recovery,
+            tests: &self.tests,
+            read_failures: Some(&self.cluster.description_failures),
             view: self.view,
         }
     }
@@ -58,7 +60,8 @@ impl<'a> RecoveryFacts<'a> {
         loss: &LostResources,
         failed: &[FailedAttempt],
     ) -> BackupChoice<'g> {
-        self.backup_stores().choose_backup(&BackupOwner::from_recovery_info(guest), &guest.backups, loss, |copy| {
+        let owner = BackupOwner::from_recovery_info(guest);
+        self.backup_stores().choose_backup(&owner, guest.pool.as_deref(), &guest.backups, loss, |copy| {
             if failed.iter().any(|attempt| attempt.is_of_source(&copy.backup.volume)) {
                 return Some("its restore failed".to_owned());
             }

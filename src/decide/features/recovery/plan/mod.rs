@@ -33,6 +33,7 @@ pub(super) use backup_reading::{
     is_backup_reading_due, is_waiting_for_backups, notes_on_backup_list_freshness, test_rules_if_enabled,
     update_wait_for_backup_lists, waiting_for_backups_view,
 };
+pub(super) use backups::find_backups_sharing_damage;
 pub(super) use backups::{
     BackupChoice, BackupFlaw, BackupOwner, BackupOwnership, BackupStores, GuestBackupSchedule, LostResources,
     OverdueBackup, backup_job_finding, jobs_selecting_guest, why_storages_hidden,
@@ -42,7 +43,7 @@ pub(super) use chosen_backup::has_unusable_disks;
 use chosen_backup::plan_chosen_restore;
 pub use descriptions::{
     DescriptionRead, DescriptionReadPlan, DescriptionSource, guessed_backups_in_outages, plan_description_reads,
-    record_description,
+    record_description, retry_failed_descriptions,
 };
 pub(super) use descriptions::{
     add_description_of_restored_backup, guessed_content_finding, replan_with_new_descriptions,
@@ -60,6 +61,7 @@ pub(super) use owners::{fill_missing_owners, unowned_guests};
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{GuestRestore, NodeAvailability, Outage, RestoreMethod, RestorePlan};
 use pitlane_model::time::Time;
+pub(super) use rates::RestoreTestIndex;
 pub(super) use rates::{estimate_guest_restore_time, estimate_restore_time, restore_time_at_rate};
 pub(super) use replanning::improve_waiting_plans;
 pub(super) use restore_planner::{

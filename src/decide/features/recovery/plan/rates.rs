@@ -134,6 +134,14 @@ fn estimate_from_rate(
     }
 }
 
+/// The highest rate in bytes per second that is measured, or else declared, for restores from this storage.
+pub(super) fn best_known_rate(source: &str, tests: &RestoreTestIndex, view: &DecisionView) -> Option<u64> {
+    let samples = tests.samples.iter().filter(|((from, _), _)| *from == source);
+    let measured = samples.filter_map(|(_, samples)| combined_bytes_per_sec(samples)).max();
+    let declared = view.rules.recovery.rates.iter().filter(|rate| rate.from == source);
+    measured.or_else(|| declared.map(|declared| declared.rate).max())
+}
+
 pub(crate) fn restore_time_at_rate(bytes: u64, bytes_per_sec: u64, rate_origin: &str) -> RestoreTime {
     let at_least = Some(Period::secs((bytes / bytes_per_sec.max(1)).max(1)));
     RestoreTime {

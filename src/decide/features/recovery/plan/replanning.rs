@@ -1,16 +1,17 @@
-//! Replaces a plan that has not begun once its obstacle is gone, or a replica has become usable. Other plans stay as
-//! they are, because an operator may be reading or approving them.
+//! Replaces a plan that has not begun once its obstacle is gone, a replica has become usable, or its backup is denied
+//! to the nodes. Other plans stay as they are, because an operator may be reading or approving them.
 
 use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestorePlan};
 
 use super::capacity::RecoveryCapacity;
+use super::descriptions::is_planned_backup_denied;
 use super::facts::RecoveryFacts;
 use super::find_restore_plan;
 
 /// Call it after all guests are planned, so that a new plan takes only room that no other guest counts on.
 pub(crate) fn improve_waiting_plans(outages: &mut [Outage], facts: &RecoveryFacts) {
     let restores = || outages.iter().filter(|outage| outage.is_cause_present()).flat_map(|outage| &outage.lines);
-    if !restores().any(may_improve) {
+    if !restores().any(|restore| may_improve(restore, facts)) {
         return;
     }
     let mut capacity = RecoveryCapacity::new(facts);
@@ -22,9 +23,9 @@ pub(crate) fn improve_waiting_plans(outages: &mut [Outage], facts: &RecoveryFact
         let loss = facts.loss_in_outage(outage);
         let since = outage.since;
         let is_offline = outage.is_node_offline();
-        for restore in outage.lines.iter_mut().filter(|restore| may_improve(restore)) {
+        for restore in outage.lines.iter_mut().filter(|restore| may_improve(restore, facts)) {
             let best = find_restore_plan(restore, &loss, since, is_offline, &capacity, facts);
-            if is_improvement(&best, restore) {
+            if is_improvement(&best, restore, facts) {
                 restore.restore_plan = best;
             } else if !is_blocked(restore) {
                 // The plan stays, and its room was reserved above.
@@ -38,17 +39,22 @@ pub(crate) fn improve_waiting_plans(outages: &mut [Outage], facts: &RecoveryFact
     }
 }
 
-fn is_improvement(plan: &RestorePlan, restore: &GuestRestore) -> bool {
+fn is_improvement(plan: &RestorePlan, restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let can_start = plan.target.is_some() && plan.obstacle.is_none();
     if has_unused_replica(restore) && matches!(plan.way, RestoreMethod::Replica { .. }) {
         // An approved plan is not given up for a replica that cannot start.
         return can_start || restore.execution.approved.is_none();
     }
+    if is_planned_backup_denied(restore, facts) && plan.attempt_id() != restore.restore_plan.attempt_id() {
+        return can_start;
+    }
     is_blocked(restore) && can_start && !(plan.is_overbooked && restore.restore_plan.is_overbooked)
 }
 
-fn may_improve(restore: &GuestRestore) -> bool {
-    is_blocked(restore) || has_unused_replica(restore)
+fn may_improve(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
+    is_blocked(restore)
+        || has_unused_replica(restore)
+        || (has_replaceable_plan(restore) && is_planned_backup_denied(restore, facts))
 }
 
 fn is_blocked(restore: &GuestRestore) -> bool {

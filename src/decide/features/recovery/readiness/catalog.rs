@@ -27,7 +27,8 @@ use crate::features::recovery::guest_identity::{
     record_volume_origins,
 };
 use crate::features::recovery::plan::{
-    BackupOwner, BackupOwnership, backup_lists_requested_at, is_backup_reading_due, save_cluster_layout,
+    BackupOwner, BackupOwnership, backup_lists_requested_at, find_backups_sharing_damage, is_backup_reading_due,
+    save_cluster_layout,
 };
 use crate::rules::capacity::memory_use_to_save;
 use crate::rules::placement::storages::inactive_storages;
@@ -66,7 +67,16 @@ pub struct CatalogReadings {
 }
 
 impl CatalogReadPlan {
-    pub fn new(catalog: &RecoveryCatalog, cluster: &ClusterSnapshot, state: &StoredState, now: Time) -> Self {
+    /// With `retries_failed_lists`, the backups are read before their time if a storage could not be listed.
+    pub fn new(
+        catalog: &RecoveryCatalog,
+        cluster: &ClusterSnapshot,
+        state: &StoredState,
+        now: Time,
+        retries_failed_lists: bool,
+    ) -> Self {
+        let has_failed_list =
+            catalog.cluster.stores.values().any(|store| matches!(store.backups, Seen::Unknown { .. }));
         // Read the backups at once if a guest reappears or is read for the first time. It may already have backups, and
         // its card would be red until they are listed.
         let is_back = |(id, listed): (&GuestId, &Guest)| {
@@ -75,6 +85,7 @@ impl CatalogReadPlan {
                 && is_config_readable(listed, cluster)
         };
         let copies = Self::is_backup_poll_due(catalog.cluster.read_at, state, now)
+            || (retries_failed_lists && has_failed_list)
             || cluster.guests.iter().any(is_back)
             || catalog.guests.values().any(may_next_list_have_own_backup);
         let watched: BTreeSet<_> = restores_with_shared_disks(catalog, state)
@@ -325,6 +336,8 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
         // If unknown, the guests keep the backups that were listed before.
         let Seen::Known { value: listed, .. } = &mut store.backups else { continue };
         let mut listed = std::mem::take(listed);
+        // This needs the whole list, of which only the newest backups are kept.
+        let sharing_damage = find_backups_sharing_damage(&listed);
         let mut counts = HashMap::<_, usize>::new();
         listed.sort_by_key(|backup| Reverse(backup.at));
         for backup in listed {
@@ -350,7 +363,8 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
                 && backup.verified != Some(false)
                 && !matches!(classified, BackupOwnership::Foreign(_));
             if *count <= BACKUPS_KEPT || may_be_chosen || is_described || chosen.contains(&backup.volume) {
-                recovery_info.backups.push(BackupCopy { store: name.clone(), backup });
+                let may_share_damage = sharing_damage.contains(&backup.volume);
+                recovery_info.backups.push(BackupCopy { store: name.clone(), backup, may_share_damage });
             } else if ownership == discriminant(&BackupOwnership::Own) {
                 recovery_info.history.has_unsaved_backups = true;
             }

@@ -52,6 +52,7 @@ impl CardInputs<'_> {
             self.disabled_job_finding(),
             self.doubtful_backup_finding(),
             self.unreadable_backup_finding(),
+            self.shared_damage_finding(),
             self.restore_test_finding(),
             self.earlier_failed_test_finding(),
             self.overdue_test_finding(),
@@ -242,12 +243,13 @@ impl CardInputs<'_> {
     }
 
     fn unreadable_backup_finding(&self) -> Option<RecoveryFinding> {
-        let last_resort = self.choice.damaged_last_resort();
+        let last_resort = self.choice.unreadable_last_resort();
         self.choice.passed_over.iter().chain(&last_resort).find_map(|(copy, flaw)| {
             let remedy = match flaw {
                 BackupFlaw::Broken | BackupFlaw::RestoreFailed => {
                     "back it up again, and look at the backup server's disks"
                 }
+                BackupFlaw::Denied => "make the storage's user the owner of that backup group, and of its sync job",
                 BackupFlaw::ForeignKey => {
                     "give the storage that key, or back it up again; keep a copy of the key outside the cluster"
                 }
@@ -259,6 +261,17 @@ impl CardInputs<'_> {
                 remedy,
             )
         })
+    }
+
+    fn shared_damage_finding(&self) -> Option<RecoveryFinding> {
+        let store = &self.choice.copy_sharing_damage()?.store;
+        build_finding(
+            FindingKind::BackupDoubtful,
+            format!(
+                "its backup on {store} may be damaged: an older one, with which it shares data, has failed verification"
+            ),
+            "verify its newest backup on the backup server now; if that fails, back it up again",
+        )
     }
 
     fn restore_test_finding(&self) -> Option<RecoveryFinding> {

@@ -183,11 +183,12 @@ mod tests {
             at: secs_after_noon(0),
             bytes: 1024,
             verified: None,
+            verified_at: None,
             volume,
             key: None,
             notes: None,
         };
-        guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup });
+        guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup, may_share_damage: false });
         assert!(!may_next_list_have_own_backup(&guest));
         guest.history.has_unsaved_backups = true;
         assert!(may_next_list_have_own_backup(&guest));
@@ -197,10 +198,10 @@ mod tests {
         let cluster = seen.pve.first.last_known("the fixture has a cluster").expect("a cluster");
         let mut catalog = RecoveryCatalog::default();
         catalog.cluster.read_at = Some(seen.at);
-        assert!(!CatalogReadPlan::new(&catalog, cluster, &state, seen.at).copies);
+        assert!(!CatalogReadPlan::new(&catalog, cluster, &state, seen.at, false).copies);
         catalog.guests.insert(id, guest.clone());
         assert!(CatalogReadPlan::has_early_reads(&catalog, &state));
-        assert!(CatalogReadPlan::new(&catalog, cluster, &state, seen.at).copies);
+        assert!(CatalogReadPlan::new(&catalog, cluster, &state, seen.at, false).copies);
 
         guest.setup.identity.uuid = Some("other".to_owned());
         assert!(!may_next_list_have_own_backup(&guest));

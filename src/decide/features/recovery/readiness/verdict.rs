@@ -16,7 +16,9 @@ use pitlane_model::time::is_within_last;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use crate::features::recovery::guest_identity::fill_history_and_match_stored_guest;
-use crate::features::recovery::plan::{BackupOwner, BackupStores, LostResources, estimate_restore_time};
+use crate::features::recovery::plan::{
+    BackupOwner, BackupStores, LostResources, RestoreTestIndex, estimate_restore_time, find_backups_sharing_damage,
+};
 use crate::rules::cluster_needs::storage_names_served_by_node;
 use crate::rules::replication::summarize_replica;
 use crate::view::{DecisionView, LastReading};
@@ -43,6 +45,9 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
         .stores
         .last_known("the card says that it could not be listed")
         .and_then(|stores| SlowBackupLists::from_catalog(stores, view));
+    let tests = &RestoreTestIndex::new(&view.state.trials);
+    let catalog = view.seen.recovery_catalog.last_known("no backup is known to be unreadable");
+    let read_failures = catalog.map(|catalog| &catalog.cluster.description_failures);
     let mut cards = Vec::new();
     for (id, guest) in cluster.guests_on(node).filter(|(_, guest)| !guest.template) {
         let detail = view.guest_detail(*id)?;
@@ -52,8 +57,9 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
                 let (stores, mut copies) =
                     slow.as_ref().and_then(|slow| slow.backups_of_guest(*id, view)).unwrap_or((stores, Vec::new()));
                 copies.extend(listed_backups(*id, stores));
-                let stores = BackupStores { stores, privileges, limits, view };
-                let choice = stores.choose_backup(&backup_owner(*id, guest, detail, view), &copies, &loss, |_| None);
+                let stores = BackupStores { stores, privileges, limits, tests, read_failures, view };
+                let owner = backup_owner(*id, guest, detail, view);
+                let choice = stores.choose_backup(&owner, guest.pool.as_deref(), &copies, &loss, |_| None);
                 stores.summarize_last_backup(*id, guest.pool.as_deref(), &choice, &loss, view.now)
             }
             Err(why) => {
@@ -97,7 +103,12 @@ fn listed_backups(guest: GuestId, stores: &BTreeMap<String, StorageDefinition>) 
             .into_iter()
             .flatten()
             .filter(|backup| backup.guest == guest);
-        copies.extend(own.map(|backup| BackupCopy { store: name.clone(), backup: backup.clone() }));
+        let sharing_damage = find_backups_sharing_damage(own.clone());
+        copies.extend(own.map(|backup| BackupCopy {
+            store: name.clone(),
+            backup: backup.clone(),
+            may_share_damage: sharing_damage.contains(&backup.volume),
+        }));
     }
     copies
 }

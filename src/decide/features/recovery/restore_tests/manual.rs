@@ -62,7 +62,7 @@ fn plan_restore_test(
     let loss = facts.loss_of_node(&recovery_info.node, Default::default());
     let planner = RestorePlanner { recovery_info, loss: &loss, at: facts.view.now, failed: &[], capacity, facts };
     let way = match planner.choose_backup().backup_to_test_again() {
-        Some(BackupCopy { store, backup }) => {
+        Some(BackupCopy { store, backup, .. }) => {
             planner.plan_restore_from(store, Some(&backup.volume), DataState::AsOf(backup.at))
         }
         None => planner.plan_restore(),

@@ -3,10 +3,12 @@
 //!
 //! Nothing is guessed: what the token may not list is reported as not observable, with the missing privilege.
 
+mod equal_copies;
 mod jobs;
 mod notes;
 mod ownership;
 mod schedule;
+mod shared_damage;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,13 +19,15 @@ pub(crate) use ownership::{BackupOwner, BackupOwnership};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestDisk, StorageDefinition, TokenPrivileges, storage_name_of_volume};
 use pitlane_model::recovery::{
-    BackupCopy, BackupRejectionCause, DataState, FoundBackup, GuestRecoveryInfo, LastBackup,
+    BackupCopy, BackupRejectionCause, DataState, DescriptionFailure, FoundBackup, GuestRecoveryInfo, LastBackup,
 };
 use pitlane_model::rules::RecoveryLimits;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::{Period, Time, age_at};
 pub(crate) use schedule::{GuestBackupSchedule, OverdueBackup};
+pub(crate) use shared_damage::find_backups_sharing_damage;
 
+use super::rates::RestoreTestIndex;
 use crate::view::DecisionView;
 
 /// A backup's name may have the local time of another zone.
@@ -41,6 +45,9 @@ pub(crate) struct BackupStores<'a> {
     pub stores: &'a BTreeMap<String, StorageDefinition>,
     pub privileges: &'a TokenPrivileges,
     pub limits: &'a RecoveryLimits,
+    pub tests: &'a RestoreTestIndex<'a>,
+    /// The backups whose configuration could not be read; `None` without a recovery catalog.
+    pub read_failures: Option<&'a BTreeMap<String, DescriptionFailure>>,
     pub view: &'a DecisionView<'a>,
 }
 
@@ -68,6 +75,8 @@ pub(crate) enum BackupFlaw {
     TestFailed,
     #[error("a recovery found it damaged")]
     RestoreFailed,
+    #[error("the backup server does not let the nodes read it")]
+    Denied,
     #[error("it is unfinished")]
     Unfinished,
     #[error("its date is in the future")]
@@ -83,7 +92,7 @@ pub(crate) enum BackupFlaw {
 impl BackupFlaw {
     /// Whether pitlane uses such a backup if there is none without a flaw. A test can fail for reasons of its own.
     fn is_last_resort(&self) -> bool {
-        matches!(self, Self::Doubtful(_) | Self::FutureDated | Self::TestFailed | Self::RestoreFailed)
+        matches!(self, Self::Doubtful(_) | Self::FutureDated | Self::TestFailed | Self::RestoreFailed | Self::Denied)
     }
 
     fn may_be_overruled(&self) -> bool {
@@ -106,11 +115,17 @@ impl<'c> BackupChoice<'c> {
         self.passed_over.iter().find(|(_, flaw)| *flaw == BackupFlaw::TestFailed).map(|(copy, _)| *copy)
     }
 
-    /// The best backup with its flaw, if it is used although a recovery found it damaged.
-    pub(crate) fn damaged_last_resort(&self) -> Option<(&'c BackupCopy, BackupFlaw)> {
+    /// The best backup with its flaw, if it is used although it is known to be damaged or denied to the nodes.
+    pub(crate) fn unreadable_last_resort(&self) -> Option<(&'c BackupCopy, BackupFlaw)> {
         let best = self.best?;
         let (_, flaw) = self.selectable.iter().find(|(copy, _)| copy.backup.volume == best.backup.volume)?;
-        (*flaw == Some(BackupFlaw::RestoreFailed)).then_some((best, BackupFlaw::RestoreFailed))
+        Some((best, flaw.clone().filter(|flaw| matches!(flaw, BackupFlaw::RestoreFailed | BackupFlaw::Denied))?))
+    }
+
+    /// A copy of the best backup that may share damaged data with an older one, even if another copy is used.
+    pub(crate) fn copy_sharing_damage(&self) -> Option<&'c BackupCopy> {
+        let at = self.newest_usable_at()?;
+        self.best.iter().chain(&self.usable).copied().find(|copy| copy.backup.at == at && copy.may_share_damage)
     }
 
     /// Whether an operator could choose a backup that pitlane does not use because of its identity.
@@ -128,13 +143,21 @@ impl<'c> BackupChoice<'c> {
         let passed_over = self.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
         let doubt = self.best.zip(self.doubt.as_ref());
         let doubt = doubt.map(|(copy, why)| format!("its backup {} may be another guest's: {why}", copy.backup.volume));
-        let damage = self.damaged_last_resort().map(|(_, flaw)| format!("its backup is used although {flaw}"));
-        passed_over.chain(doubt).chain(damage).chain(self.describe_verified_alternative()).collect()
+        let damage = self.unreadable_last_resort().map(|(_, flaw)| format!("its backup is used although {flaw}"));
+        let shared_damage = self.best.filter(|copy| copy.may_share_damage).map(|copy| {
+            format!("its backup {} may be damaged, because an older one has failed verification", copy.backup.volume)
+        });
+        passed_over
+            .chain(doubt)
+            .chain(damage)
+            .chain(shared_damage)
+            .chain(self.describe_verified_alternative())
+            .collect()
     }
 
     fn describe_verified_alternative(&self) -> Option<String> {
         let best = &self.best.filter(|copy| copy.backup.verified.is_none())?.backup.volume;
-        let verified = self.usable.iter().find(|copy| copy.backup.verified == Some(true))?;
+        let verified = self.usable.iter().find(|copy| copy.backup.verified == Some(true) && !copy.may_share_damage)?;
         Some(format!("its backup {best} is not verified; the newest verified one is {}", verified.backup.volume))
     }
 }
@@ -144,18 +167,24 @@ impl BackupStores<'_> {
     pub(crate) fn choose_backup<'c>(
         &self,
         owner: &BackupOwner,
+        pool: Option<&str>,
         copies: &'c [BackupCopy],
         loss: &LostResources,
         veto_reason: impl Fn(&BackupCopy) -> Option<String>,
     ) -> BackupChoice<'c> {
         let mut all: Vec<_> =
             copies.iter().map(|copy| (copy, self.find_flaw(owner, copy, loss, veto_reason(copy)))).collect();
-        all.sort_by_key(|(copy, flaw)| (Reverse(copy.backup.at), flaw.is_some(), copy.backup.verified.is_none()));
+        all.sort_by_key(|(copy, _)| Reverse(copy.backup.at));
+        for equal in all.chunk_by_mut(|(one, _), (next, _)| one.backup.at == next.backup.at).filter(|it| it.len() > 1) {
+            self.sort_equal_copies(equal, pool, loss);
+        }
+
         let usable = all.iter().filter(|(_, flaw)| flaw.is_none()).map(|(copy, _)| *copy).collect();
         let selectable =
             all.iter().filter(|(_, flaw)| flaw.as_ref().is_none_or(BackupFlaw::may_be_overruled)).cloned().collect();
         let at = all.iter().position(|(_, flaw)| flaw.is_none());
-        let at = at.or_else(|| all.iter().position(|(_, flaw)| flaw.as_ref().is_some_and(BackupFlaw::is_last_resort)));
+        let last_resorts = (0..all.len()).filter(|at| all[*at].1.as_ref().is_some_and(BackupFlaw::is_last_resort));
+        let at = at.or_else(|| last_resorts.min_by_key(|at| all[*at].1 == Some(BackupFlaw::Denied)));
         let best = at.map(|at| all[at].0);
         let doubt = at.and_then(|at| match all[at].1.take() {
             Some(BackupFlaw::Doubtful(why)) => Some(why),
@@ -253,6 +282,7 @@ impl BackupStores<'_> {
                 Some(BackupFlaw::OtherIdentity(why))
             }
             BackupOwnership::Foreign(why) => return Some(BackupFlaw::Foreign(why)),
+            _ if self.find_read_failure(copy).is_some_and(|failure| failure.is_denied) => Some(BackupFlaw::Denied),
             _ if rejected_for == Some(BackupRejectionCause::TestFailed) => Some(BackupFlaw::TestFailed),
             _ if rejected_for == Some(BackupRejectionCause::RestoreFailed) => Some(BackupFlaw::RestoreFailed),
             BackupOwnership::Doubtful(why) => Some(BackupFlaw::Doubtful(why)),
@@ -268,6 +298,10 @@ impl BackupStores<'_> {
             None if !may_decrypt(key, backup.key.as_deref()) => Some(BackupFlaw::ForeignKey),
             None => veto_reason.map(BackupFlaw::OutOfReach).or(doubt),
         }
+    }
+
+    fn find_read_failure(&self, copy: &BackupCopy) -> Option<&DescriptionFailure> {
+        self.read_failures?.get(&copy.backup.volume)
     }
 
     /// Why this storage may hold backups of the guest that are not listed.
@@ -337,7 +371,7 @@ pub(crate) fn why_storages_hidden(privileges: &TokenPrivileges) -> Option<String
     (!sees_all).then(|| "the API token lacks Datastore.Audit on /storage".to_owned())
 }
 
-fn to_found_backup(BackupCopy { store, backup }: &BackupCopy, now: Time) -> FoundBackup {
+fn to_found_backup(BackupCopy { store, backup, .. }: &BackupCopy, now: Time) -> FoundBackup {
     let age = Period::mins(age_at(now, backup.at).as_secs() / 60);
     FoundBackup { store: store.clone(), at: backup.at, age, bytes: backup.bytes, verified: backup.verified }
 }

@@ -10,6 +10,7 @@ use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Time;
 pub use read_plan::{DescriptionRead, DescriptionReadPlan, DescriptionSource, plan_description_reads};
+pub use retries::retry_failed_descriptions;
 
 use super::facts::RecoveryFacts;
 
@@ -47,6 +48,12 @@ fn prune_descriptions(guest: &mut GuestRecoveryInfo, oldest_used_at: Option<Time
 fn planned_volume(restore: &GuestRestore) -> Option<&String> {
     let RestoreMethod::Restore { volume, .. } = &restore.restore_plan.way else { return None };
     volume.as_ref()
+}
+
+/// Whether the plan restores a backup that has since turned out to be denied to the nodes.
+pub(super) fn is_planned_backup_denied(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
+    let failure = planned_volume(restore).and_then(|volume| facts.cluster.description_failures.get(volume));
+    failure.is_some_and(|failure| failure.is_denied)
 }
 
 /// The backups that outages plan to restore, and whose content they only guess.

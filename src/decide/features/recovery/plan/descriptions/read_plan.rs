@@ -112,7 +112,7 @@ fn index_open_restores(state: &StoredState) -> BTreeMap<GuestId, (&Outage, &Gues
 }
 
 /// The backups that the guest's outage, restore test and card use. Newer ones that seem to be another guest's count
-/// too, because their descriptions may settle whose they are.
+/// too, because their descriptions may settle whose they are. So do those that gave way because they could not be read.
 fn find_used_backups<'g>(
     guest: &'g GuestRecoveryInfo,
     restore: Option<(&Outage, &GuestRestore)>,
@@ -126,8 +126,13 @@ fn find_used_backups<'g>(
             matches!(flaw, BackupFlaw::Doubtful(_) | BackupFlaw::Foreign(_) | BackupFlaw::OtherIdentity(_))
         });
         let searched = find_backups_to_search(guest, &choice);
+        let unread = guest.backups.iter().filter(|copy| {
+            facts.cluster.description_failures.contains_key(&copy.backup.volume)
+                && Some(copy.backup.at) >= choice.usable.first().map(|usable| usable.backup.at)
+        });
         doubtful
             .map(|(copy, _)| *copy)
+            .chain(unread)
             .chain(choice.best)
             .chain(searched)
             .map(|copy| copy.backup.volume.clone())

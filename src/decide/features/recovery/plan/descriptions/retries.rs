@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use pitlane_model::recovery::DescriptionFailure;
+use pitlane_model::recovery::{DescriptionFailure, RecoveryCatalog};
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at};
 
@@ -20,7 +20,9 @@ type Failures = BTreeMap<String, DescriptionFailure>;
 
 pub(super) fn record_failure(failures: &mut Failures, read: &DescriptionRead, errors: &[PortError], now: Time) {
     // A refusal or a bad response counts against this backup, and no answer at all against its whole storage.
-    let answered = errors.iter().find(|error| matches!(error, PortError::Refused(_) | PortError::BadResponse(_)));
+    let denial = errors.iter().find(|error| DescriptionFailure::is_denial(error.message()));
+    let answered = denial
+        .or_else(|| errors.iter().find(|error| matches!(error, PortError::Refused(_) | PortError::BadResponse(_))));
     let Some(error) = answered.or(errors.first()) else { return };
     // A timeout may be the fault of either.
     let is_slow = errors.iter().any(|error| matches!(error, PortError::TooSlow(_)));
@@ -29,7 +31,15 @@ pub(super) fn record_failure(failures: &mut Failures, read: &DescriptionRead, er
     for key in backup.into_iter().chain(storage) {
         let attempts = count_failed_attempts(failures, key).saturating_add(1);
         let reason = error.message().to_owned();
-        failures.insert(key.clone(), DescriptionFailure { reason, attempts, failed_at: now });
+        failures
+            .insert(key.clone(), DescriptionFailure { reason, attempts, failed_at: now, is_denied: denial.is_some() });
+    }
+}
+
+/// Makes every failed read due. The failures still count until a read succeeds.
+pub fn retry_failed_descriptions(catalog: &mut RecoveryCatalog) {
+    for failure in catalog.cluster.description_failures.values_mut() {
+        failure.failed_at = Time::UNIX_EPOCH;
     }
 }
 

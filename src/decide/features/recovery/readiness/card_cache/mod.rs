@@ -6,6 +6,8 @@
 //! node against the current capacity, and makes the node's cards again only if a guest's plan comes out differently.
 
 #[cfg(test)]
+mod copy_choice_tests;
+#[cfg(test)]
 mod data_loss_tests;
 #[cfg(test)]
 mod description_tests;

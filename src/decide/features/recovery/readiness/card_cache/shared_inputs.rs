@@ -22,6 +22,8 @@ pub(super) struct SharedInputs {
     read_at: Option<Time>,
     /// How many storages have a list of backups. Lists expire without a new reading.
     listed_storages: usize,
+    /// The backups that could not be read, and whether each was denied to the nodes.
+    unread_backups: Vec<(String, bool)>,
     script_has_guards: BTreeMap<NodeName, bool>,
     rules: Rules,
     /// HA's rules, if the last turn read them. Otherwise those of the catalog apply.
@@ -62,6 +64,12 @@ impl SharedInputs {
                 .values()
                 .filter(|store| store.backups.last_known("it only tells whether the cache is outdated").is_some())
                 .count(),
+            unread_backups: facts
+                .cluster
+                .description_failures
+                .iter()
+                .map(|(volume, it)| (volume.clone(), it.is_denied))
+                .collect(),
             script_has_guards: facts.cluster.script_has_guards.clone(),
             rules: view.rules.clone(),
             observed_ha_rules: view.ha_rules().if_known("it only tells whether the cache is outdated").cloned(),

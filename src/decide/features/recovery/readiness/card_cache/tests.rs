@@ -54,8 +54,17 @@ pub(super) fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestR
         volume.clone(),
         BackupDescription { name: guest.name.clone(), memory: guest.memory, setup: guest.setup.clone() },
     );
-    let backup = GuestBackup { guest: guest.guest, at, bytes: GIB, verified: None, volume, key: None, notes: None };
-    guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup });
+    let backup = GuestBackup {
+        guest: guest.guest,
+        at,
+        bytes: GIB,
+        verified: None,
+        verified_at: None,
+        volume,
+        key: None,
+        notes: None,
+    };
+    guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup, may_share_damage: false });
     guest
 }
 
@@ -111,7 +120,7 @@ impl TestCluster {
         self.catalog.guests.insert(guest.guest, guest);
     }
 
-    fn snapshot_mut(&mut self) -> &mut ClusterSnapshot {
+    pub(super) fn snapshot_mut(&mut self) -> &mut ClusterSnapshot {
         let Seen::Known { value, .. } = &mut self.seen.pve.first else { panic!("the cluster is observed") };
         value
     }
