@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use pitlane_model::alert::EpisodeKey;
 use pitlane_model::locks::MutexExt;
-use rusqlite::types::{ToSqlOutput, ValueRef};
+use rusqlite::types::ValueRef;
 use rusqlite::{Connection, params_from_iter};
 
 use super::change_log::EpisodeChangeLog;
@@ -45,7 +45,7 @@ impl<'c> SqliteTransaction<'c> {
     ) -> Result<(), StoreError> {
         let text = if self.cluster.is_some() { query.text.into() } else { translate_to_sqlite_cached(query.text) };
         let mut statement = self.conn.prepare_cached(&text).map_err(map_sqlite_error(self.operation))?;
-        let cluster = ToSqlOutput::from(self.cluster.unwrap_or_default());
+        let cluster = ValueRef::from(self.cluster.unwrap_or_default());
         let values = [cluster].into_iter().chain(query.values.iter().map(to_sqlite_value));
         let values = values.take(statement.parameter_count());
         let columns = statement.column_count();
@@ -137,14 +137,14 @@ fn translate_to_sqlite(sql: &str) -> String {
     translated + rest
 }
 
-fn to_sqlite_value(value: &SqlValue) -> ToSqlOutput<'_> {
-    ToSqlOutput::Borrowed(match value {
+fn to_sqlite_value(value: &SqlValue) -> ValueRef<'_> {
+    match value {
         SqlValue::Text(text) => ValueRef::Text(text.as_bytes()),
         SqlValue::Number(number) => ValueRef::Integer(*number),
         SqlValue::Flag(flag) => ValueRef::Integer(i64::from(*flag)),
         SqlValue::Bytes(bytes) => ValueRef::Blob(bytes),
         SqlValue::Null(_) => ValueRef::Null,
-    })
+    }
 }
 
 fn from_sqlite_value(value: ValueRef<'_>) -> SqlValue {

@@ -150,3 +150,9 @@ fn alert_episode(alert_number: u64, start_secs: u64, end_secs: Option<u64>) -> A
         ends_at: end_secs.map(test_time_after_secs),
     }
 }
+
+/// Before 3.51.3, a write that meets another connection's checkpoint can corrupt a database in WAL mode.
+#[test]
+fn the_bundled_sqlite_has_the_fix_for_the_wal_reset() {
+    assert!(rusqlite::version_number() >= 3_051_003, "{}", rusqlite::version());
+}
