@@ -5,7 +5,7 @@ use super::SettingClass::{ByValue, Compared, Device, DevicePath, Harmless, OneOf
 use super::{Rows, values};
 
 pub(super) const ANY_GUEST: Rows = &[
-    ("cpulimit cpuunits description digest nameserver onboot protection searchdomain snaptime tags", Harmless),
+    ("cpulimit cpuunits description digest meta nameserver onboot protection searchdomain snaptime tags", Harmless),
     ("cores hookscript lock parent template", Compared),
     ("startup", Properties("order", &[("order up down", Harmless)])),
     ("unused[n]", Properties("volume", &[("file volume", Parsed(values::need_of_unused_volume))])),
@@ -40,7 +40,6 @@ pub(super) const VM: Rows = &[
     ("ivshmem parallel[n]", Device),
     ("machine", Properties("type", MACHINE)),
     ("memory", Properties("current", &[("current", Compared)])),
-    ("meta", Properties("", &[("creation-qemu ctime", Harmless)])),
     ("net[n]", Properties("model", VM_CARD)),
     ("numa[n]", Properties("", NUMA_NODE)),
     ("ostype", OneOf("other wxp w2k w2k3 w2k8 wvista win7 win8 win10 win11 l24 l26 solaris")),

@@ -118,3 +118,10 @@ fn a_path_on_a_storage_needs_that_storage() {
         assert_eq!(needs_of(Lxc, line)[0].mounted_storage(&"pve1".into(), None), Some("nas"));
     }
 }
+
+#[test]
+fn whatever_proxmox_notes_in_meta_needs_nothing() {
+    for kind in [Qemu, Lxc] {
+        assert_eq!(needs_of(kind, "meta: ctime=1765302092,rtime=1794320571482,uid=a1b2c3d4e5f6g7h8i9j0,later=1"), []);
+    }
+}
