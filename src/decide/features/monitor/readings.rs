@@ -15,7 +15,7 @@ use pitlane_model::time::time_after;
 use super::condition::is_excused;
 use super::node::NodeMonitor;
 use super::schedule::ReadTimer;
-use super::thresholds::apply_thresholds;
+use super::thresholds::{apply_thresholds, keep_wear_warning};
 use super::{MonitorTime, ReadStart};
 
 /// The most parts that are taken from one answer. The largest servers have a few hundred.
@@ -208,6 +208,7 @@ impl NodeMonitor {
         let rating = reading.bmc_rating.unwrap_or(reading.health);
         if id.class == PartClass::Disk {
             apply_thresholds(reading, &mut part.counters, &self.rules.disks, time.now);
+            keep_wear_warning(reading, part, source, &self.rules.disks);
         }
         if source.is_from_bmc() && reading.health != PartHealth::Unknown {
             part.bmc_rating = (rating != reading.health).then_some(rating);

@@ -10,7 +10,7 @@ use super::dead_disk::FailedReads;
 use super::node::NodeMonitor;
 use super::readings::{finding_severity, part_id, sanitize_reading};
 use super::schedule::{CLOSE_WATCH_FACTOR, ReadTimer, seed_from_name};
-use super::thresholds::apply_thresholds;
+use super::thresholds::{apply_thresholds, keep_wear_warning};
 use super::{MonitorTime, NodeRead, ReadStart};
 use crate::view::Reading;
 
@@ -153,6 +153,7 @@ impl NodeMonitor {
         // Another disk's counters must not enter the history.
         let mut histories = part.counters.clone();
         apply_thresholds(&mut judged, &mut histories, &self.rules.disks, now);
+        keep_wear_warning(&mut judged, part, MonitorSource::Smart, &self.rules.disks);
         let known = part.findings.get(&MonitorSource::Smart).copied();
         let severity = finding_severity(judged.health);
         if judged.health != PartHealth::Unknown && severity < known {

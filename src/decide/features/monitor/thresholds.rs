@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use pitlane_model::monitor::reading::{PartCounter, PartHealth, PartReading};
-use pitlane_model::monitor::record::CounterHistory;
+use pitlane_model::monitor::reading::{MonitorSource, PartCounter, PartHealth, PartReading};
+use pitlane_model::monitor::record::{CounterHistory, TrackedPart};
 use pitlane_model::monitor::rules::DiskThresholds;
 use pitlane_model::time::{Time, age_at};
 
@@ -36,8 +36,13 @@ pub(super) fn apply_thresholds(
                 reaches(grown, thresholds.new_media_errors).then(|| format!("media errors grew by {grown} to {value}"))
             }
             PartCounter::LifeLeftPercent => {
-                let limit = u64::from(thresholds.life_left_percent);
-                (limit > 0 && value <= limit).then(|| format!("life left: {value}%"))
+                let is_worn = is_worn_out(value, thresholds);
+                if !is_worn {
+                    histories.remove(&counter);
+                } else if histories.get(&counter).is_none_or(|history| history.last != value) {
+                    histories.insert(counter, CounterHistory { baseline: value, last: value, changed_at: now });
+                }
+                is_worn.then(|| format!("life left: {value}%"))
             }
         });
     }
@@ -45,6 +50,31 @@ pub(super) fn apply_thresholds(
         reading.health = PartHealth::Warning;
         reading.text = reasons.join(", ");
     }
+}
+
+/// Wear does not heal, so a disk that `source` has reported as worn stays so if its figure goes missing. That happens at
+/// 0 %, which a BMC also gives for a disk whose wear it cannot read. Another disk in the slot has no history.
+pub(super) fn keep_wear_warning(
+    reading: &mut PartReading,
+    part: &TrackedPart,
+    source: MonitorSource,
+    thresholds: &DiskThresholds,
+) {
+    let is_figure_missing = !reading.counters.contains_key(&PartCounter::LifeLeftPercent);
+    if reading.health != PartHealth::Good || !is_figure_missing || !part.findings.contains_key(&source) {
+        return;
+    }
+
+    let Some(history) = part.counters.get(&PartCounter::LifeLeftPercent) else { return };
+    if is_worn_out(history.last, thresholds) {
+        reading.health = PartHealth::Warning;
+        reading.text = format!("life left: at most {}%", history.last);
+    }
+}
+
+fn is_worn_out(life_left_percent: u64, thresholds: &DiskThresholds) -> bool {
+    let limit = u64::from(thresholds.life_left_percent);
+    limit > 0 && life_left_percent <= limit
 }
 
 fn record_value_and_compute_growth(

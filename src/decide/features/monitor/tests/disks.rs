@@ -205,3 +205,35 @@ fn a_good_answer_ends_a_fault_only_when_a_later_list_confirms_the_device() {
         assert_eq!(server.alerts(), [alert]);
     }
 }
+
+#[test]
+fn a_wear_alert_outlasts_its_figure_until_the_disk_is_replaced() {
+    for (name, alert) in [("Bay 1", "disk S1 warning"), ("S2", "disk S2 warning")] {
+        let mut server = TestServer::unread();
+        server.part_mut(name).counters.insert(LifeLeftPercent, 2);
+        server.run_for(HOUR);
+        server.part_mut(name).counters.clear();
+        server.restart_after(5);
+        server.run_for(HOUR);
+        assert_eq!(server.alerts(), [alert]);
+
+        if name == "Bay 1" {
+            server.part_mut(name).serial = Some("S3".into());
+            *server.part_mut("S1") = good_disk("S3", "/dev/sda");
+        } else {
+            *server.part_mut(name) = good_disk("S3", "/dev/sdb");
+        }
+        server.run_for(HOUR);
+        assert_eq!(server.alerts(), [format!("{alert} ended")]);
+    }
+}
+
+#[test]
+fn a_disk_that_was_not_worn_may_lose_its_figure() {
+    let mut server = TestServer::unread();
+    for figure in [Some(2), Some(90), None] {
+        server.part_mut("Bay 1").counters = figure.map(|left| (LifeLeftPercent, left)).into_iter().collect();
+        server.run_for(HOUR);
+    }
+    assert_eq!(server.alerts(), ["disk S1 warning ended"]);
+}
