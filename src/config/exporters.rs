@@ -192,7 +192,10 @@ pub(crate) fn sensor_query_if_usable_for_class(class: &str, sensor: SensorQuery)
 
 /// Whether BMCs list parts of this class.
 pub fn is_part_class_listed_by_bmc(class: &str) -> bool {
-    matches!(class, "fan" | "temperature" | "psu" | "power" | "ecc" | "memory" | "disk" | "nic" | "cpu")
+    matches!(
+        class,
+        "fan" | "temperature" | "psu" | "power" | "ecc" | "ecc-correctable" | "memory" | "disk" | "nic" | "cpu"
+    )
 }
 
 #[cfg(test)]
@@ -204,6 +207,8 @@ mod tests {
         assert_eq!(default_sensor_query("manual"), None);
         assert!(default_sensor_query("power").is_some(), "a BMC knows it");
         assert_eq!(sensor_query_if_usable_for_class("raid", SensorQuery { promql: Vec::new(), bmc: true }), None);
+        let only_bmc = SensorQuery { promql: Vec::new(), bmc: true };
+        assert!(sensor_query_if_usable_for_class("ecc-correctable", only_bmc).is_some());
     }
 
     #[test]

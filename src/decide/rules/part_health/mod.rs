@@ -198,7 +198,7 @@ fn part_kinds_of_class(class: &str) -> &'static [PartKind] {
         "fan" => &[PartKind::Fan],
         "psu" | "power" => &[PartKind::PowerSupply],
         "temperature" => &[PartKind::Sensor],
-        "ecc" | "memory" => &[PartKind::Memory],
+        "ecc" | "ecc-correctable" | "memory" => &[PartKind::Memory],
         "disk" => &[PartKind::Disk],
         "nic" => &[PartKind::Nic],
         "cpu" => &[PartKind::Cpu],
@@ -259,6 +259,17 @@ mod tests {
         assert_eq!(good("fan_2"), Some(false));
         assert_eq!(good(""), Some(false), "all fans, and one is bad");
         assert_eq!(good("FAN3"), None, "another kind of part has that name");
+    }
+
+    #[test]
+    fn the_bmc_rates_a_module_whatever_the_class_of_its_memory_errors() {
+        let module = HardwarePart { good: Some(true), ..HardwarePart::default() };
+        let parts = [(PartKey::new(PartKind::Memory, "DIMM A1"), module)].into();
+        let listed = PartInventory { parts, ..PartInventory::default() };
+        for class in ["ecc", "ecc-correctable", "memory"] {
+            let fault = FaultKey { node: "pve2".into(), class: class.into(), component: "DIMM A1".into() };
+            assert_eq!(reading_from_inventory(&listed, &fault).map(|reading| reading.good), Some(true), "{class}");
+        }
     }
 
     /// A BMC is read in the background, so its last list may predate the event that is being checked.
