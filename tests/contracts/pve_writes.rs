@@ -111,6 +111,7 @@ async fn failed_preconditions_prevent_the_migration_request() {
     let blocked = json!({"running": 1, "not_allowed_nodes": {"pve2": {"unavailable_storages": ["fast"]}, "pve3": {}}});
     let cases = [
         (ScriptedReply::Data(blocked), "fast"),
+        (ScriptedReply::Data(json!({"not_allowed_nodes": {"pve2": {"new-obstacle": ["x"]}}})), "new-obstacle"),
         (ScriptedReply::Error(500, "VM is locked (backup)"), "locked (backup)"),
         (ScriptedReply::Error(500, "cluster not ready - no quorum?"), "no quorum"),
     ];

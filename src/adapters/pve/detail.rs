@@ -205,7 +205,8 @@ pub(crate) fn describe_migration_obstacles(obstacles: &wire::RawTargetObstacles)
         let cause = resource.cause.as_deref().unwrap_or("HA");
         format!("{} forbids it ({cause})", &*resource.sid)
     });
-    storages.chain(devices).chain(guests).collect::<Vec<_>>().join(", ")
+    let unknown = obstacles.unknown_obstacles().map(|name| format!("Proxmox rules it out ({name})"));
+    storages.chain(devices).chain(unknown).chain(guests).collect::<Vec<_>>().join(", ")
 }
 
 impl NodeResponses {
@@ -230,6 +231,17 @@ mod tests {
             let detail = guest_detail(GuestKind::Lxc, None, &config, None, &storages);
             assert_eq!(detail.local_disks.is_empty(), shared);
         }
+    }
+
+    #[test]
+    fn an_unknown_obstacle_rules_its_node_out() {
+        let config = serde_json::from_str("{}").expect("a configuration");
+        let listed = r#"{"not_allowed_nodes":{"pve2":{"missing-bridges":["vmbr7"]},"pve3":{"missing-bridges":[]},
+            "pve4":{"wrong-arch":1},"pve5":{}}}"#;
+        let listed = serde_json::from_str(listed).expect("a response");
+        let refused = guest_detail(GuestKind::Qemu, None, &config, Some(&listed), &BTreeMap::new()).refused;
+        assert_eq!(refused.keys().map(NodeName::as_str).collect::<Vec<_>>(), ["pve2", "pve4"]);
+        assert!(refused[&NodeName::from("pve2")].contains("missing-bridges"), "{refused:?}");
     }
 
     #[test]

@@ -3,7 +3,10 @@
 //! QEMU's field names mix underscores and dashes; those of containers use dashes. "Allowed" means little: Proxmox has
 //! been seen to list nodes as allowed that are offline, in maintenance mode or outside a strict affinity rule.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
+use serde_json::Value;
 
 use super::{PerlBool, PerlInt, PerlList, PerlMap, PerlString};
 
@@ -40,6 +43,8 @@ pub struct RawTargetObstacles {
     pub unavailable_resources: PerlList,
     #[serde(default, rename = "blocking-ha-resources")]
     pub blocking_ha_resources: Vec<BlockingResourceRow>,
+    #[serde(flatten)]
+    other: BTreeMap<String, Value>,
 }
 
 impl RawTargetObstacles {
@@ -47,6 +52,18 @@ impl RawTargetObstacles {
         self.unavailable_storages.0.is_empty()
             && self.unavailable_resources.0.is_empty()
             && self.blocking_ha_resources.is_empty()
+            && self.unknown_obstacles().next().is_none()
+    }
+
+    /// The names of the obstacles that a later Proxmox has added.
+    pub(crate) fn unknown_obstacles(&self) -> impl Iterator<Item = &str> {
+        let is_set = |value: &Value| match value {
+            Value::Null => false,
+            Value::Array(items) => !items.is_empty(),
+            Value::Object(fields) => !fields.is_empty(),
+            Value::Bool(_) | Value::Number(_) | Value::String(_) => true,
+        };
+        self.other.iter().filter(move |(_, value)| is_set(value)).map(|(name, _)| name.as_str())
     }
 }
 
