@@ -258,8 +258,13 @@ fn evaluate_test(test: &PolicyTestCase, start_time: Time, test_file: &PolicyTest
 
 /// A cluster with quorum in which all members of the test file are online.
 fn healthy_cluster(test_file: &PolicyTestFile) -> ClusterSnapshot {
-    let row =
-        |_| NodeStatus { online: true, address: None, capacity: None, storages: std::collections::BTreeMap::new() };
+    let row = |_| NodeStatus {
+        online: true,
+        address: None,
+        capacity: None,
+        architecture: None,
+        storages: std::collections::BTreeMap::new(),
+    };
     ClusterSnapshot {
         member: test_file.members[0].clone(),
         cluster: None,

@@ -252,7 +252,7 @@ pub(crate) fn parse_members(text: &str) -> Result<ClusterSnapshot, CliError> {
             Some((name, address)) => (name, Some(address::canonical_address(address).into_owned())),
             None => (word, None),
         };
-        let row = NodeStatus { online: true, address, capacity: None, storages: BTreeMap::new() };
+        let row = NodeStatus { online: true, address, capacity: None, architecture: None, storages: BTreeMap::new() };
         nodes.insert(super::parse_node_name(name)?, row);
     }
     let first: BTreeSet<&NodeName> = nodes.keys().collect();

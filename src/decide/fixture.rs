@@ -101,8 +101,14 @@ pub(crate) fn test_rules() -> Rules {
 /// The nodes `pve1` to `pve4`, with 100 GiB of memory each.
 pub(crate) fn observed_cluster() -> Observed {
     let now = secs_after_noon(NOW);
-    let capacity = NodeCapacity { cores: 32, memory: 100 << 30, memory_used: 0, uptime: NOW };
-    let row = NodeStatus { online: true, address: None, capacity: Some(capacity), storages: BTreeMap::new() };
+    let capacity = NodeCapacity { cores: 32, memory: 100 << 30, memory_used: 0, cpu_used: 0, uptime: NOW };
+    let row = NodeStatus {
+        online: true,
+        address: None,
+        capacity: Some(capacity),
+        architecture: None,
+        storages: BTreeMap::new(),
+    };
     let nodes = ["pve1", "pve2", "pve3", "pve4"].map(|node| (node.into(), row.clone()));
     let snapshot = ClusterSnapshot {
         member: "pve1".into(),
@@ -186,6 +192,7 @@ pub(crate) fn running_vm_on(node: &str) -> Guest {
         memory_used: 1 << 30,
         pool: None,
         cpus: 1,
+        cpu_used: 0,
         lock: None,
         ha: false,
         uptime: NOW,

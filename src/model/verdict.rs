@@ -169,7 +169,7 @@ pub enum CheckName {
     Recoverability,
     Movers,
     Processors,
-    /// Whether the node has staged network changes.
+    /// Whether the node has staged network changes, or is the exit of an SDN zone.
     Network,
     Neighbours,
     CephVersions,

@@ -134,7 +134,8 @@ async fn run_monitor_once(
         bmc_endpoints: endpoint.into_iter().map(|endpoint| (node.clone(), endpoint)).collect(),
         ..MonitorRules::default()
     };
-    let status = NodeStatus { online: true, address: None, capacity: None, storages: BTreeMap::new() };
+    let status =
+        NodeStatus { online: true, address: None, capacity: None, architecture: None, storages: BTreeMap::new() };
     let nodes = [(node.clone(), status)].into();
     let members =
         ClusterSnapshot { member: node.clone(), cluster: None, quorate: true, nodes, guests: BTreeMap::new() };

@@ -3,6 +3,7 @@
 //! - `node pve2 uses 44`: memory used by the system and its OSDs (default 2).
 //! - `node pve2 caches 16`: ZFS cache, which shows as used but is reclaimable.
 //! - `node pve3 threads 8` (default 16).
+//! - `node pve3 architecture aarch64`
 //! - `node pve3 level 2`: x86-64-v2 with AES, 3 (the default) or 4. Each level has its own model name.
 //! - `node pve1 flags +hle +rtm -fma`: changes processor flags, but not the model name.
 //! - `node pve1 runs 8.4.14`: version 8 has machine versions up to 9.2, and HA groups instead of rules.
@@ -14,7 +15,9 @@
 //! - `storage nas fails on pve3`: unlike with `dies`, the cluster lists it as available for five more minutes.
 //! - `storage nas dies at-boot on pve3`: it fails once, at the node's next boot.
 //! - `mapping gpu [live] on pve1 pve2`: a resource mapping; `live` is for a PCI device that supports live migration.
+//! - `zone tenants vnet web exits pve1 pve2 [primary pve1]`: an EVPN zone. The HTTP API does not show it.
 //! - `give 101 use 40`: the memory that the guest really uses (default: half its size).
+//! - `give 101 load 90`: how busy its vCPUs are, in percent.
 //! - `give 101 tag 210`; also `trunks 210,310` and `mtu 9000`: options of its network card.
 //! - `give 101 sockets 2 cores 8 [vcpus 4]`
 //! - `give 101 storage nas`: puts its disk on that storage.
@@ -31,7 +34,10 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{FileSystemUsage, MigrationNetwork, StorageDirectory, StorageStatus, VlanSet};
+use pitlane_model::observed::{
+    FileSystemUsage, InterfaceKind, MigrationNetwork, NetworkInterface, StorageDirectory, StorageStatus, VlanSet,
+    VnetDetail, ZoneExits,
+};
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::guest_settings::SimGuestSetting;
 use pitlane_sim::world::hardware::{SimResourceMapping, cpu_flags_of_x86_64_level};
@@ -80,8 +86,29 @@ pub(crate) fn apply_placement_command(world: &mut SimCluster, words: &[&str]) ->
             );
             Ok(())
         }
+        ["zone", zone, "vnet", vnet, "exits", rest @ ..] => {
+            add_evpn_zone(world, zone, vnet, rest);
+            Ok(())
+        }
         _ => return crate::node_change_commands::apply_node_change_command(world, words),
     })
+}
+
+fn add_evpn_zone(world: &mut SimCluster, zone: &str, vnet: &str, words: &[&str]) {
+    let (nodes, primary) = match words {
+        [nodes @ .., "primary", primary] => (nodes, Some(NodeName::from(*primary))),
+        nodes => (nodes, None),
+    };
+    let exits = ZoneExits { zone: zone.to_owned(), nodes: node_name_set(nodes), primary };
+    let interface = NetworkInterface {
+        kind: InterfaceKind::VirtualNetwork,
+        is_active: true,
+        vnet: Some(VnetDetail { exits: Some(exits), ..VnetDetail::default() }),
+        ..NetworkInterface::default()
+    };
+    for node in world.nodes.values_mut() {
+        node.network.interfaces.insert(vnet.to_owned(), interface.clone());
+    }
 }
 
 fn find_node<'a>(world: &'a mut SimCluster, name: &str) -> Result<&'a mut SimNode, String> {
@@ -99,6 +126,7 @@ fn change_node(node: &mut SimNode, words: &[&str]) -> Result<(), String> {
         ["hugepages", gib] => node.host_memory.huge_pages = parse_number(gib)? * GIB,
         ["sockets", sockets] => node.machine.sockets = Some(parse_number(sockets)? as u32),
         ["threads", threads] => node.cores = parse_number(threads)? as u32,
+        ["architecture", name] => node.other_architecture = Some((*name).to_owned()),
         ["level", level] => {
             node.machine.flags = cpu_flags_of_x86_64_level(parse_number(level)? as usize);
             if *level != "3" {
@@ -138,6 +166,7 @@ fn change_guest(world: &mut SimCluster, id: GuestId, words: &[&str]) -> Result<(
     let guest = world.guests.get_mut(&id).ok_or("no such guest")?;
     match words {
         ["use", gib] => guest.memory_used = parse_number(gib)? * GIB,
+        ["load", percent] => guest.hardware.load_percent = Some(parse_number(percent)? as u32),
         ["tag", tag] => guest.hardware.card.tag = Some(parse_number(tag)? as u16),
         ["trunks", list] => guest.hardware.card.trunks = VlanSet::parse(list).ok_or("no list of VLANs")?,
         ["mtu", mtu] => guest.hardware.card.mtu = Some(parse_number(mtu)? as u32),

@@ -131,7 +131,13 @@ mod tests {
     use super::*;
 
     fn snapshot_with(quorate: bool, is_pve2_online: bool) -> TurnSnapshot {
-        let row = |online| NodeStatus { online, address: None, capacity: None, storages: BTreeMap::new() };
+        let row = |online| NodeStatus {
+            online,
+            address: None,
+            capacity: None,
+            architecture: None,
+            storages: BTreeMap::new(),
+        };
         let nodes = [("pve1".into(), row(true)), ("pve2".into(), row(is_pve2_online))].into();
         let cluster = ClusterSnapshot { member: "pve1".into(), cluster: None, quorate, nodes, guests: BTreeMap::new() };
         let mut snapshot = TurnSnapshot::before_first_turn();

@@ -40,6 +40,7 @@ pub fn build_snapshot(
             "node" => {
                 if let Some(node) = row.node.as_deref().and_then(|name| nodes.get_mut(name)) {
                     node.capacity = capacity_from_row(row);
+                    node.architecture = architecture_from_row(row);
                 }
             }
             "storage" => {
@@ -76,7 +77,7 @@ fn parse_members<'a>(
             row.name.as_ref().ok_or_else(|| bad_response_error(format!("{member} lists a node without a name")))?;
         let online = row.online.is_some_and(|flag| flag.0);
         let address = row.ip.as_ref().map(|ip| address::canonical_address(&ip.0).into_owned());
-        let row = NodeStatus { online, address, capacity: None, storages: BTreeMap::new() };
+        let row = NodeStatus { online, address, capacity: None, architecture: None, storages: BTreeMap::new() };
         nodes.insert(&**name, row);
     }
     Ok(nodes)
@@ -98,6 +99,7 @@ fn guest_from_row(row: &ResourceRow) -> Option<(GuestId, Guest)> {
         memory,
         memory_used: stat_as_u64_or_zero(row.mem).max(stat_as_u64_or_zero(row.memhost)).min(memory),
         cpus: core_count_rounded_up(row.maxcpu),
+        cpu_used: cpu_used_from_row(row),
         lock: row.lock.as_ref().map(|lock| lock.0.as_str().to_owned()),
         // A guest that HA ignores counts as unmanaged, so pitlane moves and starts it.
         ha: row.hastate.as_ref().is_some_and(|state| state.0 != "ignored"),
@@ -115,8 +117,20 @@ fn capacity_from_row(row: &ResourceRow) -> Option<NodeCapacity> {
         cores: core_count_rounded_up(row.maxcpu),
         memory: stat_as_u64_or_zero(row.maxmem),
         memory_used: stat_as_u64_or_zero(row.mem),
+        cpu_used: cpu_used_from_row(row),
         uptime: int_as_secs(row.uptime),
     })
+}
+
+/// Proxmox leaves out the architecture `x86_64`, but also that of a node which has not reported.
+fn architecture_from_row(row: &ResourceRow) -> Option<String> {
+    let implied = capacity_from_row(row).map(|_| "x86_64");
+    row.host_arch.as_deref().or(implied).map(str::to_owned)
+}
+
+fn cpu_used_from_row(row: &ResourceRow) -> u32 {
+    let figures = row.cpu.and_then(|share| share.0).zip(row.maxcpu.and_then(|threads| threads.0));
+    figures.map_or(0, |(share, threads)| (share * threads * 100.0).round() as u32)
 }
 
 fn storage_from_row(row: &ResourceRow) -> StorageStatus {

@@ -12,6 +12,7 @@ use pitlane_model::rules::{AutomationMode, HelperSetup, Policy, Rules};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, HaWait, ReadingSource, TargetWait, Wait};
 
+use crate::rules::capacity::processor_load::overload_warning;
 use crate::rules::ha::{HaForecast, candidate_nodes, forecast_ha_moves};
 use crate::rules::ha_targets::find_unfit_ha_target;
 use crate::rules::migratability::{Migratability, MigrationTargets, guest_migratability};
@@ -202,6 +203,7 @@ fn build_plan(
     }
     plan.moves = migrations_made_by_pitlane(&placement.hops, &request, cluster, view.migration_rates());
     warnings.extend(target_warnings(&placement.hops, node, policy, view)?);
+    warnings.extend(overload_warning(placement.hops.iter().map(|hop| (hop.guest, &hop.to)), cluster));
     let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
     plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_move_timing(hop, view.migration_rates()))).collect();
     plan.canary = placement.canary;

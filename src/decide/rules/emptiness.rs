@@ -158,6 +158,7 @@ mod tests {
             memory: 0,
             memory_used: 0,
             cpus: 1,
+            cpu_used: 0,
             lock: lock.map(str::to_owned),
             ha: false,
             uptime: 0,

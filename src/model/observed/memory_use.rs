@@ -89,7 +89,8 @@ mod tests {
     fn memory_use_after_each_reading(node_and_guest_mib_readings: &[(u64, u64)]) -> Vec<MemoryUse> {
         let mut all: Vec<MemoryUse> = Vec::new();
         for (n, (reported, guests)) in (0..).zip(node_and_guest_mib_readings) {
-            let capacity = NodeCapacity { cores: 8, memory: 128 << 30, memory_used: reported * MIB, uptime: 1 };
+            let capacity =
+                NodeCapacity { cores: 8, memory: 128 << 30, memory_used: reported * MIB, cpu_used: 0, uptime: 1 };
             let now = Time::from_second(1_000 + 10 * n).expect("a time");
             all.push(MemoryUse::from_reading(all.last(), capacity, (guests * MIB) as i64, now));
         }

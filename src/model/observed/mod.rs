@@ -49,7 +49,7 @@ pub use inventory::{
 pub use job_schedule::{JobCalendarEvent, ReplicationRuns, ScheduledBackupJob};
 pub use layout::{AddressSet, CephStorage, ClusterLayout, GuestStorages, StorageReadings};
 pub use memory_use::MemoryUse;
-pub use network::{DEFAULT_MTU, InterfaceKind, NetworkInterface, NodeNetwork, StagedSetting, VnetDetail};
+pub use network::{DEFAULT_MTU, InterfaceKind, NetworkInterface, NodeNetwork, StagedSetting, VnetDetail, ZoneExits};
 pub use pve::{
     ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, NodeCapacity, NodeDetail, NodeStatus, PowerState,
     PveTask, PveView, ShutdownState, StorageStatus, TaskEnd, TaskLog, TokenPrivileges, is_task_time_at_or_after,

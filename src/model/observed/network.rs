@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::VlanSet;
 use super::description::NodeLinks;
+use crate::ids::NodeName;
 
 /// The MTU of an interface for which none is configured.
 pub const DEFAULT_MTU: u32 = 1500;
@@ -84,6 +85,18 @@ pub struct VnetDetail {
     /// The zone's type, if pitlane does not know it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unknown_zone_type: Option<String>,
+    /// Only an EVPN zone has them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exits: Option<ZoneExits>,
+}
+
+/// The nodes through which the guests of an EVPN zone reach other networks.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ZoneExits {
+    pub zone: String,
+    pub nodes: BTreeSet<NodeName>,
+    /// The node that carries all of that traffic while it is on.
+    pub primary: Option<NodeName>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

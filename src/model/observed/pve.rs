@@ -92,6 +92,9 @@ pub struct NodeStatus {
     /// The node's processors and memory. `None` if the token lacks the privilege, or the node has not reported for a
     /// long time.
     pub capacity: Option<NodeCapacity>,
+    /// The processor's architecture, such as `x86_64` or `aarch64`. It may be unknown while the node does not report.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub architecture: Option<String>,
     /// Storages as this node sees them, by name.
     #[serde(default)]
     pub storages: BTreeMap<String, StorageStatus>,
@@ -122,6 +125,9 @@ pub struct NodeCapacity {
     /// Bytes in use at the node's last report, including ZFS's cache. Plans use [`super::MemoryUse`], which corrects
     /// for the lag.
     pub memory_used: u64,
+    /// The processor load at the node's last report, in hundredths of a thread.
+    #[serde(default)]
+    pub cpu_used: u32,
     /// Seconds since boot.
     pub uptime: u64,
 }
@@ -156,6 +162,9 @@ pub struct Guest {
     /// Bytes in use, at most `memory`. A live migration has to send at least this much.
     pub memory_used: u64,
     pub cpus: u32,
+    /// The processor load, in hundredths of a thread.
+    #[serde(default)]
+    pub cpu_used: u32,
     /// The configuration's lock (`backup`, `migrate`, …).
     pub lock: Option<String>,
     /// The guest is an HA resource, in any state.

@@ -177,6 +177,14 @@ fn deserialize_capabilities_or_legacy_bridges<'de, D: Deserializer<'de>>(
 }
 
 impl ClusterSetup {
+    /// A failed node keeps its architecture, which its guests need elsewhere.
+    pub fn update_nodes(&mut self, observed: &BTreeMap<NodeName, NodeStatus>) {
+        let known = std::mem::replace(&mut self.nodes, observed.clone());
+        for (name, row) in self.nodes.iter_mut().filter(|(_, row)| row.architecture.is_none()) {
+            row.architecture = known.get(name).and_then(|known| known.architecture.clone());
+        }
+    }
+
     /// Stores a node's capabilities. A list that could not be read keeps its previous value. The state of storages is
     /// dropped, because it would be stale when it is used.
     pub fn update_node_capabilities(&mut self, node: NodeName, observed: &NodeCapabilities) {

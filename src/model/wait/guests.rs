@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::reason::{CaseArgument, Reason};
-use super::{CephWait, GuestDownCause, ResolvedBy, Wait};
+use super::{CephWait, GuestDownCause, ResolvedBy, TargetWait, Wait};
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message, name_guests};
 use crate::observed::GuestKind;
@@ -225,10 +225,15 @@ impl Wait {
         if self.is_planned_downtime() { "Downtime" } else { "Warning" }
     }
 
-    /// Whether this warning is caused by somebody else and ends by itself. Such a warning is in the verdict but
-    /// not in the approved plan. Otherwise every migration by somebody else would invalidate the approval.
+    /// Whether this warning comes and goes by itself. Such a warning is in the verdict but not in the approved plan.
+    /// Otherwise every change of load, or migration by somebody else, would invalidate the approval.
     pub fn is_transient_warning(&self) -> bool {
-        matches!(self, Wait::Guest(GuestWait::ForeignMoves { .. }) | Wait::Ceph(CephWait::PgsMisplaced { .. }))
+        matches!(
+            self,
+            Wait::Guest(GuestWait::ForeignMoves { .. })
+                | Wait::Ceph(CephWait::PgsMisplaced { .. })
+                | Wait::Target(TargetWait::TargetsOverloaded { .. })
+        )
     }
 }
 

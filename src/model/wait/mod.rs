@@ -17,6 +17,7 @@ mod customers;
 mod disks;
 mod down_cause;
 mod drain;
+mod exit_nodes;
 mod flags;
 mod guests;
 mod ha;
@@ -50,6 +51,7 @@ pub use self::customers::CustomerWait;
 pub use self::disks::DiskWait;
 pub use self::down_cause::GuestDownCause;
 pub use self::drain::DrainWait;
+pub use self::exit_nodes::ExitNodeWait;
 pub use self::flags::FlagWait;
 pub use self::guests::{GuestWait, retry_command_with_case_placeholder};
 pub use self::ha::{HaWait, start_services_remedy};
@@ -88,6 +90,7 @@ flat_enum! {
         Customer(CustomerWait),
         Disk(DiskWait),
         Drain(DrainWait),
+        ExitNode(ExitNodeWait),
         Flag(FlagWait),
         Guest(GuestWait),
         Ha(HaWait),

@@ -7,6 +7,7 @@ use super::reason::{CaseArgument, Reason};
 use super::shared_texts::HARM_OF_UNFIT_TARGET;
 use crate::ids::{GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message, name_guests};
+use crate::text::words::format_list;
 
 /// A reason to wait that concerns the nodes that guests move to.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -25,6 +26,10 @@ pub enum TargetWait {
         node: NodeName,
         why: String,
         help: String,
+    },
+    /// The load that each of these targets will have, in percent of its threads.
+    TargetsOverloaded {
+        percent_by_node: Vec<(NodeName, u32)>,
     },
     NetworkChangesStaged {
         node: NodeName,
@@ -69,6 +74,11 @@ impl ToMessage for TargetWait {
             Self::TargetInDoubt { guest, node, why, .. } => {
                 message!("guest {guest} may go to {node}, which {why:stored}")
             }
+            Self::TargetsOverloaded { percent_by_node } => {
+                let loads =
+                    percent_by_node.iter().map(|(node, percent)| format!("{percent} % of the processors of {node}"));
+                message!("at their present load, guests will need {}, and so run slower", format_list(loads))
+            }
             Self::NetworkChangesStaged { node } => {
                 message!("{node} has staged network changes, which its next boot applies")
             }
@@ -108,6 +118,9 @@ impl Reason for TargetWait {
                 help.as_deref().unwrap_or("free memory or vCPUs elsewhere, or shut the guest down").into()
             }
             Self::TargetInDoubt { help, .. } => help.into(),
+            Self::TargetsOverloaded { .. } => {
+                message!("drain at a quieter time, or shut down guests that you can spare")
+            }
             Self::NetworkChangesStaged { node } => staged_network_remedy(node).into(),
             Self::StorageNotBack { node, .. } => message!("bring it back; pvesm status on {node} shows it"),
             Self::HookscriptNeeded { .. } => {
@@ -135,6 +148,7 @@ impl Reason for TargetWait {
         match self {
             Self::NoTarget { .. }
             | Self::TargetInDoubt { .. }
+            | Self::TargetsOverloaded { .. }
             | Self::NetworkChangesStaged { .. }
             | Self::StorageNotBack { .. }
             | Self::HookscriptNeeded { .. }
@@ -148,6 +162,7 @@ impl Reason for TargetWait {
     fn key_suffix(&self) -> Option<String> {
         match self {
             Self::NoTarget { guest, .. } => Some(guest.to_string()),
+            Self::TargetsOverloaded { .. } => None,
             Self::NetworkChangesStaged { node } => Some(node.to_string()),
             Self::TargetInDoubt { guest, node, .. } | Self::HaTargetCpuDiffers { guest, node, .. } => {
                 Some(format!("{guest}/{node}"))

@@ -83,6 +83,7 @@ impl SimCluster {
             cut_since: since,
             votes: 1,
             cores: 16,
+            other_architecture: None,
             memory: 128 * GIB,
             host_memory: Default::default(),
             nic: NIC_BYTES_PER_SEC,

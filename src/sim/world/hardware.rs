@@ -7,6 +7,7 @@ use pitlane_model::observed::NetworkCard;
 use serde::{Deserialize, Serialize};
 
 use super::guest_settings::SimGuestSetting;
+use super::{SimCluster, SimGuest, SimNode};
 
 /// Settings of a guest that only some nodes can satisfy.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -29,6 +30,26 @@ pub struct SimGuestHardware {
     /// The node on which the guest was last started. The guest keeps that node's machine version and, with `cpu: host`,
     /// its CPU features. `None` is the guest's initial node.
     pub started_on: Option<NodeName>,
+    /// How busy the guest's vCPUs are while it runs; `None` if it is idle.
+    #[serde(default)]
+    pub load_percent: Option<u32>,
+}
+
+const IDLE_LOAD_PERCENT: u32 = 2;
+
+impl SimGuest {
+    /// The processor load of the running guest, in hundredths of a thread.
+    pub(crate) fn cpu_used(&self) -> u32 {
+        self.cpus * self.hardware.load_percent.unwrap_or(IDLE_LOAD_PERCENT)
+    }
+}
+
+impl SimCluster {
+    /// The node's processor load, in hundredths of a thread.
+    pub(crate) fn cpu_used_on(&self, name: &NodeName, node: &SimNode) -> u32 {
+        let wanted: u32 = self.guests_running_on(name).map(|(_, guest)| guest.cpu_used()).sum();
+        wanted.min(node.cores * 100)
+    }
 }
 
 /// A resource mapping of the datacenter: a PCI device, a USB device or a directory.

@@ -92,8 +92,10 @@ impl SimCluster {
                 cores: node.cores,
                 memory: node.memory,
                 memory_used: self.reported_memory_used_bytes(name, node),
+                cpu_used: self.cpu_used_on(name, node),
                 uptime: node.uptime_secs(self.now),
             }),
+            architecture: node.other_architecture.clone().or_else(|| visible.then(|| "x86_64".to_owned())),
             storages: node
                 .storages
                 .iter()
@@ -122,6 +124,7 @@ impl SimCluster {
             memory: if known { guest.memory } else { 0 },
             memory_used: if known && power != PowerState::Stopped { guest.memory_used } else { 0 },
             cpus: guest.cpus,
+            cpu_used: if power == PowerState::Running { guest.cpu_used() } else { 0 },
             lock: guest.lock.clone(),
             ha: self.ha.is_managed(id),
             pool: guest.pool.clone(),

@@ -24,6 +24,9 @@ pub struct SimNode {
     pub votes: u32,
     /// The number of CPU threads.
     pub cores: u32,
+    /// The processor's architecture, if it is not x86-64.
+    #[serde(default)]
+    pub other_architecture: Option<String>,
     /// The total memory in bytes.
     pub memory: u64,
     #[serde(default)]

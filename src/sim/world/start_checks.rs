@@ -100,6 +100,10 @@ impl SimCluster {
         {
             return Some(format!("hookscript error for {id} on pre-start: script '{script}' does not exist"));
         }
+        let first_node = self.origin.get(&id).and_then(|(name, _)| self.nodes.get(name));
+        if first_node.is_some_and(|first| first.other_architecture != node.other_architecture) {
+            return Some("Exec format error".to_owned());
+        }
         self.unavailable_storage_error_message(guest, node_name, node)
             .or_else(|| self.missing_cd_image_error_message(id, guest, node_name))
             .or_else(|| self.missing_mapping_error_message(guest, node_name))

@@ -264,11 +264,18 @@ impl WebFixture {
             memory_used: 1 << 29,
             pool: None,
             cpus: 1,
+            cpu_used: 0,
             lock: None,
             ha: false,
             uptime: 60,
         };
-        let row = NodeStatus { online: true, address: None, capacity: None, storages: Default::default() };
+        let row = NodeStatus {
+            online: true,
+            address: None,
+            capacity: None,
+            architecture: None,
+            storages: Default::default(),
+        };
         let cluster = ClusterSnapshot {
             member: "pve1".into(),
             cluster: Some(text.to_owned()),

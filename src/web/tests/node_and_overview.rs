@@ -22,7 +22,10 @@ fn fixture_with_nodes(count: usize, quorate: bool, offline: &[&str]) -> WebFixtu
     let node = |number| {
         let name = format!("pve{number}");
         let online = !offline.contains(&name.as_str());
-        (NodeName::from(name), NodeStatus { online, address: None, capacity: None, storages: [].into() })
+        (
+            NodeName::from(name),
+            NodeStatus { online, address: None, capacity: None, architecture: None, storages: [].into() },
+        )
     };
     let nodes = (1..=count).map(node).collect();
     let cluster = ClusterSnapshot { member: "pve1".into(), cluster: None, quorate, nodes, guests: [].into() };

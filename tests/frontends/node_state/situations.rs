@@ -38,7 +38,8 @@ pub fn state_of(turn: &mut TurnSnapshot) -> &mut StoredState {
 }
 
 fn turn_with_pve2(is_online: bool) -> TurnSnapshot {
-    let row = |online| NodeStatus { online, address: None, capacity: None, storages: Default::default() };
+    let row =
+        |online| NodeStatus { online, address: None, capacity: None, architecture: None, storages: Default::default() };
     let nodes = [("pve1".into(), row(true)), ("pve2".into(), row(is_online)), ("pve3".into(), row(true))].into();
     let cluster = ClusterSnapshot { member: "pve1".into(), cluster: None, quorate: true, nodes, guests: [].into() };
     let mut turn =

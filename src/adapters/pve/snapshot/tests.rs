@@ -52,3 +52,25 @@ fn a_guest_without_a_node_fails_the_snapshot() {
     assert_eq!(seen.guests.keys().map(|id| id.0).collect::<Vec<_>>(), [8, 9]);
     assert!(seen.quorate && seen.guests[&GuestId(9)].name == "lxc/9");
 }
+
+#[test]
+fn a_node_that_reports_no_architecture_has_x86_64() {
+    let status = serde_json::from_str(r#"[{"type":"node","name":"a","online":1}]"#).expect("a status");
+    for (fields, architecture) in
+        [(r#","maxmem":8"#, Some("x86_64")), (r#","maxmem":8,"host-arch":"aarch64""#, Some("aarch64")), ("", None)]
+    {
+        let row =
+            serde_json::from_str(&format!(r#"{{"type":"node","id":"node/a","node":"a"{fields}}}"#)).expect("a row");
+        let snapshot = build_snapshot(&"a".into(), &status, &[row]).expect("a snapshot");
+        assert_eq!(snapshot.nodes[&NodeName::from("a")].architecture.as_deref(), architecture, "{fields}");
+    }
+}
+
+#[test]
+fn the_load_is_a_share_of_the_rows_own_processors() {
+    let row = |json| serde_json::from_str::<ResourceRow>(json).expect("a row");
+    let node = row(r#"{"type":"node","id":"node/a","maxmem":8,"maxcpu":24,"cpu":0.85}"#);
+    assert_eq!(capacity_from_row(&node).map(|capacity| capacity.cpu_used), Some(2040));
+    let limited = row(r#"{"type":"lxc","id":"lxc/7","node":"a","maxcpu":0.5,"cpu":0.9}"#);
+    assert_eq!(guest_from_row(&limited).map(|(_, guest)| guest.cpu_used), Some(45));
+}

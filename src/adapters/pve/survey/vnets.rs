@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
-use pitlane_model::observed::{InterfaceKind, NodeNetwork, VnetDetail};
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{InterfaceKind, NodeNetwork, VnetDetail, ZoneExits};
 use tokio::time::Instant;
 
 use super::SurveyReader;
@@ -65,8 +66,17 @@ fn add_vnet_details(network: &mut NodeNetwork, zones: &[SdnZoneRow], vnets: &[Vn
                 .filter(|kind| !ObjectList::SdnZones.is_known_type(kind))
                 .map(str::to_owned),
             is_node_local: zone.kind.as_deref() == Some("simple"),
+            exits: exits_of_zone(zone),
         });
     }
+}
+
+fn exits_of_zone(zone: &SdnZoneRow) -> Option<ZoneExits> {
+    (!zone.exitnodes.0.is_empty()).then(|| ZoneExits {
+        zone: zone.zone.0.clone(),
+        nodes: zone.exitnodes.0.iter().map(|node| NodeName::from(node.as_str())).collect(),
+        primary: zone.exitnodes_primary.as_deref().map(NodeName::from),
+    })
 }
 
 #[cfg(test)]
@@ -102,6 +112,24 @@ mod tests {
             let interface = &network.interfaces["web"];
             let detail = interface.vnet.as_ref().expect("details");
             assert_eq!((detail.vlan, interface.is_active, detail.is_pending), expected);
+        }
+    }
+
+    #[test]
+    fn a_vnet_gets_the_exit_nodes_of_its_zone() {
+        for (zone, expected) in [
+            (json!({"zone": "z", "type": "evpn"}), None),
+            (json!({"zone": "z", "type": "evpn", "exitnodes": "pve1"}), Some((1, None))),
+            (
+                json!({"zone": "z", "exitnodes": "pve1,pve2", "exitnodes-primary": "pve2"}),
+                Some((2, Some("pve2".into()))),
+            ),
+        ] {
+            let mut network: NodeNetwork = from_value(json!({"interfaces": {"web": {}}})).expect("a network");
+            let vnet = from_value(json!({"vnet": "web", "zone": "z"})).expect("a VNet");
+            add_vnet_details(&mut network, &[from_value(zone).expect("a zone")], &[vnet], &[]);
+            let exits = network.interfaces["web"].vnet.clone().expect("details").exits;
+            assert_eq!(exits.map(|exits| (exits.nodes.len(), exits.primary)), expected);
         }
     }
 }

@@ -67,7 +67,12 @@ pub struct ResourceRow {
     /// is reachable.
     pub hastate: Option<PerlShortString>,
     pub pool: Option<PerlShortString>,
+    /// A node's architecture. It is missing for `x86_64`.
+    #[serde(rename = "host-arch")]
+    pub host_arch: Option<PerlShortString>,
     pub maxcpu: Option<PerlStat>,
+    /// The load, as a share of `maxcpu`.
+    pub cpu: Option<PerlStat>,
     /// The memory size in bytes.
     pub maxmem: Option<PerlStat>,
     pub mem: Option<PerlStat>,

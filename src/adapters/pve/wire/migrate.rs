@@ -44,7 +44,7 @@ pub struct RawTargetObstacles {
     #[serde(default, rename = "blocking-ha-resources")]
     pub blocking_ha_resources: Vec<BlockingResourceRow>,
     #[serde(flatten)]
-    other: BTreeMap<String, Value>,
+    pub other: BTreeMap<String, Value>,
 }
 
 impl RawTargetObstacles {

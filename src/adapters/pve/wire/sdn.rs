@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::{PerlInt, PerlString};
+use super::{PerlInt, PerlList, PerlString};
 
 /// A row of `/cluster/sdn/zones`.
 #[derive(Debug, Clone, Deserialize)]
@@ -13,6 +13,11 @@ pub(crate) struct SdnZoneRow {
     pub bridge: Option<PerlString>,
     /// The outer VLAN of a QinQ zone.
     pub tag: Option<PerlInt>,
+    /// The exit nodes of an EVPN zone.
+    #[serde(default)]
+    pub exitnodes: PerlList,
+    #[serde(rename = "exitnodes-primary")]
+    pub exitnodes_primary: Option<PerlString>,
 }
 
 /// A row of `/cluster/sdn/vnets`.

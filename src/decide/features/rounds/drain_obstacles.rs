@@ -7,7 +7,8 @@ use pitlane_model::observed::software::{HYPERVISOR_PACKAGES, NodeSoftware, PROXM
 use pitlane_model::rounds::RoundNodePlan;
 use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::wait::{
-    AccessWait, CephWait, ClusterWait, DrainWait, GuestWait, HaWait, MaintenanceWait, StorageWait, TargetWait, Wait,
+    AccessWait, CephWait, ClusterWait, DrainWait, ExitNodeWait, GuestWait, HaWait, MaintenanceWait, StorageWait,
+    TargetWait, Wait,
 };
 
 use super::software_checks::pending_upgrade;
@@ -102,6 +103,8 @@ fn classify_obstacle(reason: &Wait) -> ObstacleKind {
         | Wait::Cluster(ClusterWait::ChannelOnNode { .. } | ClusterWait::PitlaneOnNode { command: Some(_), .. }) => {
             ObstacleKind::OfNode
         }
+        Wait::ExitNode(ExitNodeWait::LastExitNode { others_out, .. }) if others_out.is_empty() => ObstacleKind::OfNode,
+        Wait::ExitNode(ExitNodeWait::LastExitNode { .. }) => ObstacleKind::Redundancy,
         Wait::Access(AccessWait::MissingPrivilege { .. })
         | Wait::Ceph(CephWait::CephUnexpected { .. })
         | Wait::Cluster(ClusterWait::OwnLocationUnset)

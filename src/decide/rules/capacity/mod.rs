@@ -5,6 +5,7 @@ mod arrivals;
 mod huge_pages;
 mod needs;
 mod node_room;
+pub(crate) mod processor_load;
 
 use std::collections::BTreeMap;
 

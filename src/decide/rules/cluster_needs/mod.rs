@@ -6,6 +6,7 @@
 
 pub(super) mod ceph;
 mod design;
+mod exit_nodes;
 pub(super) mod quorum;
 pub(super) mod quorum_device;
 pub(super) mod replicated_storage;
@@ -18,6 +19,7 @@ pub(crate) use ceph::{
     ensure_pools_keep_min_size, max_copies_on_host, stoppages_by_failed_node,
 };
 pub use design::ClusterDesign;
+pub(crate) use exit_nodes::find_lost_exits;
 use pitlane_model::ids::NodeName;
 use pitlane_model::wait::Wait;
 pub(crate) use quorum::{VoteCount, find_quorum_server_on, votes_left_without_node};

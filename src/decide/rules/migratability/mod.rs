@@ -8,6 +8,7 @@ mod failback;
 mod node_bindings;
 mod replicas;
 mod replication_jobs;
+mod storage_kinds;
 mod targets;
 #[cfg(test)]
 mod tests;
@@ -77,6 +78,9 @@ pub(crate) fn guest_migratability(
     let detail = view.guest_detail(id)?;
     let targets = MigrationTargets::for_drain(id, guest, detail, &guest.node, view)?;
     if !by_ha && detail.current_power(guest.power) == PowerState::Stopped {
+        if let Some(obstacle) = storage_kinds::find_unsuitable_storage(guest.kind, detail, &guest.node, view) {
+            return Ok(Migratability::Stays(format!("stopped, and {}", obstacle.why)));
+        }
         return Ok(stopped_guest_migratability(guest, detail, &targets, view.cluster()?));
     }
     replicas::wait_for_retry_before_drain(&guest.node, detail, view)?;

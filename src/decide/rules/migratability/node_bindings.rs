@@ -10,6 +10,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::replicas::failed_replication_obstacle;
+use super::storage_kinds::find_unsuitable_storage;
 use crate::rules::placement::{GuestNeeds, find_tie_to_node};
 use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
@@ -49,6 +50,9 @@ pub(crate) fn migration_obstacle_while_running(
     let id = needs.id;
     let kind = needs.kind;
     if let Some(obstacle) = migration_obstacle_in_any_power_state(needs, detail) {
+        return Ok(Some(obstacle));
+    }
+    if let Some(obstacle) = find_unsuitable_storage(kind, detail, survey_node, view) {
         return Ok(Some(obstacle));
     }
     if let Some((volume, names)) = find_unmovable_snapshots(kind, detail, survey_node, view)? {

@@ -113,7 +113,7 @@ impl<'a> MigrationTargets<'a> {
         view: &DecisionView<'a>,
     ) -> Result<Self, Wait> {
         static NO_MEMBER: NodeStatus =
-            NodeStatus { online: false, address: None, capacity: None, storages: BTreeMap::new() };
+            NodeStatus { online: false, address: None, capacity: None, architecture: None, storages: BTreeMap::new() };
         let cluster = view.cluster()?;
         let source = NodeOffer::from_survey(&row.node, cluster.nodes.get(&row.node).unwrap_or(&NO_MEMBER), survey);
         let stores = survey.and_then(|survey| survey.stores.last_known("storages are assumed at their default paths"));

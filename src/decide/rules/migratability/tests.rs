@@ -255,3 +255,43 @@ fn the_failback_checks_changes_made_since_the_drain() {
     assert!(go(off.clone(), disc, "pve1").is_err(), "Proxmox refuses it stopped, too");
     assert_eq!(go(off, replicated(), "pve3"), Ok(MoveMethod::Offline));
 }
+
+#[test]
+fn a_storage_must_allow_the_guests_disks_and_be_able_to_copy_them() {
+    let vm = running_vm_on("pve2");
+    let container = container_on_pve2();
+    let stopped = Guest { power: PowerState::Stopped, ..vm.clone() };
+    for (guest, kind, is_shared, content, obstacle) in [
+        (&vm, "nfs", true, "images", None),
+        (&vm, "nfs", true, "rootdir", Some("does not allow the content images")),
+        (&stopped, "nfs", true, "backup", Some("does not allow the content images")),
+        (&container, "zfspool", false, "rootdir", None),
+        (&container, "zfspool", false, "images", Some("does not allow the content rootdir")),
+        (&vm, "plugin", true, "images", None),
+        (&vm, "plugin", false, "images", Some("storage of the type plugin")),
+    ] {
+        let mut detail = if is_shared { GuestDetail::default() } else { detail_with_local_disk(|_| {}) };
+        detail.storages.insert("tank".to_owned());
+        let mut seen = observed_with_guest(guest, detail, kind);
+        let store = StorageDefinition {
+            kind: kind.to_owned(),
+            shared: is_shared,
+            content: [content.to_owned()].into(),
+            ..StorageDefinition::default()
+        };
+        let survey = seen.surveys.get_mut(&guest.node).expect("a survey");
+        survey.stores = Seen::known([("tank".to_owned(), store)].into(), secs_after_noon(NOW));
+        let state = StoredState::default();
+        let rules = test_rules();
+        let view = DecisionView::new(&state, &seen, &rules);
+
+        let found = guest_migratability(GUEST, guest, &rules.policies[0], true, &view).expect("all is seen");
+        match (&found, obstacle) {
+            (Migratability::Move(_), None) => {}
+            (Migratability::Stuck(MigrationObstacle { why, .. }) | Migratability::Stays(why), Some(expected)) => {
+                assert!(why.contains(expected), "{why}");
+            }
+            _ => panic!("{kind} for {content}: {found:?}"),
+        }
+    }
+}

@@ -1,11 +1,14 @@
 //! Checks that the node has every feature of the guest's named processor model. QEMU refuses to start the guest
 //! otherwise, live or cold.
 
+use std::collections::BTreeSet;
+
 use pitlane_model::observed::GuestRequirements;
 
 use super::UnmetRequirement;
 use super::host_processor::{describe_cpu_features, missing_visible_flags};
 use super::needs::{GuestNeeds, NodeOffer};
+use super::vendor_models::VendorModel;
 
 // Each of the next four constants is one of Proxmox's generic CPU levels. It lists the flags that the level adds to the
 // previous one, as Linux spells them.
@@ -22,29 +25,6 @@ const NESTING_FLAGS: [&str; 2] = ["vmx", "svm"];
 const GENERIC_MODELS: [(&str, usize); 6] =
     [("kvm64", 0), ("qemu64", 0), ("x86-64-v2", 1), ("x86-64-v2-AES", 2), ("x86-64-v3", 3), ("x86-64-v4", 4)];
 
-/// Prefixes of the names of Intel's and AMD's CPU models, the more specific first. Each number says how many entries of
-/// [`LEVELS`] such a model needs at least.
-const VENDOR_MODELS: [(&str, usize); 18] = [
-    ("Nehalem", 1),
-    ("Westmere", 2),
-    ("SandyBridge", 2),
-    ("IvyBridge", 2),
-    ("Haswell", 3),
-    ("Broadwell", 3),
-    ("Skylake-Client", 3),
-    ("SierraForest", 3),
-    ("ClearwaterForest", 3),
-    ("Skylake-Server", 4),
-    ("Cascadelake", 4),
-    ("Cooperlake", 4),
-    ("Icelake", 4),
-    ("SapphireRapids", 4),
-    ("GraniteRapids", 4),
-    ("EPYC-Genoa", 4),
-    ("EPYC-Turin", 4),
-    ("EPYC", 3),
-];
-
 /// A guest without a model may be a container, whose programs can be built for any generic level.
 pub(crate) fn may_use_flag(requirements: &GuestRequirements, flag: &str) -> bool {
     let level_count = requirements.cpu.as_deref().map_or(Some(LEVELS.len()), |model| {
@@ -59,13 +39,18 @@ pub(super) fn find_cpu_model_mismatch(guest: &GuestNeeds, node: &NodeOffer) -> O
     let model = guest.requirements.cpu.as_deref().unwrap_or("kvm64");
     let source = guest.source_machine.filter(|source| !source.flags.is_empty());
     let generic = GENERIC_MODELS.iter().find(|(name, _)| *name == model);
-    let known = generic.or_else(|| VENDOR_MODELS.iter().find(|(name, _)| model.starts_with(name)));
-    let of_model = LEVELS[..known.map_or(0, |(_, levels)| *levels)].iter().copied().flatten().copied();
-    // The guest's configuration may add flags to the model. QEMU and Linux name some of them differently, so such a
-    // flag is checked only if the guest's current node lists it under that name.
-    let added = guest.requirements.cpu_flags.iter().map(String::as_str).filter(|_| source.is_some());
+    let vendor_model = VendorModel::find(model);
+    let level_count = generic.map(|(_, count)| *count).or(vendor_model.map(|vendor_model| vendor_model.level_count));
+    let of_levels = LEVELS[..level_count.unwrap_or(0)].iter().copied().flatten().copied();
+    // The vendor's model and the guest's configuration add flags. Linux hides or renames some of them, so such a flag is
+    // checked only if the guest's current node lists it.
+    let mut added: BTreeSet<&str> = guest.requirements.cpu_flags.iter().map(String::as_str).collect();
+    for flag in vendor_model.iter().flat_map(|vendor_model| vendor_model.distinguishing_flags(model)) {
+        added.insert(flag);
+    }
+    added.retain(|_| source.is_some());
     // A flag that the guest's current node lacks too cannot be needed, because the guest runs there.
-    let missing = of_model
+    let missing = of_levels
         .chain(added)
         .filter(|flag| !offered.flags.contains(*flag) && source.is_none_or(|source| source.flags.contains(*flag)));
     let missing: Vec<&str> = missing.collect();

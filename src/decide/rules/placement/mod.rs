@@ -9,6 +9,7 @@
 //! An unknown fact about a node rules it out only where the guest would be harmed. In the other cases Proxmox refuses
 //! the move itself.
 
+mod architecture;
 mod bridges;
 pub(crate) mod cpu_model;
 mod devices;
@@ -37,6 +38,7 @@ pub(crate) mod storages;
 mod tests;
 mod threads;
 mod uplink_tags;
+mod vendor_models;
 mod virtualization;
 pub(crate) mod visible_flags;
 mod vlans;
@@ -55,7 +57,8 @@ const BINDINGS: [fn(&GuestNeeds) -> Option<UnmetRequirement>; 4] = [
 ];
 
 /// Checks of a guest against one target node. The first that fails is the one reported.
-const REQUIREMENTS: [fn(&GuestNeeds, &NodeOffer) -> Option<UnmetRequirement>; 23] = [
+const REQUIREMENTS: [fn(&GuestNeeds, &NodeOffer) -> Option<UnmetRequirement>; 24] = [
+    architecture::find_other_architecture,
     storages::find_unusable_storage,
     directories::find_wrong_file_system,
     root_space::find_full_root,

@@ -37,6 +37,7 @@ pub(crate) struct GuestNeeds<'a> {
     /// The node that the guest leaves. `source_machine` is what is known of that node's processor and packages.
     pub source: &'a NodeName,
     pub source_machine: Option<&'a NodeCapabilities>,
+    pub source_architecture: Option<&'a str>,
     /// Storages that must be active on the target. A storage is included only if the API token is known to be able to
     /// see it.
     pub storages: BTreeSet<&'a str>,
@@ -97,6 +98,7 @@ impl<'a> GuestNeeds<'a> {
             requirements: &detail.requirements,
             source: source.name,
             source_machine: source.machine,
+            source_architecture: source.row.architecture.as_deref(),
             storages: storages.filter(|name| source.row.storages.contains_key(*name)).collect(),
             bridges: detail.bridges.iter().filter(is_seen).map(String::as_str).collect(),
             devices: detail.devices.iter().map(String::as_str).collect(),
@@ -157,6 +159,7 @@ impl<'a> GuestNeeds<'a> {
             requirements: &setup.requirements,
             source: &recovery_info.node,
             source_machine,
+            source_architecture: cluster.nodes.get(&recovery_info.node).and_then(|row| row.architecture.as_deref()),
             storages: storages.filter(|name| cluster.stores.contains_key(*name)).collect(),
             bridges: setup.network_option_values("bridge").filter(is_seen).collect(),
             devices: unmapped.map(String::as_str).collect(),

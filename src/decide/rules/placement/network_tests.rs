@@ -24,7 +24,8 @@ fn describe_unmet_requirement(mut card: Value, source: &Value, target: &Value) -
     card["bridge"] = json!("vmbr1");
     let requirements = serde_json::from_value(json!({"network_cards": [card]})).expect("requirements");
     let detail = GuestDetail { requirements, bridges: ["vmbr1".to_owned()].into(), ..GuestDetail::default() };
-    let row = NodeStatus { online: true, address: None, capacity: None, storages: Default::default() };
+    let row =
+        NodeStatus { online: true, address: None, capacity: None, architecture: None, storages: Default::default() };
     let guest = running_vm_on("pve1");
     let source = machine_with_bridge(source);
     let target = machine_with_bridge(target);
@@ -102,7 +103,8 @@ fn a_network_inside_one_node_is_refused_without_its_gateway_and_warned_of_with_i
     let vnet = |is_local: bool| json!({"kind": "virtual-network", "uplinks": [], "vnet": {"is_node_local": is_local}});
     let of_unknown_zone = json!({"kind": "virtual-network", "uplinks": [], "vnet": {"unknown_zone_type": "geneve"}});
     let detail = GuestDetail { bridges: ["vmbr1".to_owned()].into(), ..GuestDetail::default() };
-    let row = NodeStatus { online: true, address: None, capacity: None, storages: Default::default() };
+    let row =
+        NodeStatus { online: true, address: None, capacity: None, architecture: None, storages: Default::default() };
     let guest = running_vm_on("pve1");
     let to = NodeName::from("pve2");
     for (source, target, is_certain) in [
@@ -138,7 +140,8 @@ fn worst_finding(
 ) -> Option<UnmetRequirement> {
     let requirements = serde_json::from_value(requirements.clone()).expect("requirements");
     let detail = GuestDetail { requirements, bridges: ["vmbr1".to_owned()].into(), ..GuestDetail::default() };
-    let row = NodeStatus { online: true, address: None, capacity: None, storages: Default::default() };
+    let row =
+        NodeStatus { online: true, address: None, capacity: None, architecture: None, storages: Default::default() };
     let guest = running_vm_on("pve1");
     let offer = NodeOffer { name: &guest.node, row: &row, machine: Some(source) };
     let needs = GuestNeeds::for_migration(GuestId(7), &guest, &detail, offer);

@@ -8,6 +8,7 @@ use pitlane_model::observed::{NodeCapabilities, SettingNeed, SettingNeedKind, st
 use pitlane_model::text::words::format_list;
 
 use super::UnmetRequirement;
+use super::architecture::is_native_architecture;
 use super::memory::{DECLARE_HUGE_PAGES, RESERVE_HUGE_PAGES};
 use super::needs::{GuestNeeds, NodeOffer};
 use super::storages::is_node_reporting;
@@ -99,6 +100,7 @@ fn find_doubt(need: &SettingNeed, guest: &GuestNeeds, node: &NodeOffer) -> Optio
             advise_declaration(&[need]),
         )),
         SettingNeedKind::Unchecked(_) if is_address_width(need) && has_same_processor(guest, node) => None,
+        SettingNeedKind::Unchecked(_) if is_native_architecture(need, node) => None,
         SettingNeedKind::Unchecked(what) => Some(may_lack(what, advise_declaration(&[need]))),
         SettingNeedKind::HostCpus { highest, .. } => {
             let has_all = thread_count(node).is_some_and(|threads| threads > *highest);

@@ -28,8 +28,8 @@ fn cpu_mismatch_is_certain(
     source: &NodeCapabilities,
     target: &NodeCapabilities,
 ) -> Option<bool> {
-    let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: 1 });
-    let row = NodeStatus { online: true, address: None, capacity, storages: Default::default() };
+    let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, cpu_used: 0, uptime: 1 });
+    let row = NodeStatus { online: true, address: None, capacity, architecture: None, storages: Default::default() };
     let cpu_flags = added_flags.iter().map(|flag| (*flag).to_owned()).collect();
     let requirements = GuestRequirements { cpu: Some(cpu_model.to_owned()), cpu_flags, ..GuestRequirements::default() };
     let listed = running_vm_on("pve1");
@@ -90,8 +90,8 @@ fn a_guest_that_sees_the_host_processor_needs_all_that_it_sees() {
 
 #[test]
 fn a_pinned_vm_is_refused_without_any_of_its_cpus_and_warned_of_without_some() {
-    let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: 1 });
-    let row = NodeStatus { online: true, address: None, capacity, storages: Default::default() };
+    let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, cpu_used: 0, uptime: 1 });
+    let row = NodeStatus { online: true, address: None, capacity, architecture: None, storages: Default::default() };
     let listed = running_vm_on("pve1");
     let to = NodeName::from("pve2");
     let source = NodeOffer::from_survey(&listed.node, &row, None);
@@ -115,7 +115,8 @@ fn the_same_model_may_lose_kernel_flags_but_no_instructions() {
 
 #[test]
 fn only_an_older_package_that_runs_the_guest_is_warned_of() {
-    let row = NodeStatus { online: true, address: None, capacity: None, storages: Default::default() };
+    let row =
+        NodeStatus { online: true, address: None, capacity: None, architecture: None, storages: Default::default() };
     let detail = GuestDetail::default();
     for (kind, package, versions, is_certain) in [
         (GuestKind::Lxc, "pve-container", ["6.1.10", "6.1.4"], Some(false)),
@@ -154,8 +155,8 @@ fn a_bind_mount_needs_the_innermost_storage_above_its_path() {
     let node_with = |names: &[&str], inactive: bool| {
         let status = StorageStatus { shared: true, free: None, inactive };
         let storages = names.iter().map(|name| ((*name).to_owned(), status)).collect();
-        let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: 1 });
-        NodeStatus { online: true, address: None, capacity, storages }
+        let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, cpu_used: 0, uptime: 1 });
+        NodeStatus { online: true, address: None, capacity, architecture: None, storages }
     };
     let complete = node_with(&["nas", "data", "media"], false);
     let broken = node_with(&["data"], true);
@@ -182,10 +183,16 @@ fn a_bind_mount_needs_the_innermost_storage_above_its_path() {
 
 #[test]
 fn shared_mounts_kvm_and_the_address_width_pass_only_on_a_like_node() {
-    let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: 1 });
+    let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, cpu_used: 0, uptime: 1 });
     let storages = [("nas", true), ("own", false)]
         .map(|(name, shared)| (name.to_owned(), StorageStatus { shared, free: None, inactive: false }));
-    let row = NodeStatus { online: true, address: None, capacity, storages: storages.into_iter().collect() };
+    let row = NodeStatus {
+        online: true,
+        address: None,
+        capacity,
+        architecture: None,
+        storages: storages.into_iter().collect(),
+    };
     let same = machine_with_flags("Xeon", V3);
     let other = NodeCapabilities { has_virtualization: Some(false), ..machine_with_flags("EPYC", V3) };
     let to = NodeName::from("pve2");
@@ -208,5 +215,72 @@ fn shared_mounts_kvm_and_the_address_width_pass_only_on_a_like_node() {
             .or_else(|| virtualization::find_missing_virtualization(&needs, &target))
             .or_else(|| settings::find_unchecked_settings(&needs, &target));
         assert_eq!(unmet.is_none(), passes, "{value} on {}", machine.model);
+    }
+}
+
+#[test]
+fn a_vendors_model_needs_the_features_of_its_generation_and_maker() {
+    let machine = |name, more: &str| machine_with_flags(name, &format!("{V3} adx smap xsavec {more}"));
+    let naples = machine("Naples", "sse4a");
+    let rome = machine("Rome", "sse4a clwb rdpid");
+    let milan = machine("Milan", "sse4a clwb rdpid invpcid erms pku fsrm vaes");
+    let xeon = "invpcid erms clwb pku avx512f avx512bw avx512cd avx512dq avx512vl";
+    let skylake = machine("Skylake", &format!("{xeon} hle rtm"));
+    let no_tsx = machine("Skylake without TSX", xeon);
+    let cascadelake = machine("Cascadelake", &format!("{xeon} hle rtm avx512_vnni"));
+    let icelake = machine("Icelake", &format!("{xeon} hle rtm avx512_vnni avx512vbmi gfni vaes"));
+    let icelake_no_tsx = machine("Icelake without TSX", &format!("{xeon} avx512_vnni avx512vbmi gfni vaes"));
+    for (cpu, source, target, is_refused) in [
+        ("EPYC-Milan", &milan, &rome, true),
+        ("EPYC-Milan-v2", &milan, &rome, true),
+        ("EPYC-Rome", &milan, &rome, false),
+        ("EPYC-Rome-v4", &milan, &naples, true),
+        ("EPYC-IBPB", &milan, &naples, false),
+        ("EPYC", &milan, &icelake, true),
+        ("Haswell-noTSX", &skylake, &rome, true),
+        ("Haswell-noTSX", &skylake, &milan, false),
+        ("Icelake-Server-noTSX", &icelake, &cascadelake, true),
+        ("Cascadelake-Server", &icelake, &skylake, true),
+        ("Skylake-Server", &icelake, &skylake, false),
+        ("Skylake-Server", &icelake, &no_tsx, true),
+        ("Skylake-Server-noTSX-IBRS", &icelake, &no_tsx, false),
+        ("Skylake-Server-v4", &icelake, &no_tsx, false),
+        ("Icelake-Server-v6", &icelake, &icelake_no_tsx, false),
+        ("Icelake-Server-v7", &icelake, &icelake_no_tsx, true),
+    ] {
+        let expected = is_refused.then_some(true);
+        assert_eq!(cpu_mismatch_is_certain(cpu, &[], source, target), expected, "{cpu} on {}", target.model);
+    }
+}
+
+#[test]
+fn a_guest_stays_with_the_architecture_of_its_node() {
+    let node = |architecture: &str| NodeStatus {
+        online: true,
+        address: None,
+        capacity: None,
+        architecture: Some(architecture.to_owned()),
+        storages: Default::default(),
+    };
+    let to = NodeName::from("pve2");
+    for (kind, setting, source, target, is_certain) in [
+        (GuestKind::Lxc, "amd64", "x86_64", "aarch64", Some(true)),
+        (GuestKind::Lxc, "arm64", "aarch64", "x86_64", Some(true)),
+        (GuestKind::Lxc, "arm64", "aarch64", "aarch64", None),
+        (GuestKind::Lxc, "arm64", "x86_64", "x86_64", Some(false)),
+        (GuestKind::Qemu, "x86_64", "x86_64", "aarch64", Some(true)),
+        (GuestKind::Qemu, "aarch64", "aarch64", "aarch64", None),
+    ] {
+        let mut guest = running_vm_on("pve1");
+        guest.kind = kind;
+        let mut detail = GuestDetail::default();
+        detail.requirements.settings = ClassifiedSettings::new(kind, &[("arch", setting)]).needs;
+        let rows = [source, target].map(node);
+        let needs =
+            GuestNeeds::for_migration(GuestId(7), &guest, &detail, NodeOffer::from_survey(&guest.node, &rows[0], None));
+        let offer = NodeOffer::from_survey(&to, &rows[1], None);
+        let unmet =
+            find_unmet_requirement(&needs, &offer).or_else(|| find_uncertain_requirements(&needs, &offer).pop());
+        assert_eq!(unmet.map(|unmet| unmet.is_certain), is_certain, "{setting} from {source} to {target}");
     }
 }

@@ -327,6 +327,7 @@ mod tests {
             online: true,
             address: Some(address.to_owned()),
             capacity: None,
+            architecture: None,
             storages: BTreeMap::new(),
         };
         ClusterSnapshot {

@@ -105,6 +105,7 @@ impl SimApiCall<'_> {
             ("node", Some(json!(name))),
             ("status", Some(json!(status))),
             ("level", known.then(|| json!(""))),
+            ("host-arch", node.other_architecture.as_ref().map(|name| json!(name))),
             ("maxcpu", sized.map(|()| json!(node.cores))),
             ("maxmem", sized.map(|()| json!(node.memory))),
             ("maxdisk", sized.map(|()| json!(ROOT_DISK_BYTES))),
@@ -115,10 +116,9 @@ impl SimApiCall<'_> {
         ])
     }
 
-    /// Returns the node's CPU load from 0 to 1, assuming that each running guest uses a tenth of its vCPUs.
+    /// Returns the node's CPU load from 0 to 1.
     pub(crate) fn cpu_load(&self, name: &NodeName, node: &SimNode) -> f64 {
-        let busy: u32 = self.world.guests_running_on(name).map(|(_, guest)| guest.cpus).sum();
-        (f64::from(busy) / 10.0 / f64::from(node.cores.max(1))).min(1.0)
+        f64::from(self.world.cpu_used_on(name, node)) / 100.0 / f64::from(node.cores.max(1))
     }
 
     pub(crate) fn get_cluster_resources(&self) -> CallResult {
@@ -165,6 +165,7 @@ impl SimApiCall<'_> {
         let up = matches!(listed, ListedStatus::Running | ListedStatus::Postmigrate);
         let number = |value: u64| data.map(|()| json!(value));
         let used = if up { guest.memory_used.min(guest.memory) } else { 0 };
+        let load = f64::from(guest.cpu_used()) / 100.0 / f64::from(guest.cpus.max(1));
         json_object([
             ("id", Some(json!(format!("{kind}/{id}")))),
             ("type", Some(json!(kind))),
@@ -180,7 +181,7 @@ impl SimApiCall<'_> {
             ("maxmem", number(guest.memory)),
             ("mem", number(used)),
             ("memhost", number(if guest.kind == GuestKind::Qemu { used } else { 0 })),
-            ("cpu", data.map(|()| json!(if up { 0.1 } else { 0.0 }))),
+            ("cpu", data.map(|()| json!(if up { load } else { 0.0 }))),
             ("maxdisk", number(GUEST_DISK_BYTES)),
             ("disk", number(0)),
             ("diskread", number(0)),

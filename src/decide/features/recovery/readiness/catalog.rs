@@ -185,7 +185,7 @@ pub(crate) fn updated_catalog(
     if let Some((node, NodeSurvey { stores: Seen::Known { value: stores, .. }, machines, .. })) = readings.survey {
         let setup = &mut new.cluster;
         setup.read_at = Some(view.now);
-        setup.nodes = cluster.nodes.clone();
+        setup.update_nodes(&cluster.nodes);
         setup.setups_read_at = readings.all_configs.then_some(view.now).or(setup.setups_read_at);
         setup.privileges = view.seen.pve.privileges.last_known("the catalog keeps what it has")?.clone();
         setup.jobs = readings.jobs.or(setup.jobs.take());

@@ -254,7 +254,7 @@ mod tests {
     fn does_shutdown_count_as_manual(uptime_secs: u64, other_tasks: Vec<PveTask>) -> Option<bool> {
         let mut seen = observed_cluster();
         change_snapshots(&mut seen, |snapshot| {
-            let figures = NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: uptime_secs };
+            let figures = NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, cpu_used: 0, uptime: uptime_secs };
             snapshot.nodes.get_mut(&NodeName::from("pve2")).expect("a member").capacity = Some(figures);
         });
         let tasks = [vec![task_started_secs_ago("qmshutdown", Some(GUEST), 400, Some(395))], other_tasks].concat();

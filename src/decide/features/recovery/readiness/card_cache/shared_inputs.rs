@@ -89,6 +89,7 @@ struct NodeTraits<'a> {
     is_in_service: bool,
     has_fault: bool,
     threads: Option<u32>,
+    architecture: Option<&'a str>,
     machine: Option<&'a NodeCapabilities>,
     /// The storages that the node lists, and whether each is inactive or declared lost.
     listed_storages: Vec<(&'a str, bool)>,
@@ -105,6 +106,7 @@ impl<'a> NodeTraits<'a> {
             is_in_service: capacity.is_in_service(node),
             has_fault: capacity.has_fault(node),
             threads: row.and_then(|row| row.capacity).map(|capacity| capacity.cores),
+            architecture: row.and_then(|row| row.architecture.as_deref()),
             machine: facts.cluster.machines.get(node),
             listed_storages: listed
                 .map(|(name, storage)| (name.as_str(), storage.inactive || facts.is_storage_declared_lost(node, name)))

@@ -73,8 +73,14 @@ impl TestCluster {
     pub(super) fn new(node_count: u32, memory_gib: u64, storage_gib: u64) -> Self {
         let mut catalog = RecoveryCatalog::default();
         let now = secs_after_noon(NOW);
-        let capacity = NodeCapacity { cores: 32, memory: memory_gib * GIB, memory_used: 0, uptime: NOW };
-        let mut row = NodeStatus { online: true, address: None, capacity: Some(capacity), storages: BTreeMap::new() };
+        let capacity = NodeCapacity { cores: 32, memory: memory_gib * GIB, memory_used: 0, cpu_used: 0, uptime: NOW };
+        let mut row = NodeStatus {
+            online: true,
+            address: None,
+            capacity: Some(capacity),
+            architecture: None,
+            storages: BTreeMap::new(),
+        };
         let setup = &mut catalog.cluster;
         for (name, shared) in DISK_STORAGES.into_iter().chain([("pbs", true)]) {
             let (content, backups) =
