@@ -59,9 +59,9 @@ class Suite:
             narrate(f"not run: {reason}")
             self.report.add(name, Outcome.NOT_RUN, reason=str(reason))
         except Failure as failure:
-            reason = self.explain_failure(failure)
-            narrate(f"FAILED: {reason}")
-            self.report.add(name, Outcome.FAILED, time.monotonic() - began, reason)
+            explanation = self.explain_failure(failure)
+            narrate(f"FAILED: {explanation}")
+            self.report.add(name, Outcome.FAILED, time.monotonic() - began, explanation)
             self.log_status()
         else:
             self.report.add(name, Outcome.PASSED, time.monotonic() - began)
