@@ -47,7 +47,8 @@ const TIME_SCALE: u32 = 30;
 
 /// The loop's interval between turns while a case is open.
 const TURN_INTERVAL: Duration = Duration::from_secs(10);
-const RUN_AFTER_LAST_DELIVERY: Duration = Duration::from_secs(180);
+/// Long enough for an alert that Alertmanager has stopped listing to end.
+const RUN_AFTER_LAST_DELIVERY: Duration = Duration::from_secs(240);
 
 struct NoMetrics;
 

@@ -2,10 +2,12 @@
 //! `tests/data/pve/ha-rule-sets.md` describes the data.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
 
 use pitlane::adapters::pve::ha_rules::{HaResponses, HaRestrictions, build_ha_rules};
 use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::observed::{AffinityKind, HaNodeState, HaRules};
+use pitlane::model::observed::{AffinityKind, HaNodeState, HaRuleDoubt, HaRules};
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::SimRunState;
 use pitlane::sim::world::ha::SimHaBlock;
@@ -53,12 +55,17 @@ fn the_adapter_finds_the_nodes_that_proxmox_prefers() {
 
 #[test]
 fn the_rules_explain_proxmoxs_migration_preconditions() {
-    assert_no_guest_differs(|set, guest| {
-        let response = from_value(guest.preconditions()).expect("preconditions");
-        let restrictions = HaRestrictions::from_preconditions(guest.id(), &guest.node, &response).expect("an HA guest");
-        let doubt = restrictions.find_doubt(&set.read_by_adapter(), &set.simulate().ha_view(), Some("9.2.11"));
-        doubt.map(|doubt| format!("{doubt:?}"))
-    });
+    assert_no_guest_differs(|set, guest| set.find_doubt(guest).map(|doubt| format!("{doubt:?}")));
+}
+
+/// Which node rule such a chain's guests get depends on the order of a Perl hash, so no reading can be right.
+#[test]
+fn a_chain_that_proxmox_merges_only_in_part_is_put_in_doubt() {
+    let sets: Vec<RuleSet> = read_rule_sets().into_iter().filter(RuleSet::has_partly_merged_chain).collect();
+    assert!(!sets.is_empty());
+    for set in &sets {
+        assert!(set.managed_guests().any(|guest| set.find_doubt(guest).is_some()), "seed {}", set.seed);
+    }
 }
 
 #[test]
@@ -89,14 +96,20 @@ fn the_simulation_blocks_what_proxmox_blocks() {
     });
 }
 
+fn read_rule_sets() -> Vec<RuleSet> {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/pve/ha-rule-sets.jsonl");
+    let text = fs::read_to_string(path).expect("the rule sets");
+    text.lines().map(|line| serde_json::from_str(line).expect("a rule set")).collect()
+}
+
 fn assert_no_guest_differs(find_difference: impl Fn(&RuleSet, &RecordedGuest) -> Option<String>) {
-    let lines = include_str!("../data/pve/ha-rule-sets.jsonl").lines();
-    let sets: Vec<RuleSet> = lines.map(|line| serde_json::from_str(line).expect("a rule set")).collect();
-    assert!(sets.len() >= 300);
+    let mut sets = read_rule_sets();
+    sets.retain(|set| !set.has_partly_merged_chain());
+    assert!(sets.len() >= 290);
 
     let mut differences = Vec::new();
     for set in &sets {
-        for guest in set.guests.iter().filter(|guest| guest.state != "ignored") {
+        for guest in set.managed_guests() {
             let difference = find_difference(set, guest);
             differences.extend(difference.map(|text| format!("seed {}, {}: {text}", set.seed, guest.sid)));
         }
@@ -105,6 +118,24 @@ fn assert_no_guest_differs(find_difference: impl Fn(&RuleSet, &RecordedGuest) ->
 }
 
 impl RuleSet {
+    fn managed_guests(&self) -> impl Iterator<Item = &RecordedGuest> {
+        self.guests.iter().filter(|guest| guest.state != "ignored")
+    }
+
+    /// Whether, by Proxmox's own answers, a guest has two partners that are not each other's.
+    fn has_partly_merged_chain(&self) -> bool {
+        self.managed_guests().any(|guest| {
+            let mut partners = self.managed_guests().filter(|other| guest.dependent.contains(&other.sid));
+            partners.any(|partner| partner.dependent.len() != guest.dependent.len())
+        })
+    }
+
+    fn find_doubt(&self, guest: &RecordedGuest) -> Option<HaRuleDoubt> {
+        let response = from_value(guest.preconditions()).expect("preconditions");
+        let restrictions = HaRestrictions::from_preconditions(guest.id(), &guest.node, &response).expect("an HA guest");
+        restrictions.find_doubt(&self.read_by_adapter(), &self.simulate().ha_view(), Some("9.2.11"))
+    }
+
     fn read_by_adapter(&self) -> HaRules {
         let row = |guest: &RecordedGuest| json!({"sid": guest.sid, "state": guest.state, "failback": guest.failback});
         build_ha_rules(&HaResponses {

@@ -22,6 +22,10 @@ const ACCEPTED_DIFFERENCES: &[(&str, &str)] = &[
     ("/nodes/{node}/ceph/status missing data.pgmap.unknown_pgs_ratio", "recorded a minute after Ceph was made"),
     ("/nodes/{node}/disks/list data[].osdid-list: array, seen as {\"null\"}", DISKS_REASON),
     ("/nodes/{node}/disks/list data[].wearout: number, seen as {\"string\"}", DISKS_REASON),
+    (
+        "/nodes/{node}/qemu/{vmid}/migrate extra data.not_allowed_nodes{}.blocking-ha-resources",
+        "recorded with pve-ha-manager 5.2.0, which names no node rule there; ha_rule_sets.rs has the answers of the released code",
+    ),
     ("/storage missing data[].path", "directories have a path; most of the world's storages are RBD and LVM"),
     ("/storage extra data[].server", BACKUP_SERVER_REASON),
     ("/storage extra data[].datastore", BACKUP_SERVER_REASON),

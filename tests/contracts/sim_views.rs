@@ -55,10 +55,10 @@ const IGNORED_FIELDS: [&str; 6] = ["at", "asked_at", "member", "text", "memory_u
 fn remove_ignored_fields(value: &mut Value) {
     match value {
         Value::Object(map) => {
-            // In the recordings an offline node keeps its capacity and storages for five minutes, while the port omits
-            // them at once. This is harmless, because no guest is placed on an offline node.
+            // In the recordings an offline node keeps its capacity, architecture and storages for five minutes, while
+            // the port omits them at once. This is harmless, because no guest is placed on an offline node.
             if map.get("online") == Some(&json!(false)) {
-                map.retain(|key, _| !matches!(key.as_str(), "capacity" | "storages"));
+                map.retain(|key, _| !matches!(key.as_str(), "capacity" | "architecture" | "storages"));
             }
             // Compare which nodes are refused, but not the messages.
             if let Some(Value::Object(refused)) = map.get_mut("refused") {

@@ -40,9 +40,11 @@ impl SimHaManager {
             && (is_beside(self.guests_kept_together(guest)) || !is_beside(self.guests_kept_apart(guest)))
     }
 
-    /// Returns the guest's node, followed by its migration target if it has one. The list is empty for a stopped guest.
+    /// Returns the guest's node, followed by its migration target if it has one. The list is empty for a stopped or
+    /// ignored guest.
     fn nodes_of_service(&self, guest: GuestId) -> Vec<&NodeName> {
-        let runs = self.services.get(&guest).filter(|service| service.state != SimHaServiceState::Stopped);
+        let managed = self.services.get(&guest).filter(|_| self.is_managed(guest));
+        let runs = managed.filter(|service| service.state != SimHaServiceState::Stopped);
         runs.map_or_else(Vec::new, |service| std::iter::once(&service.node).chain(&service.target).collect())
     }
 }
