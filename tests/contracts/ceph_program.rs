@@ -75,7 +75,11 @@ async fn the_client_gets_our_key_and_none_of_our_environment() {
 async fn each_client_failure_maps_to_its_error_kind() {
     let refused = "Error EACCES: access denied: does your client key have mgr caps?";
     let connecting = "(error connecting to the cluster)";
+    // Ceph 16 says this of a key that 20.2.4 has made, and ends with errno 5. Ceph 20 says it of a damaged key, with 2.
+    let unreadable = "echo '-1 auth: error parsing file /x: error setting modifier for [client.pitlane] type=key' >&2";
     let table = [
+        (format!("{unreadable}; echo '[errno 5] {connecting}' >&2; exit 1"), "not_configured", "install ceph-common"),
+        (format!("{unreadable}; echo '[errno 2] {connecting}' >&2; exit 1"), "not_configured", "copy the keyring"),
         (format!("echo '{refused}' >&2; exit 13"), "refused", "our key lacks the right"),
         (format!("echo '[errno 13] RADOS permission denied {connecting}' >&2; exit 13"), "refused", "our key"),
         (format!("echo '[errno 2] RADOS object not found {connecting}' >&2; exit 1"), "not_configured", "keyring"),

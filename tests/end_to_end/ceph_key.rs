@@ -91,6 +91,11 @@ impl CephKeyFixture {
         self.site.write_file("answer", &second);
         let done = self.site.run_cli("alice", &[&init[..], &["--answer", "answer"]].concat()).await;
         assert_eq!(done.code, 0, "{done:?}");
+
+        // The client must be of the lab's release, and this machine has an older one or none.
+        let written = fs::read_to_string(self.site.path("new/pitlane.yaml")).expect("init wrote it");
+        let client = format!("client: {{program: {}, ", self.lab.get_fact("program"));
+        self.site.write_file("new/pitlane.yaml", &written.replacen("client: {", &client, 1));
     }
 
     fn new_ceph_client(&self) -> CephClient {

@@ -22,6 +22,12 @@ pub enum CephError {
     NoQuorum { have: usize, all: usize },
     #[error("the keyring file is missing")]
     NoKeyring,
+    /// An older client takes a key of the type `aes256k` for a damaged one.
+    #[error(
+        "the Ceph client on this host cannot read our key: install ceph-common 19.2.6, 20.2.4 or newer, or else copy \
+         the keyring again: docs/start/requirements.md#the-ceph-client"
+    )]
+    KeyUnreadable,
     #[error("the client's configuration cannot be read: {text}")]
     NoConf { text: String },
     #[error("the cluster does not accept our key: unknown name or wrong key")]
@@ -56,6 +62,7 @@ impl CephError {
             13 => Self::Denied { command, text },
             _ if stderr.contains("conf_read_file") => Self::NoConf { text },
             1 | 110 if stderr.contains("timed out") => Self::NoMonitor { text },
+            _ if connecting && stderr.contains("auth: error parsing file") => Self::KeyUnreadable,
             _ if connecting && stderr.contains("[errno 2]") => Self::NoKeyring,
             _ if connecting => Self::NoMonitor { text },
             11 => Self::NotYet { text },
@@ -84,7 +91,7 @@ impl From<CephError> for PortError {
             },
             CephError::TooSlow { .. } | CephError::NotYet { .. } => Self::TooSlow(text),
             CephError::NoMonitor { .. } | CephError::NoQuorum { .. } => Self::Unreachable(text),
-            CephError::NoKeyring | CephError::NoConf { .. } => Self::NotConfigured(text),
+            CephError::NoKeyring | CephError::KeyUnreadable | CephError::NoConf { .. } => Self::NotConfigured(text),
             CephError::KeyUnknown
             | CephError::Denied { .. }
             | CephError::Refused { .. }
