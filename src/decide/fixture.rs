@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
-use pitlane_model::ids::CaseId;
+use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::monitor::labels::ORIGIN_LABEL;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
 use pitlane_model::monitor::status::SourceStatus;
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
-    ClusterSnapshot, Guest, GuestKind, HaRules, HaView, NodeCapabilities, NodeCapacity, NodeDetail, NodeStatus,
-    NodeSurvey, PowerState, PveTask, ShutdownState, TaskEnd, TokenPrivileges,
+    ClusterSnapshot, Guest, GuestBackup, GuestKind, HaRules, HaView, NodeCapabilities, NodeCapacity, NodeDetail,
+    NodeStatus, NodeSurvey, PowerState, PveTask, ShutdownState, TaskEnd, TokenPrivileges,
 };
 use pitlane_model::plan::Plan;
 use pitlane_model::proof::DrainClearance;
@@ -171,7 +171,7 @@ pub(crate) fn migration_task(started_secs: u64, end_secs_and_status: Option<(u64
         upid: pitlane_model::ids::Upid(format!("UPID:pve2:{started_secs}")),
         node: "pve2".into(),
         kind: "qmigrate".into(),
-        guest: Some(pitlane_model::ids::GuestId(7)),
+        guest: Some(GuestId(7)),
         started: secs_after_noon(started_secs),
         ended: end_secs_and_status.map(|(end_secs_and_status, status)| TaskEnd {
             at: secs_after_noon(end_secs_and_status),
@@ -197,6 +197,11 @@ pub(crate) fn running_vm_on(node: &str) -> Guest {
         ha: false,
         uptime: NOW,
     }
+}
+
+pub(crate) fn unverified_backup(guest: GuestId, made_secs: u64, volume: String) -> GuestBackup {
+    let at = secs_after_noon(made_secs);
+    GuestBackup { guest, at, bytes: 1 << 30, verified: None, verified_at: None, volume, key: None, notes: None }
 }
 
 /// Case 1, for `pve2`, opened at noon.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use pitlane::adapters::pve::ha_rules::REQUESTED_STATES;
 use pitlane::adapters::pve::known_fields::ObjectList;
+use pitlane::adapters::pve::wire::RawTargetObstacles;
 use serde_json::{Value, json};
 
 use crate::contracts::pve_schema::schema_methods;
@@ -45,6 +46,26 @@ fn every_type_and_field_of_the_schema_is_known() {
 fn the_schema_has_the_states_and_affinities_that_are_read() {
     assert_eq!(values_of(&parameters_of_post("/cluster/ha/resources"), "state"), REQUESTED_STATES.into());
     assert_eq!(values_of(&parameters_of_post("/cluster/ha/rules"), "affinity"), ["positive", "negative"].into());
+}
+
+#[test]
+fn every_obstacle_and_cause_in_the_schema_of_the_preconditions_is_read() {
+    let methods = schema_methods();
+    for (path, field) in [
+        ("/nodes/{node}/qemu/{vmid}/migrate", "not_allowed_nodes"),
+        ("/nodes/{node}/lxc/{vmid}/migrate", "not-allowed-nodes"),
+    ] {
+        let get = methods.iter().find(|method| method["path"] == path && method["method"] == "GET");
+        let obstacles = &get.expect("the method")["returns"]["properties"][field]["properties"];
+
+        for name in obstacles.as_object().expect("the obstacles").keys() {
+            let read: RawTargetObstacles = serde_json::from_value(json!({name: []})).expect("an empty list");
+            assert!(read.other.is_empty(), "{path}: {name}");
+        }
+
+        let causes = &obstacles["blocking-ha-resources"]["items"]["properties"]["cause"]["enum"];
+        assert_eq!(causes, &json!(["node-affinity", "resource-affinity"]), "{path}");
+    }
 }
 
 #[tokio::test(start_paused = true)]

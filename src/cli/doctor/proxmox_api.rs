@@ -76,3 +76,31 @@ fn add_maintenance_call_findings(
         list.push(message!("{node} cannot be asked about HA maintenance through the API ({why}); {consequence}"));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn findings_for(unknown_fields: &[&str]) -> DoctorFindings {
+        let checks = ProxmoxApiChecks {
+            token_expiry: Ok(None),
+            maintenance_calls: BTreeMap::new(),
+            unknown_fields: unknown_fields.iter().map(|field| (*field).to_owned()).collect(),
+        };
+        let mut findings = DoctorFindings::default();
+        add_proxmox_api_findings(&checks, true, &mut findings);
+        findings
+    }
+
+    #[test]
+    fn unknown_fields_share_one_line_that_is_no_error() {
+        assert!(findings_for(&[]).could_be_added.is_empty());
+
+        let findings = findings_for(&["the field priority of HA resources", "the type geneve of SDN zones"]);
+        let lines: Vec<String> = findings.could_be_added.iter().map(Message::to_string).collect();
+        let expected = "a newer pitlane, because this one does not know the field priority of HA resources and the type \
+                        geneve of SDN zones";
+        assert_eq!(lines, [expected]);
+        assert!(findings.missing.is_empty());
+    }
+}

@@ -160,13 +160,12 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, d
 #[cfg(test)]
 mod tests {
     use pitlane_model::ids::GuestId;
-    use pitlane_model::observed::GuestBackup;
     use pitlane_model::recovery::{BackupCopy, BackupDescription};
     use pitlane_model::state::StoredState;
 
     use super::*;
     use crate::features::recovery::readiness::catalog::CatalogReadPlan;
-    use crate::fixture::{observed_cluster, running_vm_on, secs_after_noon};
+    use crate::fixture::{observed_cluster, running_vm_on, unverified_backup};
     use crate::view::LastReading;
 
     #[test]
@@ -178,16 +177,7 @@ mod tests {
         let mut description = BackupDescription::default();
         description.setup.identity.uuid = Some("other".to_owned());
         guest.descriptions.insert(volume.clone(), description);
-        let backup = GuestBackup {
-            guest: id,
-            at: secs_after_noon(0),
-            bytes: 1024,
-            verified: None,
-            verified_at: None,
-            volume,
-            key: None,
-            notes: None,
-        };
+        let backup = unverified_backup(id, 0, volume);
         guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup, may_share_damage: false });
         assert!(!may_next_list_have_own_backup(&guest));
         guest.history.has_unsaved_backups = true;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
-    AffinityKind, BackupJob, ClusterSnapshot, CorosyncVotes, GuestBackup, GuestDisk, HaRules, HaScheduler, JobGuests,
-    NodeCapacity, NodeStatus, ReplicationJob, ResourceAffinity, ResourceMapping, StorageDefinition, StorageStatus,
+    AffinityKind, BackupJob, ClusterSnapshot, CorosyncVotes, GuestDisk, HaRules, HaScheduler, JobGuests, NodeCapacity,
+    NodeStatus, ReplicationJob, ResourceAffinity, ResourceMapping, StorageDefinition, StorageStatus,
 };
 use pitlane_model::recovery::{
     BackupCopy, BackupDescription, FindingKind, GuestRecoveryInfo, RecoveryCatalog, RestoreTest,
@@ -20,7 +20,7 @@ use rand::{RngExt, SeedableRng};
 
 use super::*;
 use crate::features::recovery::readiness::guest_cards;
-use crate::fixture::{NOW, observed_cluster, running_vm_on, secs_after_noon, test_rules};
+use crate::fixture::{NOW, observed_cluster, running_vm_on, secs_after_noon, test_rules, unverified_backup};
 use crate::view::DecisionView;
 
 const GIB: u64 = 1 << 30;
@@ -48,22 +48,12 @@ fn disk_on(storage: &str, key: &str, gib: u64) -> GuestDisk {
 pub(super) fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestRecoveryInfo {
     let mut guest = GuestRecoveryInfo::from_listed_guest(GuestId(id), &running_vm_on(node.as_str()));
     guest.setup.disks.push(disk_on(storage, "scsi0", 10));
-    let at = secs_after_noon(NOW - 3600);
     let volume = format!("pbs:backup/vm/{id}/last");
     guest.descriptions.insert(
         volume.clone(),
         BackupDescription { name: guest.name.clone(), memory: guest.memory, setup: guest.setup.clone() },
     );
-    let backup = GuestBackup {
-        guest: guest.guest,
-        at,
-        bytes: GIB,
-        verified: None,
-        verified_at: None,
-        volume,
-        key: None,
-        notes: None,
-    };
+    let backup = unverified_backup(guest.guest, NOW - 3600, volume);
     guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup, may_share_damage: false });
     guest
 }
