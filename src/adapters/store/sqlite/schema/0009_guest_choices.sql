@@ -1,0 +1,2 @@
+-- No table changes. An earlier version would ignore a second pause or halt, and which guests a person wants shut down or
+-- left where they are. It cannot read the newer reasons and journal entries.
