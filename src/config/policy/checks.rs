@@ -53,8 +53,9 @@ pub(crate) fn report_policy_mistakes(file: &mut SectionChecker) {
 
 fn report_inconsistent_durations(file: &mut SectionChecker) {
     let period = |file: &SectionChecker, key: &str| file.get::<Period>(key);
+    let matches_alerts = !file.get_list("match").is_empty() || !file.get_list("or_match").is_empty();
     if let Some(within) = period(file, "confirm.within") {
-        if let Some(soak) = period(file, "prove.soak").filter(|soak| *soak < within) {
+        if let Some(soak) = period(file, "prove.soak").filter(|soak| matches_alerts && *soak < within) {
             let text = format!(
                 "it is {soak} and confirm.within {within}: a flapping part would count as repaired before it could fail again; \
                  write {within} or more"

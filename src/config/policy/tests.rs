@@ -39,6 +39,14 @@ fn a_good_file_becomes_a_policy_with_its_defaults() {
 }
 
 #[test]
+fn a_policy_that_matches_no_alert_may_have_a_short_soak() {
+    let text = VALID_POLICY.replace(r#"['alarm_class="fan"']"#, "[]").replace("soak: 2h", "soak: 2m");
+    let mut mistakes = Mistakes::for_file("manual.yaml");
+    let policy = parse_policy(&text.replace("policy: fan", "policy: manual"), &mut mistakes);
+    assert_eq!(mistakes.into_result(policy).expect("nothing can flap").prove.soak, Period::mins(2));
+}
+
+#[test]
 fn every_mistake_has_its_place_and_its_remedy() {
     assert_each_edit_causes_one_mistake(
         VALID_POLICY,
