@@ -27,7 +27,9 @@ paths:
   /api/v1/nodes/{node}/verdict:
     get:
       summary: Whether this node can be drained now, and why not. Reads the cluster again
-      parameters: [{$ref: "#/components/parameters/node"}]
+      parameters:
+        - {$ref: "#/components/parameters/node"}
+        - {name: shut_down, in: query, schema: {type: string}, description: "The IDs of the guests to shut down instead of moving them, such as 101,102"}
       responses:
         "200": {description: The verdict and the plan, content: {application/json: {schema: {$ref: "#/components/schemas/Judged"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -871,6 +873,7 @@ components:
       type: object
       required: [verdict, plan]
       properties:
+        clear_if_shut_down: {type: array, items: {type: integer}, description: The guests whose shutdown would make the verdict yes}
         verdict: {$ref: "#/components/schemas/Verdict"}
         plan: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Plan"}]}
         in_place: {$ref: "#/components/schemas/Judged"}
@@ -1340,6 +1343,8 @@ components:
         "yes": {type: boolean}
         at: {$ref: "#/components/schemas/Time"}
         lasts: {$ref: "#/components/schemas/Span"}
+        shut_down: {type: array, items: {type: integer}, description: The guests that a drain shuts down instead of moving them}
+        leave_guests: {type: boolean, description: "With done, the moved guests stay where they are. It needs the right to operate"}
         emergency: {type: boolean}
         hash: {type: string, minLength: 12}
         note: {type: string, maxLength: 4000}

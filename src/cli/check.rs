@@ -30,7 +30,8 @@ pub(crate) async fn run_check(client: &ServiceClient, node: Option<&str>, all: b
         if has_plan_to_show {
             message!("{checks}\n{}", plan::format_plan_and_next_command(one, case.as_ref()))
         } else {
-            add_node_state(&one.verdict, checks, situation)
+            let offer = plan::offer_drain_with_shutdowns(one.for_manual_drain(), &[]).unwrap_or_default();
+            add_node_state(&one.verdict, checks, situation) + offer
         }
     });
     if !one.verdict.is_clear() && one.for_manual_drain().verdict.is_clear() {

@@ -13,15 +13,21 @@ use super::request::{submit_and_await_acceptance, submit_request_for_open_case};
 use super::systemd_unit::instructions_for_starting_service;
 
 pub(crate) async fn run_done(client: &ServiceClient, args: &DoneArgs, printer: Printer) -> CliResult {
-    let DoneArgs { case, note, hands_off, wait } = args;
+    let DoneArgs { case, note, leave_guests, hands_off, wait } = args;
     let deadline = WaitDeadline::from_timeout(wait.timeout);
     let id = case.resolve_open_case(client).await?;
-    let done = |case| RequestKind::Done { case, note: note.clone(), hands_off: *hands_off };
+    let done =
+        |case| RequestKind::Done { case, note: note.clone(), hands_off: *hands_off, leave_guests: *leave_guests };
+    if *leave_guests && let Some(by_ha) = client.fetch_case(id).await?.case.describe_guests_that_ha_returns() {
+        printer.print_hint(by_ha);
+    }
+
     if client.has_service() && !printer.is_interactive() {
         return submit_request_for_open_case(client, &CaseRef::Case(id), done, Some(wait), printer).await;
     }
     let case = client.fetch_case(id).await?.case;
-    if !is_work_over(&case) {
+    let has_new_choice = *leave_guests && case.guest_choices.left_by.is_none();
+    if !is_work_over(&case) || has_new_choice {
         submit_and_await_acceptance(client, &done(id), None).await?;
     } else if !note.trim().is_empty() && claimed_note(&case) != Some(note) {
         submit_and_await_acceptance(client, &RequestKind::Note { case: id, text: note.clone(), call: false }, None)

@@ -28,7 +28,7 @@ pub(crate) fn run_explain_command(recorded_turn_file: &Path, node: Option<&str>,
     };
     let mut judged = Vec::new();
     for node in &nodes {
-        match verdict_and_plan_for_node(node, &recorded.state, &recorded.observed, &recorded.rules) {
+        match verdict_and_plan_for_node(node, &BTreeSet::new(), &recorded.state, &recorded.observed, &recorded.rules) {
             Ok(one) => judged.push(one),
             Err(why) => return Err(CliError::new(CliExit::Unseen, format!("{node} cannot be checked: {why}"))),
         }

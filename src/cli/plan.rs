@@ -1,7 +1,10 @@
 //! `pitlane plan` and `pitlane drain --dry-run`: what a drain would do.
 
+use pitlane_model::ids::{GuestId, NodeName};
+use std::collections::BTreeSet;
+
 use pitlane_model::api::views::{CaseView, VerdictWithPlan};
-use pitlane_model::message::{Message, message};
+use pitlane_model::message::{CommandWord, Message, message, name_guests};
 use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::client::ServiceClient;
@@ -9,7 +12,7 @@ use super::exit::{CliError, CliExit, CliResult};
 use super::{DrainArgs, Printer, node_state, parse_node_name, request, schedule, text};
 
 pub(crate) async fn show_plan(client: &ServiceClient, node: &str, printer: Printer) -> CliResult {
-    print_plan(client, &fetch_plan(client, node).await?, None, printer).await
+    print_plan(client, &fetch_plan(client, &parse_node_name(node)?, &BTreeSet::new()).await?, None, printer).await
 }
 
 pub(crate) async fn show_dry_run(client: &ServiceClient, args: &DrainArgs, printer: Printer) -> CliResult {
@@ -17,23 +20,60 @@ pub(crate) async fn show_dry_run(client: &ServiceClient, args: &DrainArgs, print
         Some(at) => Some(schedule::describe_scheduling(client, args, at).await?),
         None => None,
     };
-    print_plan(client, fetch_plan(client, &args.node).await?.for_manual_drain(), scheduling, printer).await
+    let node = parse_node_name(&args.node)?;
+    let shut_down = args.guests_to_shut_down();
+    let judged = fetch_plan(client, &node, &shut_down).await?;
+    let judged = judged.for_manual_drain();
+
+    let next_step = match scheduling {
+        None if !shut_down.is_empty() && judged.verdict.is_clear() => {
+            let options = list_shutdown_options(&shut_down);
+            Some(message!("Start it: [pitlane drain {node} {options..}]\n"))
+        }
+        scheduling => scheduling,
+    };
+    print_plan(client, judged, next_step, printer).await
 }
 
-async fn fetch_plan(client: &ServiceClient, node: &str) -> Result<VerdictWithPlan, CliError> {
-    client.get_json(&format!("/api/v1/nodes/{}/verdict", parse_node_name(node)?)).await
+pub(crate) async fn fetch_plan(
+    client: &ServiceClient,
+    node: &NodeName,
+    shut_down: &BTreeSet<GuestId>,
+) -> Result<VerdictWithPlan, CliError> {
+    let guests: Vec<String> = shut_down.iter().map(GuestId::to_string).collect();
+    let query = if guests.is_empty() { String::new() } else { format!("?shut_down={}", guests.join(",")) };
+    client.get_json(&format!("/api/v1/nodes/{node}/verdict{query}")).await
 }
 
-/// `scheduling` takes the place of the next command, which would drain the node at once.
+pub(crate) fn list_shutdown_options(guests: &BTreeSet<GuestId>) -> Vec<CommandWord> {
+    guests.iter().flat_map(|guest| ["--shut-down".into(), CommandWord::Value(guest.to_string())]).collect()
+}
+
+/// The drain that would get a YES, if there is one. `other_options` are those to repeat.
+pub(crate) fn offer_drain_with_shutdowns(judged: &VerdictWithPlan, other_options: &[CommandWord]) -> Option<Message> {
+    let guests: Vec<GuestId> = judged.clear_if_shut_down.iter().copied().collect();
+    if guests.is_empty() {
+        return None;
+    }
+
+    let node = &judged.verdict.node;
+    let options = [list_shutdown_options(&judged.clear_if_shut_down), other_options.to_vec()].concat();
+    Some(message!(
+        "To have {} shut down during the work, and started again afterwards:\n  [pitlane drain {node} {options..}]\n",
+        name_guests(&guests)
+    ))
+}
+
+/// `next_step` takes the place of the next command, which would drain the node at once and without options.
 async fn print_plan(
     client: &ServiceClient,
     judged: &VerdictWithPlan,
-    scheduling: Option<Message>,
+    next_step: Option<Message>,
     printer: Printer,
 ) -> CliResult {
     let case = node_state::fetch_open_case(client, &judged.verdict.node).await;
-    printer.print_prose(judged, || match scheduling {
-        Some(scheduling) => format_plan_of_case(judged, case.as_ref()) + &scheduling,
+    printer.print_prose(judged, || match next_step {
+        Some(next_step) => format_plan_of_case(judged, case.as_ref()) + &next_step,
         None => format_plan_and_next_command(judged, case.as_ref()),
     });
     Ok(if judged.plan.is_some() { CliExit::Done } else { request::exit_for_verdict(&judged.verdict) })
@@ -63,6 +103,6 @@ fn format_next_command(judged: &VerdictWithPlan, case: Option<&CaseView>) -> Mes
         }
         Some(case) => message!("{} has the open case {}: [pitlane show {}]\n", case.node, case.id, case.id),
         None if verdict.is_clear() => message!("Start it: [pitlane drain {}]\n", verdict.node),
-        None => Message::new(),
+        None => offer_drain_with_shutdowns(judged, &[]).unwrap_or_default(),
     }
 }

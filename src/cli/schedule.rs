@@ -118,7 +118,9 @@ pub(crate) async fn schedule_drain(
     let start_time = start_time.resolve_with_service_clock(client).await?;
     let node = super::parse_node_name(&args.node)?;
     let reason = args.reason.clone();
-    let request = RequestKind::Schedule { node, reason, yes: args.yes, at: start_time, lasts: args.date.lasts };
+    let shut_down = args.guests_to_shut_down();
+    let request =
+        RequestKind::Schedule { node, reason, yes: args.yes, at: start_time, lasts: args.date.lasts, shut_down };
     let case = request::submit_and_await_acceptance(client, &request, None).await?;
     request::print_acceptance(case, printer);
     let Some(case) = case else { return Ok(CliExit::Done) };

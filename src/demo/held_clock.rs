@@ -2,12 +2,13 @@
 //!
 //! At high speed, a reading would otherwise be minutes old by the time a busy machine has finished the next one.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::PortError;
@@ -33,8 +34,8 @@ impl LiveQueries for QueriesWithClockHeld {
         self.reconciler.plan_round_or_explain_mistake(file).await
     }
 
-    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
+    async fn assess_drain(&self, node: &NodeName, shut_down: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {
         let _held = self.clock_lock.read().await;
-        LiveQueries::assess_node(&*self.reconciler, node).await
+        LiveQueries::assess_drain(&*self.reconciler, node, shut_down).await
     }
 }

@@ -122,7 +122,14 @@ impl DemoEnvironment {
         let at = time_after(self.now(), MAINTENANCE_IN.0).as_second();
         let at = Time::from_second(at - at.rem_euclid(3600))?;
         let reason = "new firmware".to_owned();
-        let ask = RequestKind::Schedule { node: node.clone(), reason, yes: true, at, lasts: Some(Period::hours(2)) };
+        let ask = RequestKind::Schedule {
+            node: node.clone(),
+            reason,
+            yes: true,
+            at,
+            lasts: Some(Period::hours(2)),
+            shut_down: Default::default(),
+        };
         let page = self.submit_request(ask, by).await?.map_or_else(|| "/cases".to_owned(), |id| format!("/cases/{id}"));
         // The next turns approve the plan and send the emails.
         self.run_turns_until(2, 8, |_| None::<()>).await?;

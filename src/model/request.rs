@@ -1,5 +1,7 @@
 //! Operators' requests. The front ends store them, and only `decide` answers them.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::conversation::{ConversationAction, WorkDecision};
@@ -28,11 +30,14 @@ pub struct OperatorRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "ask")]
 pub enum RequestKind {
-    /// Drains this node. `yes` approves any plan in advance.
+    /// Drains this node. `yes` approves any plan in advance. The guests in `shut_down` are shut down instead of moved,
+    /// besides those that an earlier request for the same case has named.
     Drain {
         node: NodeName,
         reason: String,
         yes: bool,
+        #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+        shut_down: BTreeSet<GuestId>,
     },
     /// Drains the node at a date, or reschedules work that has not begun. This is a separate variant so that an older
     /// service rejects it instead of draining at once.
@@ -43,6 +48,8 @@ pub enum RequestKind {
         at: Time,
         #[serde(default)]
         lasts: Option<Period>,
+        #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+        shut_down: BTreeSet<GuestId>,
     },
     /// Continues the case although some customers have not answered. In an emergency, the case also ignores its
     /// scheduled date and the customers' objections.
@@ -65,6 +72,9 @@ pub enum RequestKind {
         case: CaseId,
         note: String,
         hands_off: bool,
+        /// The moved guests stay where they are.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        leave_guests: bool,
     },
     Note {
         case: CaseId,
@@ -136,6 +146,14 @@ impl RequestKind {
                     RecoveryRequest::Stop { .. } | RecoveryRequest::Failed { .. } | RecoveryRequest::Tried { .. }
                 )
         )
+    }
+
+    pub fn guests_to_shut_down(&self) -> &BTreeSet<GuestId> {
+        static NONE: BTreeSet<GuestId> = BTreeSet::new();
+        match self {
+            Self::Drain { shut_down, .. } | Self::Schedule { shut_down, .. } => shut_down,
+            _ => &NONE,
+        }
     }
 
     /// The CLI command that makes this request, without options.

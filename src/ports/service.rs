@@ -1,11 +1,13 @@
 //! What the front ends may ask of the running service: a reload of its configuration, a check of its setup, and
 //! live queries.
 
+use std::collections::BTreeSet;
+
 use async_trait::async_trait;
 use pitlane_model::api::doctor::DoctorFindings;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::{ActiveConfig, VerdictWithPlan};
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::PortError;
@@ -29,8 +31,13 @@ pub trait DoctorPort: Send + Sync {
 #[async_trait]
 pub trait LiveQueries: Send + Sync {
     /// Computes a fresh verdict and plan within 15 s. Failed reads appear in the verdict; an error means that there is
-    /// no verdict.
-    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError>;
+    /// no verdict. The guests in `shut_down` are shut down instead of moved.
+    async fn assess_drain(&self, node: &NodeName, shut_down: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError>;
+
+    /// Assesses a drain that names no guest.
+    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
+        self.assess_drain(node, &BTreeSet::new()).await
+    }
 
     /// Builds the recovery view from the stored recovery info. The cluster is read only if the query asks for a node's
     /// plan, and the plan is shown even if that read fails.

@@ -167,6 +167,10 @@ impl BackupLister {
             BackupListLimit::EachWithin(timeout) => timeout,
             BackupListLimit::AllUntil(until) => until.saturating_duration_since(Instant::now()),
         };
+        if timeout.is_zero() {
+            return (at, Err(PortError::TooSlow("the nodes' other answers left no time to list them".to_owned())));
+        }
+
         let listing = match chosen {
             ChosenSource::Server(server, datastore) => server.list_backups(storage, datastore, timeout).await,
             ChosenSource::Helper(helper, nodes) => {

@@ -38,7 +38,12 @@ mod tests {
             id: RequestId::from(node),
             by: Person::from("anna"),
             at: "2026-03-01T10:00:00Z".parse().expect("an instant"),
-            ask: RequestKind::Drain { node: node.into(), reason: "fan".into(), yes: false },
+            ask: RequestKind::Drain {
+                node: node.into(),
+                reason: "fan".into(),
+                yes: false,
+                shut_down: Default::default(),
+            },
             revision: None,
         };
         let read_plan = add_requested_nodes(ReadPlan::default(), &[drain("pve2"), drain("pve3")]);

@@ -30,6 +30,7 @@ mod patches;
 mod power;
 mod precedents;
 mod read_only;
+mod recent_backup_lists;
 mod recovery;
 mod restore_jobs;
 mod rounds;
@@ -47,6 +48,7 @@ mod token_expiry;
 mod turn;
 mod turn_gap;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
@@ -63,7 +65,7 @@ use migration_watch::MigrationWatch;
 pub use monitor::{MonitorFindings, MonitorPorts, read_monitor_once};
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observation::StoreBackupFailure;
 use pitlane_model::rounds::Round;
@@ -157,6 +159,7 @@ pub struct Reconciler {
     heartbeat: Mutex<Option<Heartbeat>>,
     /// Caches what was read from the store until the next write to it.
     store_cache: StoreCache,
+    recent_backup_lists: recent_backup_lists::RecentBackupLists,
     /// Why backups of the store fail, if they do. The backup task sets it.
     backup_failure: Mutex<Option<StoreBackupFailure>>,
     /// How the last power command for each node ended.
@@ -196,6 +199,7 @@ impl Reconciler {
             reasons: Default::default(),
             heartbeat: Default::default(),
             store_cache: Default::default(),
+            recent_backup_lists: Default::default(),
             backup_failure: Default::default(),
             power_reports: Mutex::default(),
         }
@@ -366,9 +370,9 @@ impl LiveQueries for Reconciler {
             .await
     }
 
-    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
+    async fn assess_drain(&self, node: &NodeName, shut_down: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {
         let state = self.store_cache.load_state(&self.current_inputs().ports.for_reading()).await?;
         self.prepare_verdict_of_command(node).await;
-        self.assess_node_with_state(node, &state).await
+        self.assess_node_with_state(node, shut_down, &state).await
     }
 }

@@ -1,10 +1,11 @@
 //! Observes and assesses one node on an operator's request. Nothing is stored or changed.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
 
@@ -18,6 +19,7 @@ impl Reconciler {
     pub fn assess_node_with_state<'a>(
         &'a self,
         node: &'a NodeName,
+        shut_down: &'a BTreeSet<GuestId>,
         state: &'a StoredState,
     ) -> BoxFuture<'a, Result<VerdictWithPlan, PortError>> {
         Box::pin(async move {
@@ -34,7 +36,7 @@ impl Reconciler {
             }
             let before = Arc::clone(&self.snapshot.borrow());
             let mut observed = observe::observe_all(ports, rules, &read_plan, state, &before.observed).await?;
-            let mut more = pitlane_decide::guests_that_might_make_room(node, state, &observed, rules);
+            let mut more = pitlane_decide::guests_that_might_make_room(node, shut_down, state, &observed, rules);
             more.extend(pitlane_decide::guests_to_read_for_huge_pages(&observed, rules));
             // A new process learns only from its first observation that no other member can be asked.
             let has_found_no_other_member = before.observed.pve.first.last_value().is_none()
@@ -43,9 +45,10 @@ impl Reconciler {
                 read_plan.guests.extend(more);
                 observed = observe::observe_all(ports, rules, &read_plan, state, &observed).await?;
             }
+            self.recent_backup_lists.replace_late_lists(&mut observed.surveys, ports.clock.now());
             self.add_alerts_of_command(&mut observed);
             observed.hardware = self.monitored_hardware(&inputs, &observed);
-            pitlane_decide::verdict_and_plan_for_node(node, state, &observed, rules)
+            pitlane_decide::verdict_and_plan_for_node(node, shut_down, state, &observed, rules)
                 .map_err(|wait| PortError::NotConfigured(wait.to_string()))
         })
     }

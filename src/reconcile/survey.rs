@@ -19,7 +19,7 @@ use super::backup_lists::{BackupListLimit, BackupLister, LONG_LIST_TIMEOUT};
 use super::{Ports, Reconciler};
 
 /// How often backups are listed again, so a backup that has just ended is seen after this time at the latest.
-const REREAD_AFTER: Duration = Duration::from_secs(300);
+pub(super) const REREAD_AFTER: Duration = Duration::from_secs(300);
 /// The shorter interval that applies if part of a survey could not be read.
 const RETRY_INCOMPLETE_AFTER: Duration = Duration::from_secs(60);
 

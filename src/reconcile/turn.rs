@@ -76,6 +76,7 @@ impl Reconciler {
         let mut observed = observed.map_err(TurnError::Load)?;
         observed.pve.token = token;
         observed.precedents = precedents;
+        self.recent_backup_lists.replace_late_lists(&mut observed.surveys, ports.clock.now());
         self.add_alerts_of_command(&mut observed);
         observed.hardware = self.monitored_hardware(inputs, &observed);
         observed.power_calls = self.power_reports.lock_ignoring_poison().clone();

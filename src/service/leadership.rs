@@ -3,13 +3,14 @@
 //! Each time the lease is acquired, a new loop starts, as if the process had restarted. That loop ends when the lease
 //! does. The adapters and the displayed state are kept from one loop to the next.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
 use pitlane_adapters::bmc::BmcAdapter;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::notice::ChannelName;
 use pitlane_model::rounds::Round;
@@ -199,8 +200,8 @@ impl LiveQueries for Leadership {
         self.reconciler_for_queries().plan_round_or_explain_mistake(file).await
     }
 
-    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
-        self.reconciler_for_queries().assess_node(node).await
+    async fn assess_drain(&self, node: &NodeName, shut_down: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {
+        self.reconciler_for_queries().assess_drain(node, shut_down).await
     }
 
     async fn query_recovery_view(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError> {

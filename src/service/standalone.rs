@@ -2,6 +2,7 @@
 //! needs no running service and writes nothing. If a service's store is readable, its open cases are taken into
 //! account.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -83,7 +84,7 @@ pub(crate) async fn compute_verdicts(
             if is_seen {
                 reconciler.prefetch_survey(node, lister, privileges).await;
             }
-            reconciler.assess_node_with_state(node, state).await
+            reconciler.assess_node_with_state(node, &BTreeSet::new(), state).await
         });
     }
     let judged: Vec<VerdictWithPlan> =

@@ -89,30 +89,38 @@ impl StoryRunner {
         Ok(Some(match command {
             CliCommand::Drain(args) => {
                 let node = NodeName::from(args.node.as_str());
+                let shut_down = args.guests_to_shut_down();
                 let reason = args.reason;
                 let yes = args.yes;
                 if let Some(at) = args.date.at {
                     let at = at.resolve_at(self.now()).map_err(|why| why.to_string())?;
-                    return Ok(Some(RequestKind::Schedule { node, reason, yes, at, lasts: args.date.lasts }));
+                    return Ok(Some(RequestKind::Schedule {
+                        node,
+                        reason,
+                        yes,
+                        at,
+                        lasts: args.date.lasts,
+                        shut_down,
+                    }));
                 }
                 if args.now {
                     let case = self.resolve_case(CaseRef::Node(node))?;
                     return Ok(Some(RequestKind::Proceed { case, reason: "it is wanted now".into(), emergency: true }));
                 }
-                let judged = self.request_verdict(&node).await?;
+                let judged = self.reconciler.assess_drain(&node, &shut_down).await.map_err(|why| why.to_string())?;
                 let verdict = &judged.for_manual_drain().verdict;
                 if !verdict.is_clear() && !args.when_clear {
                     return Err(describe_verdict(verdict));
                 }
-                RequestKind::Drain { node, reason, yes }
+                RequestKind::Drain { node, reason, yes, shut_down }
             }
             CliCommand::Approve { case, plan, .. } => {
                 let plan = plan.ok_or("--plan is missing")?;
                 RequestKind::Approve { case: self.resolve_case(case)?, hash: PlanHash(plan) }
             }
             CliCommand::Abort { case, reason, .. } => RequestKind::Abort { case: self.resolve_case(case)?, reason },
-            CliCommand::Done(DoneArgs { case, note, hands_off, .. }) => {
-                RequestKind::Done { case: self.resolve_case(case)?, note, hands_off }
+            CliCommand::Done(DoneArgs { case, note, hands_off, leave_guests, .. }) => {
+                RequestKind::Done { case: self.resolve_case(case)?, note, hands_off, leave_guests }
             }
             CliCommand::Cancel(args) => return Ok(self.next_request_of_cancel(args)),
             CliCommand::Retire { case, reason } => {
@@ -156,7 +164,7 @@ impl StoryRunner {
             // At a terminal, the command asks for the confirmation.
             _ if args.gone => Some(RequestKind::Retire { case, reason, hands_off: true }),
             Phase::HandedOver { claim: None, cancelled: Some(_), .. } if args.hands_off => {
-                Some(RequestKind::Done { case, note: String::new(), hands_off: true })
+                Some(RequestKind::Done { case, note: String::new(), hands_off: true, leave_guests: false })
             }
             Phase::HandedOver { claim: None, .. } => Some(RequestKind::Abort { case, reason }),
             Phase::GivingBack { .. } => None,

@@ -1,10 +1,11 @@
 //! Script events in which people act: operators who request and approve, and technicians who follow their page.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::conversation::{ConversationAction, ConversationSide, WorkDecision};
-use pitlane_model::ids::{CaseId, Person, PlanHash, RequestId};
+use pitlane_model::ids::{CaseId, GuestId, Person, PlanHash, RequestId};
 use pitlane_model::request::{OperatorRequest, RequestKind};
 use pitlane_model::time::{Period, age_at, time_after};
 use pitlane_ports::Clock as _;
@@ -79,16 +80,16 @@ impl StoryRunner {
         };
         let case = || open.as_ref().map(|case| case.id).unwrap_or(CaseId(0));
         let kind = match words {
-            ["drain", node] => RequestKind::Drain { node: (*node).into(), reason: "new firmware".into(), yes: false },
-            ["drain", node, "yes"] => {
-                RequestKind::Drain { node: (*node).into(), reason: "new firmware".into(), yes: true }
+            ["drain", node, options @ ..] => {
+                let (yes, shut_down) = parse_drain_options(options)?;
+                RequestKind::Drain { node: (*node).into(), reason: "new firmware".into(), yes, shut_down }
             }
-            ["plan", node, "in", ahead, "for", lasts, yes @ ..] => {
+            ["plan", node, "in", ahead, "for", lasts, options @ ..] => {
                 let span = |text: &str| text.parse::<Period>().map_err(|why| why.to_string());
                 let at = time_after(self.now(), span(ahead)?.0);
                 let lasts = Some(span(lasts)?);
-                let yes = !yes.is_empty();
-                RequestKind::Schedule { node: (*node).into(), reason: "new firmware".into(), yes, at, lasts }
+                let (yes, shut_down) = parse_drain_options(options)?;
+                RequestKind::Schedule { node: (*node).into(), reason: "new firmware".into(), yes, at, lasts, shut_down }
             }
             [how @ ("proceed" | "emergency"), reason] => {
                 RequestKind::Proceed { case: case(), reason: (*reason).to_owned(), emergency: *how == "emergency" }
@@ -96,9 +97,16 @@ impl StoryRunner {
             ["approve"] => RequestKind::Approve { case: case(), hash: pending_plan_hash(open.as_ref())? },
             ["approve", hash] => RequestKind::Approve { case: case(), hash: PlanHash((*hash).to_owned()) },
             ["abort", reason] => RequestKind::Abort { case: case(), reason: (*reason).to_owned() },
-            ["done"] => RequestKind::Done { case: case(), note: String::new(), hands_off: false },
-            ["done", note] => RequestKind::Done { case: case(), note: (*note).to_owned(), hands_off: false },
-            ["hands-off"] => RequestKind::Done { case: case(), note: String::new(), hands_off: true },
+            ["done"] => RequestKind::Done { case: case(), note: String::new(), hands_off: false, leave_guests: false },
+            ["done", "leave-guests"] => {
+                RequestKind::Done { case: case(), note: String::new(), hands_off: false, leave_guests: true }
+            }
+            ["done", note] => {
+                RequestKind::Done { case: case(), note: (*note).to_owned(), hands_off: false, leave_guests: false }
+            }
+            ["hands-off"] => {
+                RequestKind::Done { case: case(), note: String::new(), hands_off: true, leave_guests: false }
+            }
             ["note", text] => RequestKind::Note { case: case(), text: (*text).to_owned(), call: false },
             ["call", text] => RequestKind::Note { case: case(), text: (*text).to_owned(), call: true },
             ["retire", reason] => RequestKind::Retire { case: case(), reason: (*reason).to_owned(), hands_off: false },
@@ -107,17 +115,14 @@ impl StoryRunner {
             }
             ["heal"] => RequestKind::Heal { case: case() },
             ["retry"] => RequestKind::Retry { case: case(), guest: None },
-            ["retry", guest] => RequestKind::Retry {
-                case: case(),
-                guest: Some(pitlane_model::ids::GuestId(parse_number(guest)? as u32)),
-            },
+            ["retry", guest] => RequestKind::Retry { case: case(), guest: Some(GuestId(parse_number(guest)? as u32)) },
             ["pause", reason] => RequestKind::Pause { reason: (*reason).to_owned() },
             ["resume"] => RequestKind::Resume,
             other => RequestKind::Conversation { case: case(), action: parse_conversation_action(other)? },
         };
         let technician = match &kind {
             RequestKind::Conversation { action, .. } => !action.is_by_operator(),
-            other => matches!(other, RequestKind::Done { .. }),
+            other => matches!(other, RequestKind::Done { leave_guests: false, .. }),
         };
         let by = Person::from(person.unwrap_or(if technician { "technician" } else { "operator" }));
         self.request_count += 1;
@@ -164,6 +169,18 @@ fn parse_conversation_action(words: &[&str]) -> Result<ConversationAction, Strin
         ["new-link"] => ConversationAction::NewLink,
         _ => return Err("nobody can ask that".to_owned()),
     })
+}
+
+/// Reads `[yes] [shut-down ID…]`.
+fn parse_drain_options(words: &[&str]) -> Result<(bool, BTreeSet<GuestId>), String> {
+    let rest = words.strip_prefix(&["yes"]).unwrap_or(words);
+    let guests = match rest {
+        [] => rest,
+        ["shut-down", guests @ ..] => guests,
+        _ => return Err(format!("{rest:?} are no options of a drain")),
+    };
+    let guests = guests.iter().map(|id| Ok(GuestId(parse_number(id)? as u32))).collect::<Result<_, String>>()?;
+    Ok((rest.len() < words.len(), guests))
 }
 
 fn pending_plan_hash(case: Option<&Case>) -> Result<PlanHash, String> {

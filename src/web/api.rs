@@ -1,5 +1,6 @@
 //! The read-only API endpoints: the last turn, the archive, and fresh verdicts.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use axum::extract::State;
@@ -13,7 +14,7 @@ use pitlane_model::api::views::{
 };
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::Fault;
-use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::ids::{CaseId, GuestId, NodeName};
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::plan::PlanEffect;
 use pitlane_model::recovery::CardColour;
@@ -159,24 +160,49 @@ pub(crate) async fn get_part_histories(State(web_state): State<WebState>) -> Jso
     Json(web_state.last_turn.borrow().clone().part_histories())
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct VerdictQuery {
+    /// The guests that would be shut down instead of moved.
+    shut_down: String,
+}
+
 pub(crate) async fn get_verdict(
     State(web_state): State<WebState>,
     Path(node): Path<String>,
+    Query(query): Query<VerdictQuery>,
 ) -> JsonResult<VerdictWithPlan> {
-    fresh_verdict(&web_state, &node).await.map(Json)
+    fresh_verdict(&web_state, &node, &parse_guest_list(&query.shut_down)?).await.map(Json)
+}
+
+/// Reads guest IDs that are separated by commas or spaces.
+pub(crate) fn parse_guest_list(text: &str) -> Result<BTreeSet<GuestId>, HttpRefusal> {
+    let words = text.split(|c: char| c == ',' || c.is_whitespace()).filter(|word| !word.is_empty());
+    let guests: Result<_, _> = words.map(|word| word.parse().map(GuestId)).collect();
+    guests
+        .map_err(|_| HttpRefusal::Malformed(format!("{text:?} is not a list of guest IDs; write for example 101, 102")))
 }
 
 /// Reads the cluster and computes a verdict for `node`, within 15 s.
-pub(crate) async fn fresh_verdict(web_state: &WebState, node: &str) -> Result<VerdictWithPlan, HttpRefusal> {
+pub(crate) async fn fresh_verdict(
+    web_state: &WebState,
+    node: &str,
+    shut_down: &BTreeSet<GuestId>,
+) -> Result<VerdictWithPlan, HttpRefusal> {
     let node = parse_node_name(node)?;
     let _turn = web_state.rate_limiter.acquire_query_permit()?;
-    match tokio::time::timeout(VERDICT_TIMEOUT, web_state.live_queries.assess_node(&node)).await {
+    match tokio::time::timeout(VERDICT_TIMEOUT, web_state.live_queries.assess_drain(&node, shut_down)).await {
         Ok(judged) => {
             let mut judged = refuse_verdict_for_non_member(judged?, web_state)?;
             let snapshot = web_state.last_turn.borrow().clone();
             let cluster = snapshot.observed.pve.first.last_value();
+            if let Some(why) = cluster.and_then(|cluster| cluster.describe_guests_not_on(shut_down, &node)) {
+                return Err(HttpRefusal::Malformed(why));
+            }
             judged.effect = judged.plan.as_ref().map(|plan| PlanEffect::from_plan(plan, cluster));
-            web_state.recent_verdicts.store_verdict(&judged.verdict, &snapshot);
+            if shut_down.is_empty() {
+                web_state.recent_verdicts.store_verdict(&judged.verdict, &snapshot);
+            }
             Ok(judged)
         }
         Err(_) => Err(PortError::TooSlow(

@@ -1,7 +1,7 @@
 //! Caches the last verdict of each node for the overview page. While somebody views that page, old verdicts are
 //! refreshed one node at a time. While nobody does, the cache causes no queries to the cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -106,7 +106,7 @@ pub(crate) fn refresh_old_verdicts(web_state: &WebState, nodes: &[NodeSummary]) 
         for node in due {
             // Stop at the first error, for example when the limit on live queries is reached. Verdicts that users
             // request have priority over this refresh.
-            if super::api::fresh_verdict(&web_state, node.as_str()).await.is_err() {
+            if super::api::fresh_verdict(&web_state, node.as_str(), &BTreeSet::new()).await.is_err() {
                 break;
             }
         }

@@ -5,6 +5,7 @@ mod case_page;
 mod commands;
 pub(super) mod fakes;
 mod form_ties;
+mod guest_choices;
 mod hardware;
 mod monthly_report;
 mod node_and_overview;
@@ -94,7 +95,9 @@ async fn roles_may_do_what_they_are_for() {
     let fixture = web_fixture();
     let drain = json!({"ask": "drain", "node": "pve2", "reason": "fan", "yes": false});
     let done = json!({"ask": "done", "case": 7, "note": "new fan", "hands_off": true});
+    let leave = json!({"ask": "done", "case": 7, "note": "new fan", "hands_off": false, "leave_guests": true});
     for (token, body, expected) in [
+        ("technician", &leave, StatusCode::FORBIDDEN),
         ("read", &drain, StatusCode::FORBIDDEN),
         ("read", &done, StatusCode::FORBIDDEN),
         ("technician", &drain, StatusCode::FORBIDDEN),

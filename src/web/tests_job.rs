@@ -120,7 +120,10 @@ async fn the_technicians_forms_become_requests_for_that_case() {
         matches!(&asked[3], RequestKind::Conversation { action: ConversationAction::Tick { .. }, .. }),
         "{asked:?}"
     );
-    assert_eq!(asked[4..], [RequestKind::Done { case: CaseId(7), note: "new fan".into(), hands_off: false }]);
+    assert_eq!(
+        asked[4..],
+        [RequestKind::Done { case: CaseId(7), note: "new fan".into(), hands_off: false, leave_guests: false }]
+    );
 }
 
 #[tokio::test]

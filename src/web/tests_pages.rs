@@ -114,10 +114,10 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
     let case = CaseId(7);
     let reason = "why".to_owned();
     let all = [
-        RequestKind::Drain { node: "pve1".into(), reason: reason.clone(), yes: false },
+        RequestKind::Drain { node: "pve1".into(), reason: reason.clone(), yes: false, shut_down: Default::default() },
         RequestKind::Approve { case, hash: PlanHash("0123456789ab".into()) },
         RequestKind::Abort { case, reason: reason.clone() },
-        RequestKind::Done { case, note: reason.clone(), hands_off: false },
+        RequestKind::Done { case, note: reason.clone(), hands_off: false, leave_guests: false },
         RequestKind::Note { case, text: reason.clone(), call: false },
         RequestKind::Conversation {
             case,
@@ -135,6 +135,7 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
             yes: false,
             at: "2027-01-12T21:00Z".parse().expect("a time"),
             lasts: None,
+            shut_down: Default::default(),
         },
         RequestKind::Proceed { case, reason: reason.clone(), emergency: false },
         RequestKind::Heal { case },

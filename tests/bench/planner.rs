@@ -76,8 +76,14 @@ fn bench_live_cluster(criterion: &mut Criterion) {
     group.sample_size(10);
     for node in requested {
         let judged = || {
-            decide::verdict_and_plan_for_node(black_box(&node), &StoredState::default(), &seen, &rules)
-                .expect("a policy")
+            decide::verdict_and_plan_for_node(
+                black_box(&node),
+                &Default::default(),
+                &StoredState::default(),
+                &seen,
+                &rules,
+            )
+            .expect("a policy")
         };
         assert_eq!(judged().plan.expect("a plan").moves.len(), 80, "every guest of the node has a place");
         group.bench_function("100 nodes, 8000 guests", |b| b.iter(judged));

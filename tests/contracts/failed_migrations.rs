@@ -118,7 +118,13 @@ async fn a_guest_frozen_by_a_corosync_outage_pages_within_a_minute_and_finally_r
     let lab =
         HttpLoopFixture::start_for(SimCluster::builder(3).with_guest(101, "pve2", |g| g.memory_used = 4 * GIB).build())
             .await;
-    lab.submit_request(RequestKind::Drain { node: "pve2".into(), reason: "fan".into(), yes: true }).await;
+    lab.submit_request(RequestKind::Drain {
+        node: "pve2".into(),
+        reason: "fan".into(),
+        yes: true,
+        shut_down: Default::default(),
+    })
+    .await;
     lab.run_until("the move", |world, _| world.running_migration(guest).is_some()).await;
     let nodes = ["pve1", "pve2", "pve3"];
     nodes.iter().for_each(|node| lab.ports.lock_cluster().partition_node(&(*node).into(), PartitionKind::Corosync));

@@ -46,6 +46,8 @@ pub const IN_PLACE_SCRIPT: &str = include_str!("crash-in-place.script");
 pub const MAKE_ROOM_SCRIPT: &str = include_str!("crash-room.script");
 /// A second failure occurs and heals while noout is set, and the case is aborted.
 const ABORTED_SCRIPT: &str = include_str!("crash-aborted.script");
+const GUEST_CHOICES_SCRIPT: &str = include_str!("crash-guest-choices.script");
+const SHUTDOWN_CANCELLED_SCRIPT: &str = include_str!("crash-shutdown-cancelled.script");
 /// A node dies with guests on it and comes back; a person gives the approvals.
 const STRANDED_SCRIPT: &str = include_str!("crash-stranded.script");
 /// Planned work with letters to customers.
@@ -137,6 +139,16 @@ fn a_crash_at_any_point_of_maintenance_through_the_api_leaves_the_same_state() {
 #[test]
 fn a_crash_at_any_point_of_an_aborted_case_leaves_the_same_state() {
     check_crashes_at_every_point(ABORTED_SCRIPT);
+}
+
+#[test]
+fn a_crash_at_any_point_loses_no_choice_for_the_guests() {
+    check_crashes_at_every_point(GUEST_CHOICES_SCRIPT);
+}
+
+#[test]
+fn a_crash_at_any_point_of_a_cancelled_shutdown_leaves_the_guests_running() {
+    check_crashes_at_every_point(SHUTDOWN_CANCELLED_SCRIPT);
 }
 
 #[test]

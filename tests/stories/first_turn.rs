@@ -27,7 +27,12 @@ async fn an_open_case_is_shown_before_the_first_turn_after_a_restart() {
         let ports = build_ports(&cluster, &store, &crashes, &rules, &Arc::default(), &Default::default());
         Reconciler::new(ports, rules.clone(), Arc::default())
     };
-    let ask = RequestKind::Drain { node: "pve2".into(), reason: "new firmware".into(), yes: true };
+    let ask = RequestKind::Drain {
+        node: "pve2".into(),
+        reason: "new firmware".into(),
+        yes: true,
+        shut_down: Default::default(),
+    };
     let request =
         OperatorRequest { id: RequestId("ask-1".to_owned()), by: Person::from("operator"), at, ask, revision: None };
     store.submit_request(&request).await.expect("it is in memory");

@@ -68,7 +68,12 @@ async fn start_loop(
     let now = world.now;
     let ports = SimulatedPorts::new(world);
     let store = StoryStore::new(&ports);
-    let kind = RequestKind::Drain { node: "pve2".into(), reason: "new firmware".into(), yes: true };
+    let kind = RequestKind::Drain {
+        node: "pve2".into(),
+        reason: "new firmware".into(),
+        yes: true,
+        shut_down: Default::default(),
+    };
     let request = OperatorRequest {
         id: RequestId("ask-1".to_owned()),
         by: Person::from("alice"),

@@ -1,5 +1,7 @@
 //! Arguments of `pitlane drain` and `pitlane done`, and of the commands that can wait for a case.
 
+use pitlane_model::ids::GuestId;
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 
 use clap::Args;
@@ -22,6 +24,9 @@ pub struct DrainArgs {
     /// Do not ask: approve the plan in advance, whatever it is.
     #[arg(long)]
     pub yes: bool,
+    /// Shut this guest down instead of moving it, and start it again at the return. May be repeated.
+    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = parse_guest_id)]
+    pub shut_down: Vec<GuestId>,
     /// Only show the plan that this drain would get.
     #[arg(long, short = 'n')]
     pub dry_run: bool,
@@ -48,11 +53,24 @@ pub struct DoneArgs {
     /// What was done; it is added to the case log.
     #[arg(long, default_value = "")]
     pub note: String,
+    /// Return only the node: the moved guests stay where they are, unless HA moves them back.
+    #[arg(long)]
+    pub leave_guests: bool,
     /// After an abort: confirm that nobody works on the server.
     #[arg(long, hide = true)]
     pub hands_off: bool,
     #[command(flatten)]
     pub wait: WaitArgs,
+}
+
+impl DrainArgs {
+    pub fn guests_to_shut_down(&self) -> BTreeSet<GuestId> {
+        self.shut_down.iter().copied().collect()
+    }
+}
+
+fn parse_guest_id(text: &str) -> Result<GuestId, &'static str> {
+    text.trim().parse().map(GuestId).map_err(|_| "write the guest's number, such as 101")
 }
 
 /// The default of `--timeout`, for commands without that option.

@@ -127,7 +127,8 @@ impl Cancellation<'_> {
             return Err(CliError::new(CliExit::Waiting, text));
         }
         if matches!(self.client.fetch_case(*id).await?.case.phase, Phase::HandedOver { claim: None, .. }) {
-            self.submit(RequestKind::Done { case: *id, note: String::new(), hands_off: true }).await?;
+            self.submit(RequestKind::Done { case: *id, note: String::new(), hands_off: true, leave_guests: false })
+                .await?;
         }
         Ok(())
     }
@@ -142,7 +143,8 @@ impl Cancellation<'_> {
             let case = &view.case;
             // The case was handed over only after the person had said that nobody works on the server.
             if std::mem::take(&mut is_hands_off) && may_somebody_work_on_server(case) {
-                self.submit(RequestKind::Done { case: id, note: String::new(), hands_off: true }).await?;
+                self.submit(RequestKind::Done { case: id, note: String::new(), hands_off: true, leave_guests: false })
+                    .await?;
                 continue;
             }
             return Err(follower.unfinished_case_error(CliExit::Waiting, find_obstacle(case).unwrap_or_default()));

@@ -1,11 +1,13 @@
-//! Turns the answer at the terminal into the approval of exactly the plan that was shown. Any other plan is shown and
-//! asked for again.
+//! Turns the answer at the terminal into the approval of the case's plan. If that differs from the plan that was shown,
+//! the changes are named, and the person is asked again only if a guest is affected more or there is a new risk.
 
-use pitlane_model::api::views::{CaseView, VerdictWithPlan};
+use std::time::Duration;
+
+use pitlane_model::api::views::CaseView;
 use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, PlanHash};
-use pitlane_model::message::{Message, message};
-use pitlane_model::plan::Plan;
+use pitlane_model::message::{JoinMessages, Message, message};
+use pitlane_model::plan::{Plan, PlanChange};
 use pitlane_model::request::RequestKind;
 use pitlane_model::wait::{ApprovalWait, Wait};
 
@@ -18,6 +20,8 @@ use crate::{node_state, outcome, question};
 /// How often the case's plan may differ from the one that the person was asked about. It then changes faster than
 /// anybody can answer.
 const QUESTIONS_MAX: usize = 5;
+/// How long the case gets to take up a plan that was read a moment after its last poll.
+const NEXT_POLL_WITHIN: Duration = Duration::from_secs(5);
 
 /// What the person at the terminal has agreed to.
 pub(super) enum Consent {
@@ -41,6 +45,17 @@ fn awaited_plan(case: &Case) -> Option<&PlanHash> {
     }
 }
 
+fn sends_letters(view: &CaseView) -> bool {
+    view.letters_on_approval.is_some_and(|count| count > 0)
+}
+
+fn describe_changes(changes: &[PlanChange]) -> Message {
+    if changes.is_empty() {
+        return Message::new();
+    }
+    message!("The plan has changed: {}.\n", changes.iter().map(|change| &change.text).join_messages("; "))
+}
+
 impl Drain<'_> {
     /// Follows the case until the node is drained.
     pub(super) async fn follow_with_consent(&self, id: CaseId, mut consent: Consent) -> CliResult {
@@ -55,8 +70,7 @@ impl Drain<'_> {
                 );
             };
             // The first question could not say how many letters the approval sends.
-            let sends_letters = view.letters_on_approval.is_some_and(|count| count > 0);
-            if !consent.is_given_for(hash, &view.case) || (sends_letters && questions == 0) {
+            if !consent.is_given_for(hash, &view.case) || (sends_letters(&view) && questions == 0) {
                 questions += 1;
                 if questions > QUESTIONS_MAX {
                     return Err(follower.unfinished_case_error(CliExit::Waiting, "the plan keeps changing"));
@@ -66,6 +80,9 @@ impl Drain<'_> {
                     Some(consent) => consent,
                     None => return self.decline(&view.case, &follower).await,
                 };
+                if !consent.is_given_for(hash, &view.case) {
+                    tokio::time::sleep(NEXT_POLL_WITHIN).await;
+                }
                 // The case may have another plan by now.
                 continue;
             }
@@ -97,12 +114,22 @@ impl Drain<'_> {
     /// Returns `None` if the answer is no.
     async fn ask_about_current_plan(&self, view: &CaseView, earlier: &Consent) -> Result<Option<Consent>, CliError> {
         let node = &self.node;
-        let judged: VerdictWithPlan = self.client.get_json(&format!("/api/v1/nodes/{node}/verdict")).await?;
+        let judged = self.fetch_plan().await?;
         let judged = judged.for_manual_drain();
         let Some(plan) = &judged.plan else { return Ok(Some(Consent::None)) };
-        let has_changed =
-            matches!(earlier, Consent::ToPlan(_)) && !earlier.is_given_for(&plan.approval_hash(), &view.case);
-        let mut text = if has_changed { message!("The plan has changed.\n") } else { Message::new() };
+
+        let mut text = Message::new();
+        if let Consent::ToPlan(agreed) = earlier {
+            let changes = plan.list_changes_since(agreed);
+            text = describe_changes(&changes);
+            if !sends_letters(view) && !changes.iter().any(|change| change.needs_new_yes) {
+                if !changes.is_empty() {
+                    self.printer.print_hint(text + "No guest is affected more, so your yes stands.");
+                }
+                return Ok(Some(Consent::ToPlan(Box::new(plan.clone()))));
+            }
+        }
+
         text.push(preview::format_drain_preview(judged));
         text.push(node_state::format_date_and_letters(view));
         let when = if view.case.schedule.pending_date().is_some() { " at that date" } else { "" };

@@ -21,7 +21,7 @@ use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{WaitDeadline, WaitGoal, follow_case};
 use super::request::{exit_for_verdict, print_acceptance, submit_and_await_acceptance};
-use super::{DrainArgs, LoopTask, Printer, next_steps, outcome, question, verdict};
+use super::{DrainArgs, LoopTask, Printer, next_steps, outcome, plan, question, verdict};
 
 const OBSERVE_ONLY: Wait = Wait::Approval(ApprovalWait::ObserveOnly);
 /// The clearance to power off follows the hand-over by a turn or two.
@@ -89,12 +89,14 @@ impl<'a> Drain<'a> {
             printer.print_hint(format!("Case {} drains {node} already.", case.id));
             return self.follow_with_consent(case.id, Consent::None).await;
         }
-        let path = format!("/api/v1/nodes/{node}/verdict");
-        let judged: VerdictWithPlan = self.deadline.run_before_deadline(client.get_json(&path)).await?;
+        let judged = self.deadline.run_before_deadline(self.fetch_plan()).await?;
         let judged = judged.for_manual_drain();
         if !judged.verdict.is_clear() && !args.when_clear {
             printer.print_prose(judged, || verdict::format_verdict_summary(&judged.verdict, &[]));
             printer.print_hint(match open.filter(Case::is_holding_node) {
+                _ if let Some(offer) = plan::offer_drain_with_shutdowns(judged, &self.list_options_to_repeat()) => {
+                    message!("{node} was not drained. {}", offer.trim_end())
+                }
                 Some(case) => message!("Case {} has {node} already; see [pitlane show {node}]", case.id),
                 None => self.describe_waiting_drain(),
             });
@@ -113,6 +115,10 @@ impl<'a> Drain<'a> {
         })?;
         let Some(id) = accepted else { return Ok(CliExit::Done) };
         self.continue_after_acceptance(id, consent, observes).await
+    }
+
+    async fn fetch_plan(&self) -> Result<VerdictWithPlan, CliError> {
+        plan::fetch_plan(self.client, &self.node, &self.args.guests_to_shut_down()).await
     }
 
     fn print_opening_hints(&self, status: &ServiceStatus, observes: bool) {
@@ -149,6 +155,9 @@ impl<'a> Drain<'a> {
     /// Whether the case needs no new request. A script that asks the service for a drained node is refused, but the
     /// command that was interrupted must be able to go on.
     fn is_under_way(&self, case: &Case) -> bool {
+        if !self.args.guests_to_shut_down().is_subset(&case.guest_choices.shut_down) {
+            return false;
+        }
         match &case.phase {
             Phase::Draining { .. } => case.in_place.is_none(),
             Phase::HandedOver { handover: Handover::Drained { .. }, claim: None, cancelled: None, .. } => {
@@ -176,7 +185,8 @@ impl<'a> Drain<'a> {
         }
     }
 
-    fn describe_waiting_drain(&self) -> Message {
+    /// The options that were typed, except `--shut-down` and `--when-clear`.
+    fn list_options_to_repeat(&self) -> Vec<CommandWord> {
         let DrainArgs { yes, now, reason, wait, .. } = self.args;
         let flags = [(*yes, "--yes"), (*now, "--now"), (wait.wait, "--wait")].into_iter().filter(|(is_set, _)| *is_set);
         let mut options: Vec<CommandWord> = flags.map(|(_, flag)| flag.into()).collect();
@@ -186,8 +196,14 @@ impl<'a> Drain<'a> {
         if wait.timeout != DEFAULT_TIMEOUT {
             options.extend(["--timeout".into(), CommandWord::Value(wait.timeout.to_string())]);
         }
+        options
+    }
+
+    fn describe_waiting_drain(&self) -> Message {
         let node = &self.node;
-        let purpose = if *yes {
+        let options =
+            [plan::list_shutdown_options(&self.args.guests_to_shut_down()), self.list_options_to_repeat()].concat();
+        let purpose = if self.args.yes {
             "To start as soon as these obstacles are gone"
         } else {
             "To be asked as soon as these obstacles are gone (with --yes it starts unasked)"
@@ -238,11 +254,13 @@ impl<'a> Drain<'a> {
             let proceed = RequestKind::Proceed { case, reason, emergency: true };
             submit_and_await_acceptance(self.client, &proceed, deadline).await?;
             // A plan that was approved for the date begins at once.
-            if !matches!(self.client.fetch_case(case).await?.case.phase, Phase::Preparing { .. }) {
+            let has_begun = !matches!(self.client.fetch_case(case).await?.case.phase, Phase::Preparing { .. });
+            if has_begun && self.args.shut_down.is_empty() {
                 return Ok(Some(case));
             }
         }
-        let request = RequestKind::Drain { node: self.node.clone(), reason: reason.clone(), yes: *yes };
+        let shut_down = self.args.guests_to_shut_down();
+        let request = RequestKind::Drain { node: self.node.clone(), reason: reason.clone(), yes: *yes, shut_down };
         submit_and_await_acceptance(self.client, &request, deadline).await
     }
 

@@ -1,5 +1,6 @@
 //! The plan for one node: the one that is shown, approved and carried out.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::{Case, CaseOrigin, Worker};
@@ -15,7 +16,7 @@ use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, HaWait, ReadingSourc
 use crate::rules::capacity::processor_load::overload_warning;
 use crate::rules::ha::{HaForecast, candidate_nodes, forecast_ha_moves};
 use crate::rules::ha_targets::find_unfit_ha_target;
-use crate::rules::migratability::{Migratability, MigrationTargets, guest_migratability};
+use crate::rules::migratability::{Migratability, MigrationTargets, migratability_in_case};
 use crate::rules::own_guest::move_guest_running_pitlane_first;
 use crate::rules::pending_moves::targets_planned_by_other_cases;
 use crate::rules::planner_input::{GuestDeparture, PlacedMove, PlacementRequest, place_guests};
@@ -31,6 +32,8 @@ pub(crate) struct PlanWithProblems {
     pub stuck: Vec<Wait>,
     /// Guests that could move but have no target.
     pub unplaced: Vec<Wait>,
+    /// The guests that `stuck` and `unplaced` are about.
+    pub guests_in_the_way: BTreeSet<GuestId>,
     /// Nodes whose loss could not be absorbed afterwards, with the guests that would find no place.
     pub fragile: Vec<(NodeName, Vec<GuestId>)>,
     /// Guests on other nodes that might make room, and whose details have not been read yet.
@@ -161,12 +164,12 @@ fn build_plan(
     let mut plan = empty_plan(node);
     plan.maintenance = needs_ha_maintenance(view)?;
     plan.noout = view.crush_host_unless_split(node)?.cloned();
-    let predicted = forecast_ha_moves(node, cluster, view.ha_status()?, view.ha_rules()?);
+    let predicted = forecast_ha_moves_after_shutdowns(node, case, view)?;
     let mut departures = DeparturePlanner { view, predicted, plan, stuck: Vec::new(), warnings: Vec::new() };
     let mut scripts: BTreeMap<&String, Vec<GuestId>> = BTreeMap::new();
     for (id, guest) in cluster.guests_on(node) {
         check_memory_size_known(*id, guest)?;
-        let migratability = guest_migratability(*id, guest, policy, is_reviewed, view)?;
+        let migratability = migratability_in_case(*id, guest, case, policy, is_reviewed, view)?;
         if matches!(migratability, Migratability::Move(how) if prior.is_some_and(|prior| !prior.is_move_approved(*id, how)))
         {
             continue;
@@ -196,8 +199,11 @@ fn build_plan(
     }
     let placement = place_guests(&request, view)?;
     let guests_to_read = room_making_guests_needing_details(node, &placement, view)?;
+    let is_stuck = |(_, departure): &(&GuestId, &GuestDeparture)| matches!(departure, GuestDeparture::Stuck);
+    let mut guests_in_the_way: BTreeSet<GuestId> = request.going.iter().filter(is_stuck).map(|(id, _)| *id).collect();
     let mut unplaced = Vec::new();
     for (guest, blockers) in placement.left {
+        guests_in_the_way.insert(guest);
         let overfilled = predicted.as_ref().and_then(|predicted| ha_overfill_wait(guest, predicted, &blockers));
         unplaced.push(overfilled.unwrap_or_else(|| no_target_wait(guest, blockers)));
     }
@@ -222,7 +228,28 @@ fn build_plan(
         ),
         basis: view.migration_rates().forecast_basis(),
     });
-    Ok(PlanWithProblems { plan, stuck, unplaced, fragile: placement.fragile, guests_to_read, warnings })
+    Ok(PlanWithProblems {
+        plan,
+        stuck,
+        unplaced,
+        guests_in_the_way,
+        fragile: placement.fragile,
+        guests_to_read,
+        warnings,
+    })
+}
+
+/// The guests that a person has chosen are shut down before maintenance begins, so HA moves only the others.
+fn forecast_ha_moves_after_shutdowns(
+    node: &NodeName,
+    case: Option<&Case>,
+    view: &DecisionView,
+) -> Result<Option<HaForecast>, Wait> {
+    let mut ha = Cow::Borrowed(view.ha_status()?);
+    for guest in case.iter().flat_map(|case| &case.guest_choices.shut_down) {
+        ha.to_mut().services.remove(guest);
+    }
+    Ok(forecast_ha_moves(node, view.cluster()?, &ha, view.ha_rules()?))
 }
 
 /// Adds the case's finished moves and the prior plan's targets to the request.

@@ -3,6 +3,7 @@
 mod allowed_requests;
 pub mod comparison;
 mod conversation;
+mod guest_choices;
 pub mod parts;
 mod person_needed;
 mod phase_name;
@@ -16,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 pub use conversation::{ConversationState, OpenMessage, SheetLink};
+pub use guest_choices::GuestChoices;
 use parts::CaseHardware;
 pub use phase_name::PhaseName;
 use rounds::{NodeWork, WorkStage};
@@ -29,12 +31,15 @@ use super::owed::Owed;
 use super::plan::{PlanApproval, PlannedMigration};
 use super::proof::{DrainClearance, DrainedProof, EmptyObservation, SettledProof};
 use super::rates::DrainTimes;
-use super::rules::Policy;
+use super::rules::{MANUAL_POLICY, Policy};
 use super::time::{Period, Time};
 use super::wait::Wait;
 use crate::message::{Message, message};
 use crate::revision::LastDecision;
 use crate::wait::ApprovalWait;
+
+/// No real case has the number 0, so no existing letter is mistaken for one about work that has no number yet.
+pub const NO_CASE: CaseId = CaseId(0);
 
 /// One maintenance of one node, from the first alarm until nothing is owed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -68,6 +73,8 @@ pub struct Case {
     pub parts: CaseHardware,
     #[serde(default, skip_serializing_if = "WorkSchedule::is_empty")]
     pub schedule: WorkSchedule,
+    #[serde(default, skip_serializing_if = "GuestChoices::is_empty")]
+    pub guest_choices: GuestChoices,
     /// Set if the case belongs to a round. To tell the two kinds of case apart, use [`Case::worker`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub work: Option<Box<NodeWork>>,
@@ -290,6 +297,7 @@ impl Case {
             overran: false,
             conversation: Default::default(),
             schedule: Default::default(),
+            guest_choices: Default::default(),
             work: None,
             late: false,
             heal: false,
@@ -299,6 +307,12 @@ impl Case {
             last_decision: None,
             revision: 0,
         }
+    }
+
+    /// The case that a request to drain the node would open, for checks that come before that request.
+    pub fn trial_of_manual_drain(node: NodeName, now: Time) -> Self {
+        let origin = CaseOrigin::Person { by: "".into(), reason: String::new(), yes: false };
+        Self::new(NO_CASE, node, MANUAL_POLICY.into(), origin, Phase::new_preparing(now), now)
     }
 
     pub fn is_open(&self) -> bool {
@@ -332,13 +346,10 @@ impl Case {
         self.belongs_to_round() && (!self.is_holding_node() || matches!(self.phase, Phase::Draining { .. }))
     }
 
-    /// Whether the case's drain counts against the daily limit on drains. The drains of a round do not count, because
-    /// they were approved together and the limit is meant for faulty nodes.
+    /// Whether the case's drain counts against the daily limit on drains. The limit bounds the harm of a wrong alert
+    /// rule, so it leaves out what a person has asked for.
     pub fn counts_against_daily_limit(&self) -> bool {
-        match self.worker() {
-            Worker::Technician => true,
-            Worker::Helper(_) => false,
-        }
+        matches!(self.origin, CaseOrigin::Alarm { .. }) && !self.belongs_to_round()
     }
 
     /// The round's work, if the node's helper rather than a technician is currently doing it.

@@ -176,7 +176,7 @@ impl ToMessage for DrainEvent {
                 to.as_ref().map_or_else(Message::new, |to| message!(" to {to}"))
             ),
             Self::ShutsDown { guest, name, why } => {
-                message!("Guest {guest} ({name}) is shut down, it cannot move: {why:stored}.")
+                message!("Guest {guest} ({name}) is shut down: {why:stored}.")
             }
             Self::GuestShutDown { guest, name } => message!("Guest {guest} ({name}) is down."),
             Self::GuestArrived { guest, name, node, took } => {

@@ -15,6 +15,7 @@ use super::token_expiry::TokenExpiryReading;
 use super::votes::CorosyncVotes;
 use crate::ids::{GuestId, NodeName, Upid};
 use crate::seen::Seen;
+use crate::text::words::format_guest_ids;
 use crate::time::{Time, time_after};
 
 /// Everything read from Proxmox in one observation.
@@ -75,6 +76,18 @@ impl ClusterSnapshot {
     /// seconds.
     pub fn guests_on<'a>(&'a self, node: &'a NodeName) -> impl Iterator<Item = (&'a GuestId, &'a Guest)> {
         self.guests.iter().filter(move |(_, guest)| &guest.node == node)
+    }
+
+    /// Says which of the guests that a person has named are not on `node`, and which guests are. `None` if all are.
+    pub fn describe_guests_not_on(&self, named: &BTreeSet<GuestId>, node: &NodeName) -> Option<String> {
+        let present: Vec<GuestId> = self.guests_on(node).map(|(id, _)| *id).collect();
+        let absent: Vec<GuestId> = named.iter().filter(|id| !present.contains(id)).copied().collect();
+        if absent.is_empty() {
+            return None;
+        }
+
+        let present = if present.is_empty() { "no guests".to_owned() } else { format_guest_ids(&present) };
+        Some(format!("{} cannot be shut down on {node}, which has {present}", format_guest_ids(&absent)))
     }
 
     pub fn is_online(&self, node: &NodeName) -> bool {

@@ -43,6 +43,9 @@ pub struct Owed {
     /// Guests that pitlane shut down and that were then seen running, such as those that their node starts at boot.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub running_again: BTreeSet<GuestId>,
+    /// HA guests that HA's rules keep from returning by themselves, such as those that are kept together.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub held_by_ha_rules: BTreeSet<GuestId>,
     /// For each step that an operator asked to retry, the number of earlier attempts that are disregarded.
     #[serde(rename = "forgiven", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disregarded_attempts: BTreeMap<StepId, u32>,

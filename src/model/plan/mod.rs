@@ -1,5 +1,6 @@
 //! A plan lists everything that pitlane would do to one node. Nothing is executed that is not in the plan.
 
+mod changes;
 mod effect;
 mod pause;
 mod timing_changes;
@@ -7,6 +8,7 @@ mod timing_changes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+pub use changes::PlanChange;
 pub use effect::{AffectedGuest, GuestFate, NodeMemoryChange, PlanEffect};
 pub use pause::RestartPause;
 use serde::{Deserialize, Serialize};

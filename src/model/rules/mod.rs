@@ -200,7 +200,7 @@ pub struct Budgets {
     /// How many nodes may be out of service at once, for any reason.
     #[schemars(range(min = 1))]
     pub nodes_out_max: u32,
-    /// How many drains may start within 24 hours.
+    /// How many drains alerts may start within 24 hours.
     pub drains_per_day_max: u32,
     /// How many nodes may have alerts that drain or page at once. More point to a shared cause (power, cooling, a bad alert rule), and
     /// block drains.

@@ -121,7 +121,9 @@ impl Reason for BudgetWait {
             Self::Queued { .. } => {
                 message!("nothing; it is checked when it is next in the queue; [pitlane check NODE] checks it now")
             }
-            Self::DailyDrainLimit { .. } => message!("wait, or raise budgets.drains_per_day_max"),
+            Self::DailyDrainLimit { .. } => {
+                message!("wait, drain the node by hand, or raise budgets.drains_per_day_max")
+            }
             Self::NodeDrainLimit { node, .. } => message!(
                 "have the part replaced, or [pitlane drain {node} --reason …]: budgets.attempts_per_node limits only alerts"
             ),

@@ -116,7 +116,7 @@ impl ToMessage for GuestWait {
             Self::MovedHere { guest, node } => message!("guest {guest} is on its way to {node}"),
             Self::ContainerRestarts { guest } => message!("container {guest} has to restart to move"),
             Self::ShutsDown { guest } => {
-                message!("guest {guest} cannot move and will be shut down during the maintenance")
+                message!("guest {guest} will be shut down during the maintenance")
             }
         }
     }

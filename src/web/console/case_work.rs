@@ -49,12 +49,20 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
                     (render_case_decision_form(&web_state.base_path(), case, "done", "", html! {
                         label { "What was done" input name="text" maxlength="400"; }
                         label.pick { input type="checkbox" name="hands_off" value="yes"; span { "Nobody works on the server any more" } }
+                        @if caller.role.has_right(AccessRight::Operate) && case.in_place.is_none() { (render_choice_to_leave_guests(case)) }
                         button.btn.main.wide { "It is done" }
                     }))
                 }
             }
         } }
     }
+}
+
+fn render_choice_to_leave_guests(case: &Case) -> Markup {
+    html! { label.pick { input type="checkbox" name="leave_guests" value="yes"; span {
+        "Leave the moved guests where they are"
+        @if let Some(by_ha) = case.describe_guests_that_ha_returns() { br; small.dim { (by_ha.to_string()) } }
+    } } }
 }
 
 fn render_done_claim(claim: &DoneClaim, now: Time) -> Markup {

@@ -14,7 +14,7 @@ use serde::Deserialize;
 
 use super::login::FormSender;
 use crate::WebState;
-use crate::api::parse_node_name;
+use crate::api::{parse_guest_list, parse_node_name};
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
@@ -31,6 +31,9 @@ pub(crate) struct RequestForm {
     part: String,
     /// The number of the guest to retry; empty for all.
     guest: String,
+    /// The guests to shut down instead of moving them.
+    shut_down: String,
+    leave_guests: Option<String>,
     hands_off: Option<String>,
     call: Option<String>,
     emergency: Option<String>,
@@ -49,7 +52,12 @@ pub(crate) async fn submit_case_form(
     let kind = match kind.as_str() {
         "approve" => RequestKind::Approve { case, hash: PlanHash(fields.plan) },
         "abort" => RequestKind::Abort { case, reason: text },
-        "done" => RequestKind::Done { case, note: text, hands_off: fields.hands_off.is_some() },
+        "done" => RequestKind::Done {
+            case,
+            note: text,
+            hands_off: fields.hands_off.is_some(),
+            leave_guests: fields.leave_guests.is_some(),
+        },
         "note" => RequestKind::Note { case, text, call: fields.call.is_some() },
         "accept" => RequestKind::Accept { case, part: fields.part, reason: text },
         "retire" => RequestKind::Retire { case, reason: text, hands_off: fields.hands_off.is_some() },
@@ -74,12 +82,13 @@ pub(crate) async fn submit_drain_form(
     let node = parse_node_name(&fields.node)?;
     let reason = fields.text;
     let yes = false;
+    let shut_down = parse_guest_list(&fields.shut_down)?;
     let kind = match (fields.at.as_str(), fields.lasts.trim()) {
-        ("", "") => RequestKind::Drain { node, reason, yes },
+        ("", "") => RequestKind::Drain { node, reason, yes, shut_down },
         (at, lasts) => {
             let at = read_time(at, &TimeZone::system(), web_state.clock.now(), TimeDirection::Future);
             match (at, (!lasts.is_empty()).then(|| read_duration(lasts)).transpose()) {
-                (Ok(at), Ok(lasts)) => RequestKind::Schedule { node, reason, yes, at, lasts },
+                (Ok(at), Ok(lasts)) => RequestKind::Schedule { node, reason, yes, at, lasts, shut_down },
                 (at, lasts) => {
                     let at = at.err().map(|why| format!("It begins at: {why}"));
                     let mistakes: Vec<_> =

@@ -5,6 +5,8 @@ mod checks;
 mod head;
 mod verdict;
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
@@ -86,7 +88,9 @@ pub(crate) async fn show_node_page(
     let checked_at = headers.get(CHECKED_HEADER).and_then(|value| value.to_str().ok()?.parse::<Time>().ok());
     let request = match checked_at {
         Some(checked_at) => parse_node_name(&name).map(|node| PageRequest::Refresh { node, checked_at }),
-        None => fresh_verdict(&web_state, &name).await.map(|judged| PageRequest::Whole(Box::new(judged))),
+        None => {
+            fresh_verdict(&web_state, &name, &BTreeSet::new()).await.map(|judged| PageRequest::Whole(Box::new(judged)))
+        }
     };
     let page = match request {
         Ok(request) => render_node_page(&web_state, &caller, &request).await,

@@ -1,5 +1,6 @@
 //! Tests that every command has a page, or a reason why it has none, and the pages that only mirror a command.
 
+use std::collections::BTreeSet;
 use std::io::Read as _;
 use std::sync::Arc;
 
@@ -10,7 +11,7 @@ use http_body_util::BodyExt as _;
 use pitlane_model::api::doctor::DoctorFindings;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::record::Record as _;
 use pitlane_model::roles::Role;
 use pitlane_model::rounds::Round;
@@ -186,7 +187,7 @@ impl LiveQueries for RoundPlanner {
         Ok(Ok(round_of_file(file)))
     }
 
-    async fn assess_node(&self, _: &NodeName) -> Result<VerdictWithPlan, PortError> {
+    async fn assess_drain(&self, _: &NodeName, _: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {
         Err(PortError::NotConfigured("verdicts".into()))
     }
 }

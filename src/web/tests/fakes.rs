@@ -2,6 +2,7 @@
 
 mod store;
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
@@ -89,7 +90,7 @@ impl LiveQueries for FakeLiveQueries {
         Err(PortError::Unreachable("no member answers".into()))
     }
 
-    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
+    async fn assess_drain(&self, node: &NodeName, _: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {
         if node.as_str() == "gone" {
             return Err(PortError::Unreachable("no member answers".into()));
         }

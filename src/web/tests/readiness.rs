@@ -1,5 +1,6 @@
 //! Tests the recovery pages with a few guests and with a thousand.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -44,7 +45,7 @@ impl LiveQueries for FixedRecovery {
         Err(PortError::NotConfigured("rounds".into()))
     }
 
-    async fn assess_node(&self, _: &NodeName) -> Result<VerdictWithPlan, PortError> {
+    async fn assess_drain(&self, _: &NodeName, _: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {
         Err(PortError::NotConfigured("verdicts".into()))
     }
 }

@@ -15,7 +15,7 @@ def zfs_replication(scene: Scene) -> None:
     guest = scene.add_vm("zfs")
     scene.create_guests()
     cluster.call(scene.node, "replicate", guest=guest.id, target=replica_node)
-    scene.set_up_pitlane(budgets={"drains_per_day_max": 10})
+    scene.set_up_pitlane()
     pitlane.start_service()
 
     pitlane.run(*scene.list_drain_words())

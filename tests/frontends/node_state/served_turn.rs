@@ -1,5 +1,6 @@
 //! Serves one fixed turn on loopback, with the real router and metrics, for pages, API calls and the real command line.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -46,7 +47,7 @@ impl Clock for FixedWorld {
 
 #[async_trait]
 impl LiveQueries for FixedWorld {
-    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
+    async fn assess_drain(&self, node: &NodeName, _: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {
         let card = RecoverabilityCard {
             guest: GuestId(101),
             name: "web".into(),

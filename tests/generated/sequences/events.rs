@@ -74,7 +74,15 @@ async fn request_drain(run: &mut SequenceRun<'_>, node: &NodeName) -> Result<(),
     if run.plan.compares_answers {
         return agreement::drain_and_compare_verdict(run, node, yes).await;
     }
-    run.play_line(&format!("ask drain {node}{}", if yes { " yes" } else { "" })).await
+    let shutdown = choose_shutdown(run, node).unwrap_or_default();
+    run.play_line(&format!("ask drain {node}{}{shutdown}", if yes { " yes" } else { "" })).await
+}
+
+fn choose_shutdown(run: &SequenceRun, node: &NodeName) -> Option<String> {
+    let mut rng = run.rng.feature("shut a guest down", 40)?;
+    let guests: Vec<_> =
+        run.world().guests.iter().filter(|(_, guest)| &guest.node == node).map(|(id, _)| *id).collect();
+    (!guests.is_empty()).then(|| format!(" shut-down {}", rng.pick_one(&guests)))
 }
 
 /// Configures a schedule whose window opens within three minutes. Stories begin on a Monday.

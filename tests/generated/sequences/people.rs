@@ -47,7 +47,8 @@ pub(super) async fn do_what_pitlane_asks(run: &mut SequenceRun<'_>) -> Result<()
             // A technician repairs hardware, and knows nothing of the guests' hook scripts.
             run.end_troubles(|line| line.contains(node.as_str()) && !line.starts_with("hook")).await?;
             damage::damage_repaired_node(run, case)?;
-            run.play_line(&format!("ask case {case} done")).await?;
+            let choice = run.rng.feature("leave the guests", 25).map_or("", |_| " leave-guests");
+            run.play_line(&format!("ask case {case} done{choice}")).await?;
         }
     }
     Ok(())

@@ -42,7 +42,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     let today = count_drains_in_last_day(case, view);
     let alarming = nodes_with_firing_faults(view)?;
     let mut result = CheckResult::new(format!(
-        "{} out, {} in 24 hours, {} with alerts",
+        "{} out, {} for alerts in 24 hours, {} with alerts",
         format_count(out.len(), "node"),
         format_count(today as usize, "drain"),
         format_count(alarming.len(), "node")
@@ -59,7 +59,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     for full in exhausted_budgets(node, &out, view)? {
         result.add_blocker(full);
     }
-    if today >= budgets.drains_per_day_max && case.is_none_or(Case::counts_against_daily_limit) {
+    if today >= budgets.drains_per_day_max && case.is_some_and(Case::counts_against_daily_limit) {
         result.add_blocker(BudgetWait::DailyDrainLimit { count: today, max: budgets.drains_per_day_max });
     }
     if let (Some(count), Some(bound)) = (count_recent_alarm_drains(case, view), &budgets.attempts_per_node)

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::case::{Case, CaseOrigin, GuestChoices, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::{GuestId, NodeName, PolicyName};
 use pitlane_model::observation::Observed;
@@ -19,20 +19,26 @@ use super::verdict_and_plan;
 use crate::rules::drain_plan::plan_drain;
 use crate::view::{DecisionView, Reading};
 
-/// Whether the node may leave service, the reasons, and the plan that would be carried out.
+/// How often further guests are added to those that would be shut down. One that goes changes HA's choice for the others.
+const SHUTDOWN_TRIALS_MAX: usize = 3;
+
+/// Whether the node may leave service, the reasons, and the plan that would be carried out. `shut_down` has the guests
+/// that the request for a drain would name.
 ///
 /// # Errors
 /// The policy that applies is not configured.
 pub fn verdict_and_plan_for_node(
     node: &NodeName,
+    shut_down: &BTreeSet<GuestId>,
     state: &StoredState,
     observed: &Observed,
     rules: &Rules,
 ) -> Result<VerdictWithPlan, Wait> {
     let view = DecisionView::new(state, observed, rules);
     let case = state.cases.iter().find(|case| &case.node == node);
-    let manual = verdict_and_plan_for_case(node, case.map(|case| as_manual_drain(case, &view)).as_ref(), &view)?;
-    let Some(case) = case else { return Ok(manual) };
+    let manual = verdict_and_plan_for_manual_drain(node, case, shut_down, &view)?;
+    // Further shutdowns replace whatever plan the case has.
+    let Some(case) = case.filter(|case| shut_down.is_subset(&case.guest_choices.shut_down)) else { return Ok(manual) };
     Ok(match &case.phase {
         Phase::Preparing { .. } if case.in_place.is_some() => {
             let (verdict, planned) = verdict_for_disk_service(case, &view);
@@ -55,12 +61,13 @@ pub fn verdict_and_plan_for_node(
 /// Guests on other nodes that might make room. They should be read before a guest is reported to have no target.
 pub fn guests_that_might_make_room(
     node: &NodeName,
+    shut_down: &BTreeSet<GuestId>,
     state: &StoredState,
     observed: &Observed,
     rules: &Rules,
 ) -> BTreeSet<GuestId> {
     let view = DecisionView::new(state, observed, rules);
-    let case = state.cases.iter().find(|case| &case.node == node).map(|case| as_manual_drain(case, &view));
+    let case = case_after_request(node, state.cases.iter().find(|case| &case.node == node), shut_down, &view);
     let planned = case_policy_or_manual_policy(case.as_ref(), &view)
         .and_then(|policy| plan_drain(node, case.as_ref(), policy, &view));
     planned.map(|planned| planned.guests_to_read).or_assume(BTreeSet::new(), "the verdict refuses without a plan")
@@ -80,13 +87,61 @@ pub(crate) fn policy_of_manual_drain(case: &Case, view: &DecisionView) -> Policy
     case.policy.clone()
 }
 
+fn verdict_and_plan_for_manual_drain(
+    node: &NodeName,
+    open: Option<&Case>,
+    shut_down: &BTreeSet<GuestId>,
+    view: &DecisionView,
+) -> Result<VerdictWithPlan, Wait> {
+    let case = case_after_request(node, open, shut_down, view);
+    let policy = case_policy_or_manual_policy(case.as_ref(), view)?;
+    let (verdict, planned) = verdict_and_plan(node, case.as_ref(), policy, view);
+    let Some(planned) = planned.for_display() else { return Ok(VerdictWithPlan::new(verdict, None)) };
+
+    let mut judged = VerdictWithPlan::new(verdict, Some(planned.plan));
+    let mut chosen = shut_down.clone();
+    let mut in_the_way = planned.guests_in_the_way;
+    for _ in 0..SHUTDOWN_TRIALS_MAX {
+        if in_the_way.is_subset(&chosen) {
+            break;
+        }
+        chosen.append(&mut in_the_way);
+
+        let (verdict, planned) =
+            verdict_and_plan(node, case_after_request(node, open, &chosen, view).as_ref(), policy, view);
+        if verdict.is_clear() {
+            judged.clear_if_shut_down = chosen;
+            break;
+        }
+        in_the_way = planned.for_display().map(|planned| planned.guests_in_the_way).unwrap_or_default();
+    }
+    Ok(judged)
+}
+
+/// The node's case after a request that names these guests. A drain without either is judged without a case.
+fn case_after_request(
+    node: &NodeName,
+    open: Option<&Case>,
+    shut_down: &BTreeSet<GuestId>,
+    view: &DecisionView,
+) -> Option<Case> {
+    let mut case = match open {
+        Some(case) => as_manual_drain(case, view),
+        None if shut_down.is_empty() => return None,
+        None => Case::trial_of_manual_drain(node.clone(), view.now),
+    };
+    case.guest_choices.shut_down.extend(shut_down);
+    Some(case)
+}
+
 /// The case as it would be after a request to drain its node. A case that has already taken the node out would refuse
 /// the request, and is returned unchanged.
 fn as_manual_drain(case: &Case, view: &DecisionView) -> Case {
     let origin = CaseOrigin::Person { by: "".into(), reason: String::new(), yes: false };
     if matches!(case.phase, Phase::GivingBack { .. }) && case.owed.is_settled() {
         // It is about to close, unless pitlane is paused, and the drain will be a case of its own.
-        return Case { origin, policy: MANUAL_POLICY.into(), in_place: None, ..case.clone() };
+        let guest_choices = GuestChoices::default();
+        return Case { origin, policy: MANUAL_POLICY.into(), in_place: None, guest_choices, ..case.clone() };
     }
     let waits = matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. });
     if !waits && case.in_place.is_none() {

@@ -3,13 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::case::{Case, NO_CASE};
 use pitlane_model::customers::{GuestEffects, worst_harm};
 use pitlane_model::harm::GuestHarm;
-use pitlane_model::ids::{CaseId, GuestId};
+use pitlane_model::ids::GuestId;
 use pitlane_model::plan::Plan;
 use pitlane_model::rounds::{Round, RoundAnnouncement};
-use pitlane_model::rules::MANUAL_POLICY;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::{Period, format_in_days};
 
@@ -20,15 +19,10 @@ use crate::features::customers::{
 };
 use crate::view::{DecisionView, Reading};
 
-/// No real case has the number 0, so no existing letter is mistaken for one about work that has no number yet.
-const NO_CASE: CaseId = CaseId(0);
-
 /// Whether customers must be told before this plan starts. It runs the same check that the node's case will face. If
 /// the customers cannot be listed, they count as affected.
 pub(crate) fn needs_announcement(plan: &Plan, view: &DecisionView) -> bool {
-    let origin = CaseOrigin::Person { by: "".into(), reason: String::new(), yes: false };
-    let case =
-        Case::new(NO_CASE, plan.node.clone(), MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view.now);
+    let case = Case::trial_of_manual_drain(plan.node.clone(), view.now);
     check_customer_consent(&CaseContext::new(view, case), plan).is_err()
 }
 

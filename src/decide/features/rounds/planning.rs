@@ -253,14 +253,13 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
     let plan = planned.plan;
     let cluster = view.cluster()?;
     let own = find_guest_running_pitlane(node, view)?;
-    // A round moves pitlane's own guest if it can, has its own window, and does not count against the daily limit.
+    // A round moves pitlane's own guest if it can, and has its own window.
     // Disarmed HA is reported once for all nodes.
     let counts = |reason: &Wait| match reason {
         Wait::Cluster(ClusterWait::PitlaneOnNode { .. }) => {
             !own.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan))
         }
-        Wait::Budget(BudgetWait::DailyDrainLimit { .. } | BudgetWait::OutsideWindow { .. })
-        | Wait::Ha(HaWait::HaDisarmed) => false,
+        Wait::Budget(BudgetWait::OutsideWindow { .. }) | Wait::Ha(HaWait::HaDisarmed) => false,
         _ => true,
     };
     let mut reasons: Vec<Wait> = verdict.blocking_reasons().into_iter().filter(counts).collect();

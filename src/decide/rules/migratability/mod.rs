@@ -4,6 +4,7 @@
 //! The verdict, the plan, its execution, HA guests and the failback all use this module. `docs/reference/preflight-checks.md` lists its
 //! rules.
 
+mod chosen_shutdown;
 mod failback;
 mod node_bindings;
 mod replicas;
@@ -14,6 +15,7 @@ mod targets;
 mod tests;
 
 pub(crate) use failback::failback_method;
+use pitlane_model::case::Case;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, GuestKind, PowerState};
 use pitlane_model::plan::MoveMethod;
@@ -38,12 +40,32 @@ pub(crate) enum Migratability {
     /// HA moves it once the node is in maintenance.
     Ha,
     Move(MoveMethod),
-    /// The guest cannot migrate, and the policy allows shutting it down.
+    /// A person has chosen that, or the guest cannot migrate and the policy allows shutting it down.
     ShutDown(String),
     /// The guest is off and bound to the node, so it stays there.
     Stays(String),
     /// The guest can neither migrate nor be shut down, so it blocks the drain.
     Stuck(MigrationObstacle),
+}
+
+/// Like [`guest_migratability`], but what a person has chosen for the case comes first.
+///
+/// # Errors
+/// A required fact cannot be observed, or an interrupted replication has yet to be retried.
+pub(crate) fn migratability_in_case(
+    id: GuestId,
+    guest: &Guest,
+    case: Option<&Case>,
+    policy: &Policy,
+    is_reviewed: bool,
+    view: &DecisionView,
+) -> Result<Migratability, Wait> {
+    if let Some(case) = case.filter(|_| is_reviewed)
+        && let Some(chosen) = chosen_shutdown::find_chosen_shutdown(id, guest, case, view)?
+    {
+        return Ok(chosen);
+    }
+    guest_migratability(id, guest, policy, is_reviewed, view)
 }
 
 /// Decides how one guest leaves its node. `is_reviewed` means that an operator reads and approves the plan.
@@ -88,7 +110,7 @@ pub(crate) fn guest_migratability(
         node_bindings::migration_obstacle_while_running(targets.guest_needs(), detail, &guest.node, view)?
     {
         return Ok(match policy.respond.immovable {
-            // HA would treat a shutdown as the owner's request and keep the guest stopped.
+            // HA stops a guest by force if it does not shut down, so a person has to choose that for each guest.
             ImmovablePolicy::ShutDown if is_reviewed && !by_ha => Migratability::ShutDown(obstacle.why),
             _ => Migratability::Stuck(obstacle),
         });

@@ -28,6 +28,11 @@ pub(super) fn request_drain<'a>(
         let members = pitlane_model::text::words::format_list(cluster.nodes.keys());
         return Err(message!("{node} is not a member of the cluster; members are {members}"));
     }
+    let shut_down = request.ask.guests_to_shut_down();
+    if let Some(why) = cluster.describe_guests_not_on(shut_down, node) {
+        return Err(why.into());
+    }
+
     let asked =
         |reason: &str| CaseOrigin::Person { by: request.by.clone(), reason: reason.to_owned(), yes: is_preapproved };
     let opened = JournalEvent::Case(CaseEvent::PersonOpened {
@@ -43,7 +48,8 @@ pub(super) fn request_drain<'a>(
             CaseOrigin::Person { reason: first, .. } if reason.trim().is_empty() => asked(first),
             _ => asked(reason),
         };
-        return match context.case.phase {
+        let has_new_shutdowns = !shut_down.is_subset(&context.case.guest_choices.shut_down);
+        let reply = match context.case.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } => {
                 context.case.policy = policy_of_manual_drain(&context.case, view);
                 // A manual drain of a faulty node is an emergency and does not wait for customers.
@@ -73,6 +79,13 @@ pub(super) fn request_drain<'a>(
                 escalate_to_drain(context, &format!("{} needs the whole node", request.by));
                 Ok(Some(id))
             }
+            // The running drain gets a new plan. Its flags stay set meanwhile.
+            Phase::Draining { .. } if has_new_shutdowns && !context.case.belongs_to_round() => {
+                context.case.phase = preparing;
+                context.case.origin = origin;
+                context.record_event(CaseEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                Ok(Some(id))
+            }
             // A report has stopped the return halfway, and the operator wants the guests off the node again.
             Phase::GivingBack { .. } if context.case.conversation.hold().is_some() => {
                 let phase = prepare_new_drain(context, "the node is drained again").map_err(|wait| wait.message())?;
@@ -85,6 +98,10 @@ pub(super) fn request_drain<'a>(
             }
             _ => Err(message!("case {id} has {node} already; [pitlane show {id}] tells how far it is")),
         };
+        if reply.is_ok() {
+            context.case.guest_choices.shut_down.extend(shut_down);
+        }
+        return reply;
     }
     let policy = PolicyName::from(MANUAL_POLICY);
     if view.rules.find_policy(&policy).is_none() {
@@ -93,6 +110,7 @@ pub(super) fn request_drain<'a>(
     let id = CaseId(*next_case_id);
     *next_case_id += 1;
     let mut context = CaseContext::new(view, Case::new(id, node.clone(), policy, asked(reason), preparing, view.now));
+    context.case.guest_choices.shut_down.extend(shut_down);
     context.record_event(opened);
     contexts.push(context);
     Ok(Some(id))

@@ -44,9 +44,9 @@ pub(super) fn apply_request<'a>(
     let reply = match &request.ask {
         _ if let Err(why) = freshness => Err(why),
         _ if let Some(why) = refusal_message_if_expired(request, view.seen) => Err(why),
-        RequestKind::Drain { node, reason, yes } => dates::ensure_not_scheduled(find_case_of_node(node, contexts))
+        RequestKind::Drain { node, reason, yes, .. } => dates::ensure_not_scheduled(find_case_of_node(node, contexts))
             .and_then(|()| request_drain(request, node, reason, *yes, contexts, next_case_id, view)),
-        RequestKind::Schedule { node, reason, yes, at, lasts } => {
+        RequestKind::Schedule { node, reason, yes, at, lasts, shut_down } => {
             dates::validate_work_date(*at, *lasts, find_case_of_node(node, contexts), view).and_then(|date| {
                 // Rescheduled work keeps its reason.
                 let moved = find_case_of_node(node, contexts).is_some_and(|case| case.schedule.date.is_some() && !yes);
@@ -55,7 +55,7 @@ pub(super) fn apply_request<'a>(
                 {
                     withdraw_approval_of_old_date(context);
                 }
-                if !moved {
+                if !moved || !shut_down.is_empty() {
                     request_drain(request, node, reason, *yes, contexts, next_case_id, view)?;
                 }
                 Ok(find_context_of_node(node, contexts).map(|context| {

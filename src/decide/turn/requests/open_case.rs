@@ -42,10 +42,15 @@ pub(super) fn apply_request_to_case(
         RequestKind::Done { hands_off: false, .. } if let Some(hold) = context.case.conversation.hold() => {
             Err(message!("case {id} cannot be done before an operator lets the work go on: {hold}"))
         }
-        RequestKind::Done { note, hands_off, .. } => match &mut context.case.phase {
+        RequestKind::Done { leave_guests: true, .. } if context.case.is_reported_done() => {
+            context.case.guest_choices.left_by = Some(by);
+            Ok(())
+        }
+        RequestKind::Done { note, hands_off, leave_guests, .. } => match &mut context.case.phase {
             // A cancelled case takes only "hands off", and any other only "done".
             Phase::HandedOver { claim, cancelled, .. } if *hands_off == cancelled.is_some() => {
                 *claim = Some(DoneClaim { by: by.clone(), at, note: note.clone(), source: ClaimSource::Here });
+                context.case.guest_choices.left_by = leave_guests.then(|| by.clone());
                 let note = note.clone();
                 context.record_event(if *hands_off {
                     JournalEvent::Repair(RepairEvent::HandsOff { by })

@@ -9,7 +9,7 @@ mod moves;
 mod nodes;
 mod owed;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub use clusters::ClusterSummary;
 pub use history::{FailurePeriod, PartHistory};
@@ -24,7 +24,7 @@ use crate::assessment::ClusterAssessment;
 use crate::case::time_box::TimeBox;
 use crate::case::{Case, PhaseName};
 use crate::fault::{Fault, UnmappedAlert};
-use crate::ids::{CaseId, NodeName, RequestId};
+use crate::ids::{CaseId, GuestId, NodeName, RequestId};
 use crate::journal::JournalEntry;
 use crate::message::{Message, message};
 use crate::node_state::{CustomerObjection, NodeSituation};
@@ -57,11 +57,14 @@ pub struct VerdictWithPlan {
     /// alarm and a manual drain would differ.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub manual_drain: Option<Box<VerdictWithPlan>>,
+    /// If the verdict is no, and would be yes with some guests shut down instead of moved: all of these guests.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub clear_if_shut_down: BTreeSet<GuestId>,
 }
 
 impl VerdictWithPlan {
     pub fn new(verdict: Verdict, plan: Option<Plan>) -> Self {
-        Self { verdict, plan, in_place: None, effect: None, manual_drain: None }
+        Self { verdict, plan, in_place: None, effect: None, manual_drain: None, clear_if_shut_down: BTreeSet::new() }
     }
 
     /// The verdict and plan that apply to `pitlane drain`.

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use pitlane_model::api::views::{LastVerdict, VerdictOutcome, VerdictWithPlan};
 use pitlane_model::case::Case;
 use pitlane_model::message::Message;
-use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::text::words::{format_count, format_guest_ids, format_list};
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::verdict::Verdict;
@@ -101,6 +101,9 @@ impl NodePage<'_> {
         let warnings = verdict.planned_downtime().chain(verdict.warnings());
         html! {
             (render_blocking_reasons(base_path, verdict, last_turn, now))
+            @if !judged.clear_if_shut_down.is_empty() {
+                p { (self.node) " can be drained if you have " (format_guest_ids(&Vec::from_iter(judged.clear_if_shut_down.iter().copied()))) " shut down instead of moved." }
+            }
             @if verdict.is_clear() {
                 @if let Some(list) = plan::render_warning_list(self.node, warnings, judged.plan.as_ref(), last_turn, now) { (list) }
                 @if let Some(found) = &judged.plan { (plan::render_folded_plan(found, last_turn.observed.pve.first.last_value())) }
@@ -119,6 +122,9 @@ impl NodePage<'_> {
             (render_decision_form(&format!("{}/drain", self.base_path), &Case::facts_of_node(node, None), html! {
                 input type="hidden" name="node" value=(node);
                 label { "Why is it drained? " small.dim { "It becomes part of the work order." } input name="text" required maxlength="400"; }
+                details.fold { summary { "Shut guests down instead of moving them" }
+                    label { "Their IDs " small.dim { "They are started again when the node returns." } input name="shut_down" placeholder="101, 102" maxlength="400"; }
+                }
                 details.fold { summary { "At a later date" } (date::render_date_fields(false, self.now)) }
                 @if is_clear { button.btn.main.wide { "Ask for a plan to drain " (node) } }
                 @else { button.btn.wide { "Ask me when " (node) " can be drained" } }

@@ -5,6 +5,7 @@ mod advice;
 mod cancel_in_every_phase;
 mod cancel_other_work;
 mod dates;
+mod guest_choices;
 mod homelab;
 mod interruptions;
 mod ownership;

@@ -53,9 +53,26 @@ async fn a_plan_that_changes_during_the_question_is_asked_for_again() {
         drain.type_line("y").await;
         drain.wait_for("399").await;
         drain.answer(QUESTION, "n").await;
-        drain.wait_for_end().await.assert_ends(3, &["changed"]);
+        drain.wait_for_end().await.assert_ends(3, &["The plan has changed: guest 399 moves"]);
         lab.assert_no_case_is_open().await;
         assert_eq!(lab.count_actions(), 0);
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_yes_stands_if_no_guest_is_affected_more() {
+    check_rows([false, true], async |has_service| {
+        let lab = set_up_lab(has_service).await;
+        let mut drain = lab.start_at_terminal("drain pve3");
+        drain.wait_for(QUESTION).await;
+        lab.world().guests.remove(&GuestId(303));
+        assert!(!lab.run_ok("check pve3").await.out.contains("303"));
+
+        drain.type_line("y").await;
+        let drain = drain.wait_for_end().await;
+        drain.assert_ends(0, &["Safe to power off"]);
+        assert_eq!(drain.shown.matches(QUESTION).count(), 1, "{}", drain.shown);
     })
     .await;
 }

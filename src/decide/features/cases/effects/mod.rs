@@ -14,7 +14,7 @@ mod tests;
 mod unknown_tests;
 
 pub(super) use evacuate::{
-    check_ha_guests_still_fit, evacuate_guests, migrate_canary_and_make_room, record_guest_homes,
+    check_ha_guests_still_fit, evacuate_guests, migrate_canary_and_make_room, record_guest_homes, shut_down_ha_guests,
 };
 pub(super) use guest_health::restart::{
     restart_evacuated_guests, restart_guests_on_home_node, wait_until_down_guests_reported,
@@ -41,4 +41,5 @@ pub(crate) use return_home::failed_returns::try_accept_failed_returns;
 pub(super) use return_home::first_vm::send_first_vm_home;
 pub(super) use return_home::ha_failback::find_ha_guest_on_offline_node;
 pub(super) use return_home::home_storages::wait_for_ha_storages;
+pub(super) use return_home::left_guests::leave_guests_if_chosen;
 pub(super) use return_home::{return_guests, start_stopped_guests_at_home};

@@ -13,8 +13,8 @@ use super::presence::detect_node_death;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
     check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout, hold_silence, keep_node_in_ha_maintenance,
-    migrate_canary_and_make_room, record_guest_homes, restart_guests_on_home_node, track_migrations,
-    wait_until_down_guests_reported, warn_on_work_order,
+    migrate_canary_and_make_room, record_guest_homes, restart_guests_on_home_node, shut_down_ha_guests,
+    track_migrations, wait_until_down_guests_reported, warn_on_work_order,
 };
 use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
@@ -82,6 +82,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     }
     migrate_canary_and_make_room(context)?;
     check_ha_guests_still_fit(context)?;
+    shut_down_ha_guests(context)?;
     fail_over_mgr(context)?;
     keep_node_in_ha_maintenance(context)?;
     hold_noout(context)?;

@@ -20,6 +20,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::wait::{ApprovalWait, ClusterWait, DrainWait, HaWait, TargetWait, Wait};
 use replan::replan_lost_targets;
 use retarget::{carry_tries_into_new_plan, ensure_approved_targets_work, record_failed_target, retarget_failed_moves};
+pub(crate) use unmigrated_guests::shut_down_ha_guests;
 use unmigrated_guests::{shut_down_guest, track_guest_move_by_ha};
 
 use super::guest_health::failed_arrivals::ensure_no_arrival_failed;
@@ -34,7 +35,7 @@ use crate::features::preflight::ensure_ha_services_run;
 use crate::gate::{ensure_move_is_in_plan, guest_locked_wait};
 use crate::rules::drain_plan::{PriorPlan, TargetScope, is_reviewed_by_person, replan_drain};
 use crate::rules::emptiness::active_guests_on;
-use crate::rules::migratability::{Migratability, MigrationTargets, guest_migratability};
+use crate::rules::migratability::{Migratability, MigrationTargets, migratability_in_case};
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
 use crate::rules::targets::find_faulty_targets;
 
@@ -270,7 +271,7 @@ fn evacuate_guest(
         return Err(on_node);
     }
     let home = progress.home_node(id).clone();
-    match guest_migratability(id, guest, policy, agreed, context.view)? {
+    match migratability_in_case(id, guest, Some(&context.case), policy, agreed, context.view)? {
         Migratability::Stays(_) => Ok(()),
         Migratability::Stuck(refusal) => Err(refusal.into_wait(id)),
         // The approved shutdowns were handled above, so nobody has approved this one.

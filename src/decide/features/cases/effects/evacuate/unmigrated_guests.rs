@@ -1,7 +1,8 @@
-//! Guests that pitlane does not migrate itself: HA's guests are watched, and guests that cannot move are shut down.
+//! Guests that pitlane does not migrate itself: HA's guests are watched, and those of the plan's shutdowns are shut down.
 
 use std::time::Duration;
 
+use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::DrainEvent;
 use pitlane_model::observed::{Guest, PowerState};
@@ -12,9 +13,11 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{DrainWait, GuestWait, HaWait, Wait, retry_command_with_case_placeholder};
 
+use super::most_important_wait;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::owner_stops::last_shutdown_error;
 use crate::features::cases::effects::moves::guest::{record_guest_debt, set_guest_location};
+use crate::rules::ha::is_moved_by_ha;
 use crate::rules::migration_tasks::migration_tasks;
 use crate::view::Reading;
 
@@ -61,7 +64,28 @@ pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, hom
     stuck.then_some(HaWait::HaStuck { guest: id, why }.into())
 }
 
-/// Shuts down a guest that cannot move and that the plan allows to stop.
+/// Shuts down the HA guests that the plan allows to stop. This comes before HA maintenance, in which HA would move them.
+///
+/// # Errors
+/// One of them runs, or HA would start it again.
+pub(crate) fn shut_down_ha_guests(context: &mut CaseContext) -> Result<(), Wait> {
+    let Phase::Draining { clearance, .. } = &context.case.phase else { return Ok(()) };
+    let plan = clearance.plan().clone();
+    let view = context.view;
+    let guests = view.cluster()?.guests_on(&plan.node).filter(|(id, guest)| guest.ha && plan.stops.contains_key(id));
+
+    let mut waits = Vec::new();
+    for (id, guest) in guests {
+        if let Err(wait) = shut_down_guest(context, &plan, *id, guest) {
+            waits.push(wait);
+        } else if is_moved_by_ha(*id, view.ha_status()?, view.ha_rules()?) {
+            waits.push(DrainWait::GuestsStillOnNode { guests: vec![*id] }.into());
+        }
+    }
+    most_important_wait(waits)
+}
+
+/// Shuts down a guest that the plan allows to stop.
 pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestId, guest: &Guest) -> Result<(), Wait> {
     let detail = context.view.guest_detail(id)?;
     let power = detail.live.as_ref().map_or(guest.power, |live| live.power);

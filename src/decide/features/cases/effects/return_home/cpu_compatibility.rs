@@ -15,7 +15,7 @@ use pitlane_model::wait::{AccessWait, HaWait, ReadingSource, Wait, WorkWait};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::moves::first_home::original_home;
 use crate::features::cases::effects::moves::guest::HOME_NODE_TIMEOUT;
-use crate::rules::ha::{is_failback_disabled, is_waiting_for_recovery_node};
+use crate::rules::ha::{is_failback_disabled, is_waiting_for_recovery_node, would_ha_return_guest_to};
 use crate::rules::placement::host_processor::{
     describe_cpu_features, is_host_cpu_passed_through, missing_cpu_features,
 };
@@ -33,12 +33,25 @@ pub(crate) fn record_return_conditions(context: &mut CaseContext, id: GuestId) {
             debt.no_failback = debt.ha && is_failback_disabled(id, rules);
         }
     }
+    record_whether_ha_rules_hold_guest(context, id);
     if context.view.guest_detail(id).is_known_and("the return reads the processor type again", |detail| {
         is_host_cpu_passed_through(&detail.requirements)
     }) && let Some(debt) = context.case.owed.guests.get_mut(&id)
     {
         // `native` means `cpu: host`.
         debt.native = true;
+    }
+}
+
+fn record_whether_ha_rules_hold_guest(context: &mut CaseContext, id: GuestId) {
+    let owed = &mut context.case.owed;
+    let Some(debt) = owed.guests.get(&id).filter(|debt| debt.ha) else { return };
+    // If unknown, what is recorded stays.
+    let (Ok(ha), Ok(rules)) = (context.view.ha_status(), context.view.ha_rules()) else { return };
+    if would_ha_return_guest_to(id, &debt.home, ha, rules) {
+        owed.held_by_ha_rules.remove(&id);
+    } else {
+        owed.held_by_ha_rules.insert(id);
     }
 }
 

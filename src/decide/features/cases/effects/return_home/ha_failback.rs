@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::ReturnEvent;
-use pitlane_model::observed::{Guest, HA_WORKER_SERVICE, HaNodeState};
+use pitlane_model::observed::{Guest, HA_WORKER_SERVICE, HaNodeState, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation, NodeRecheck};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::step_key::StepKey;
@@ -20,7 +20,11 @@ use super::cpu_compatibility::why_home_node_is_incompatible;
 use super::failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, try_start_return_migration};
 use super::failed_returns::why_requests_keep_failing;
 use super::home_storages::wait_for_storages;
-use super::starts::{is_being_sent_home, must_wait_for_first_of_kind, must_wait_for_first_vm};
+use super::left_guests::why_guests_are_left;
+use super::starts::{
+    is_being_sent_home, is_stopped_in_ha_by_case, must_wait_for_first_of_kind, must_wait_for_first_vm,
+    start_guest_through_ha,
+};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::ensure_no_arrival_failed;
 use crate::features::cases::effects::guest_health::resume_if_frozen;
@@ -93,6 +97,10 @@ pub(super) fn return_ha_guest(
         give_up_return(context, id, debt, &guest.node, MANUAL_MAINTENANCE);
         return Ok(());
     }
+    // HA has recovered the stopped guest on another node, or a person has moved it there.
+    if debt.was == PowerState::Running && is_stopped_in_ha_by_case(context, id, guest)? {
+        return start_guest_through_ha(context, id, guest, debt);
+    }
     // HA reports a frozen guest as started, and would leave it frozen.
     resume_if_frozen(context, id, guest)?;
     let service = ha.services.get(&id);
@@ -140,6 +148,10 @@ pub(super) fn return_ha_guest(
         TWO_HA_CYCLES
     };
     if moving_now || !is_unlocked(guest) || age_at(now, since) < patience || is_home_being_rechecked(context, debt) {
+        return Ok(());
+    }
+    if let Some(why) = why_guests_are_left(context) {
+        leave_guest_on_node(context, id, debt, &guest.node, &why);
         return Ok(());
     }
     // One request moves all partners.

@@ -8,6 +8,7 @@ pub(super) mod failed_returns;
 pub(super) mod first_vm;
 pub(super) mod ha_failback;
 pub(super) mod home_storages;
+pub(super) mod left_guests;
 mod starts;
 
 use std::collections::BTreeSet;
@@ -134,7 +135,9 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
 /// node is not read again, so its tasks are judged first.
 fn record_new_node(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
     record_owner_stop_on_previous_node(context, id, guest, debt)?;
-    set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
+    if !left_guests::try_leave_guest_moved_by_person(context, id, guest, debt)? {
+        set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
+    }
     Ok(())
 }
 
@@ -232,6 +235,9 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
     }
     let detail = context.view.guest_detail(id)?;
     ensure_guest_is_not_hung(context, id, guest)?;
+    if debt.was == PowerState::Running && starts::is_stopped_in_ha_by_case(context, id, guest)? {
+        return starts::start_guest_through_ha(context, id, guest, debt);
+    }
     let power = detail.live.as_ref().map_or(guest.power, |live| live.power);
     if power == PowerState::Running && may_be_shutting_down(context, id) {
         return Ok(());
@@ -273,8 +279,11 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
 /// again.
 fn may_be_shutting_down(context: &CaseContext, id: GuestId) -> bool {
     let last = context.last_attempt(&StepKey::Shutdown(id));
+    // pitlane starts only a guest that it has seen stopped.
+    let started_at = context.last_attempt(&StepKey::Start(id)).map(|attempt| attempt.at);
     last.is_some_and(|attempt| {
         is_within_last(context.view.now, attempt.at, SHUTDOWN_MAX)
+            && started_at.is_none_or(|at| at < attempt.at)
             && !was_shut_down_and_started_since(context, id, attempt.at)
     })
 }

@@ -2,20 +2,21 @@
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::ReturnEvent;
-use pitlane_model::observed::{Guest, GuestKind, PowerState};
+use pitlane_model::observed::{Guest, GuestKind, HaNodeState, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::is_within_last;
 use pitlane_model::wait::{DrainWait, Wait};
 
-use super::failback_plan::FailbackProgress;
+use super::failback_plan::{FailbackProgress, MANUAL_MAINTENANCE};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::restart::{
     START_SETTLE_TIME, may_move_back, try_move_back, try_request_guest_start,
 };
 use crate::features::cases::effects::moves::guest::{give_up_return, set_guest_location};
 use crate::features::cases::effects::moves::move_retries::failed_moves;
+use crate::rules::ha::commands_to_clear_ha_error;
 
 const DOES_NOT_START: &str = "it does not start; read its task log";
 
@@ -58,6 +59,35 @@ pub(super) fn start_returned_guest(
         set_guest_location(context, id, GuestLocation::Returning { from: from.clone(), since: now });
     }
     context.ensure_not_refused(&key)
+}
+
+/// Whether HA keeps the guest stopped because this case has shut it down. HA then starts it only on request.
+pub(super) fn is_stopped_in_ha_by_case(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<bool, Wait> {
+    if !guest.ha || context.last_attempt(&StepKey::Shutdown(id)).is_none() {
+        return Ok(false);
+    }
+    let resource = context.view.ha_rules()?.resources.get(&id);
+    let is_in_error = commands_to_clear_ha_error(id, guest.kind, context.view.ha_status()?).is_some();
+    Ok(resource.is_some_and(|resource| resource.requested == "stopped") && !is_in_error)
+}
+
+/// Asks HA to start a guest that this case has shut down, once HA would not move it off its node.
+pub(super) fn start_guest_through_ha(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<(), Wait> {
+    let ha = context.view.ha_status()?;
+    if context.case.owed.maintenance.is_none() && ha.is_maintenance_requested(&guest.node) {
+        give_up_return(context, id, debt, &guest.node, &format!("it is not started, because {MANUAL_MAINTENANCE}"));
+        return Ok(());
+    }
+
+    let is_node_open = ha.nodes.get(&guest.node).is_some_and(|node| node.state == HaNodeState::Online);
+    // A guest that still runs is being shut down, and a start would do nothing.
+    let is_off = context.view.guest_detail(id)?.current_power(guest.power) == PowerState::Stopped;
+    if is_node_open && is_off { start_returned_guest(context, id, guest, debt) } else { Ok(()) }
 }
 
 /// A recovery that brings the guest home starts it itself, after it has adjusted the configuration.
