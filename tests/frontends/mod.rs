@@ -47,7 +47,7 @@ pub fn interactive_command() -> std::process::Command {
     std::process::Command::new(assert_cmd::cargo::cargo_bin("pitlane"))
 }
 
-/// A command that runs pitlane in `dir`, without this machine's `PITLANE_*` settings.
+/// A command that runs pitlane in `dir`, without this machine's `PITLANE_*` settings and the token in the user's home.
 pub fn isolated_command(dir: &Path) -> Command {
     let mut command = Command::cargo_bin("pitlane").expect("the program is built");
     for name in
@@ -55,6 +55,7 @@ pub fn isolated_command(dir: &Path) -> Command {
     {
         command.env_remove(name);
     }
+    command.env("HOME", dir);
     // Text output depends on the zone and the width.
     command.env("TZ", "UTC").env_remove("COLUMNS");
     // Longer than a command's own timeout, so that the command itself reports what it was waiting for.
