@@ -80,6 +80,7 @@ impl StoryRunner {
             ask: kind,
             revision: self.old_page.take_revision_if_sent(),
         };
+        self.ports.lock_cluster().safety.may_shut_down.extend(request.ask.guests_to_shut_down());
         self.store.submit_request(&request).await.map_err(|why| why.to_string())
     }
 

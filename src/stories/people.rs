@@ -138,6 +138,7 @@ impl StoryRunner {
             RequestKind::Resume => self.ports.lock_cluster().kill_switch = false,
             _ => {}
         }
+        self.ports.lock_cluster().safety.may_shut_down.extend(request.ask.guests_to_shut_down());
         self.store.submit_request(&request).await.map_err(|t| t.to_string())
     }
 

@@ -61,7 +61,6 @@ impl StoryRunner {
         }
         let has_two_person_rule = self.rules.policies.iter().all(|policy| policy.respond.second_person);
         for request in &state.requests {
-            self.ports.lock_cluster().safety.may_shut_down.extend(request.ask.guests_to_shut_down());
             if let RequestKind::Recovery(RecoveryRequest::Begin { node, .. } | RecoveryRequest::Approve { node, .. }) =
                 &request.ask
             {

@@ -43,14 +43,15 @@ fn render_requests(code: &str) -> String {
     let (_, function) = code.split_once("pub fn required_for(").expect("requests have rights");
     let (body, _) = function.split_once("\n    }\n").expect("the function ends");
     let arm = compile(r"(?s)(.*?)=> Self::(\w+),");
-    let request = compile(r"RequestKind::(\w+)(?:\(\w+::(\w+))?");
+    let request = compile(r"RequestKind::(\w+)(?:\(\w+::(\w+)| \{ (\w+): true)?");
     let mut rows = BTreeSet::new();
     for groups in arm.captures_iter(body) {
         let role = lowest_role(&groups[2]);
         for names in request.captures_iter(&groups[1]) {
             let verb = names.get(2).map(|verb| format!(" {}", verb.as_str())).unwrap_or_default();
             let ask = format!("{}{verb}", &names[1]).to_lowercase();
-            rows.insert(format!("| `{ask}` | {role} |\n"));
+            let option = names.get(3).map(|field| format!(" with `{}`", field.as_str())).unwrap_or_default();
+            rows.insert(format!("| `{ask}`{option} | {role} |\n"));
         }
     }
     rows.into_iter().collect()

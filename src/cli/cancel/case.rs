@@ -219,6 +219,10 @@ fn describe_undoing(case: &Case) -> Message {
         }
         None => message!("To cancel case {} of {node}, pitlane {}.", case.id, format_list(steps)),
     };
+    let going_down = list_guests(case, |at| matches!(at, GuestLocation::Leaving { to: None, .. }));
+    if !going_down.is_empty() {
+        text.push(format!(" The shutdown of {} has begun, and cannot be called off.", format_guest_ids(&going_down)));
+    }
     if case.active_helper_work().is_some() {
         text.push(" An installation or reboot that has begun is finished first.");
     }

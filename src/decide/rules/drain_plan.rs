@@ -1,6 +1,5 @@
 //! The plan for one node: the one that is shown, approved and carried out.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::{Case, CaseOrigin, Worker};
@@ -14,9 +13,11 @@ use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, HaWait, ReadingSource, TargetWait, Wait};
 
 use crate::rules::capacity::processor_load::overload_warning;
-use crate::rules::ha::{HaForecast, candidate_nodes, forecast_ha_moves};
+use crate::rules::ha::{HaForecast, candidate_nodes};
 use crate::rules::ha_targets::find_unfit_ha_target;
-use crate::rules::migratability::{Migratability, MigrationTargets, migratability_in_case};
+use crate::rules::migratability::{
+    Migratability, MigrationTargets, forecast_ha_moves_after_shutdowns, migratability_in_case,
+};
 use crate::rules::own_guest::move_guest_running_pitlane_first;
 use crate::rules::pending_moves::targets_planned_by_other_cases;
 use crate::rules::planner_input::{GuestDeparture, PlacedMove, PlacementRequest, place_guests};
@@ -237,19 +238,6 @@ fn build_plan(
         guests_to_read,
         warnings,
     })
-}
-
-/// The guests that a person has chosen are shut down before maintenance begins, so HA moves only the others.
-fn forecast_ha_moves_after_shutdowns(
-    node: &NodeName,
-    case: Option<&Case>,
-    view: &DecisionView,
-) -> Result<Option<HaForecast>, Wait> {
-    let mut ha = Cow::Borrowed(view.ha_status()?);
-    for guest in case.iter().flat_map(|case| &case.guest_choices.shut_down) {
-        ha.to_mut().services.remove(guest);
-    }
-    Ok(forecast_ha_moves(node, view.cluster()?, &ha, view.ha_rules()?))
 }
 
 /// Adds the case's finished moves and the prior plan's targets to the request.

@@ -14,6 +14,7 @@ mod targets;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use chosen_shutdown::forecast_ha_moves_after_shutdowns;
 pub(crate) use failback::failback_method;
 use pitlane_model::case::Case;
 use pitlane_model::ids::GuestId;
