@@ -263,21 +263,13 @@ impl CephVerdictFixture {
         run_lab_checked(&self.ceph, "kill-host", &["3"]);
         let dead = |v: &Value| v["checks"]["OSD_HOST_DOWN"].is_object();
         self.wait_for_ceph_output("the dead host", &["health"], dead).await;
-        let muted = async || {
-            let health = self.ceph_admin(&["health"]);
-            let codes = health["checks"].as_object().cloned().unwrap_or_default();
-            for (code, _) in codes.iter().filter(|(_, check)| check["muted"] != true) {
-                self.mute_health_code(code);
-            }
-            health["status"].clone()
-        };
-        self.site.wait_until("HEALTH_OK, by muting", LONG_TIMEOUT, muted, |status| status == "HEALTH_OK").await;
+        self.wait_until_healthy_by_muting().await;
         let ceph = self.ceph_admin(&["osd", "ok-to-stop", "4", "5"]);
         assert_eq!((&ceph["ok_to_stop"], &ceph["num_ok_pgs"]), (&json!(true), &json!(0)), "{ceph}");
 
         let empty = Wait::Ceph(CephWait::NoPgsCounted { host: HostName::from("pve3") });
         let predicate = |v: &Verdict| reasons_of_check(v, CheckName::OkToStop).contains(&empty);
-        let verdict = self.wait_for_verdict("pve3", "a yes about nothing is none", predicate).await;
+        let verdict = self.wait_for_verdict_while_healthy("pve3", "a yes about nothing is none", predicate).await;
         assert_eq!(down_osds_in_verdict(&verdict), [4, 5].map(OsdId), "{verdict:?}");
         let said = describe_reasons(&verdict);
         assert!(said.contains("Ceph's ok-to-stop passed for pve3 but counted no placement group"), "{said}");
@@ -287,8 +279,38 @@ impl CephVerdictFixture {
         // Another node may not leave either, because the monitors would lose their majority.
         let alone = Wait::Ceph(CephWait::MonQuorumAtRisk { left: 1, monitors: 3 });
         let predicate = |v: &Verdict| reasons_of_check(v, CheckName::CephHealth).contains(&alone);
-        assert!(!self.wait_for_verdict("pve1", "the monitors' majority", predicate).await.is_clear());
-        assert_eq!(self.ceph_admin(&["health"])["status"], "HEALTH_OK", "all the while");
+        assert!(!self.wait_for_verdict_while_healthy("pve1", "the monitors' majority", predicate).await.is_clear());
+    }
+
+    /// Returns a verdict that was given while Ceph said HEALTH_OK. A dead host goes on raising new codes for a minute or
+    /// more, so the verdict is requested again if one has appeared meanwhile.
+    async fn wait_for_verdict_while_healthy(
+        &self,
+        node: &str,
+        what: &str,
+        predicate: impl Fn(&Verdict) -> bool,
+    ) -> Verdict {
+        let ask = async || {
+            self.wait_until_healthy_by_muting().await;
+            let verdict = self.wait_for_verdict(node, what, &predicate).await;
+            (verdict, self.ceph_admin(&["health"]))
+        };
+        let (verdict, _) =
+            self.site.wait_until(what, LONG_TIMEOUT, ask, |(_, health)| health["status"] == "HEALTH_OK").await;
+        verdict
+    }
+
+    async fn wait_until_healthy_by_muting(&self) {
+        let mute_all = async || {
+            let health = self.ceph_admin(&["health"]);
+            let codes = health["checks"].as_object().cloned().unwrap_or_default();
+            for (code, _) in codes.iter().filter(|(_, check)| check["muted"] != true) {
+                println!("muting {code}");
+                self.mute_health_code(code);
+            }
+            health["status"].clone()
+        };
+        self.site.wait_until("HEALTH_OK, by muting", LONG_TIMEOUT, mute_all, |status| status == "HEALTH_OK").await;
     }
 
     /// The previous check left one host dead. Killing a second one costs the monitors their quorum.
