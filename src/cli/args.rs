@@ -181,13 +181,16 @@ pub enum CliCommand {
     ///
     /// A case is the record of one maintenance of one node. At most 1000 are listed.
     Cases,
-    /// Show one maintenance: its state and its log.
+    /// Show how one maintenance stands.
     ///
-    /// At most 1000 lines of the log are shown.
+    /// It ends with whether the node is safe to power off, and the next command. A pipe or a file also gets the log.
     Show {
         /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// Also show what has happened, at most 1000 lines.
+        #[arg(long)]
+        log: bool,
     },
     /// Print a report on a case or a period, in Markdown.
     ///

@@ -12,7 +12,7 @@ use super::case_ref::CaseRef;
 use super::client::ServiceClient;
 use super::command_loop::{LookAt, WithoutService};
 use super::exit::{CliError, CliExit, CliResult};
-use super::{Printer, cancel, cases, check, done, drain, nodes, plan, request, status};
+use super::{Printer, cancel, cases, check, done, drain, nodes, plan, request, show, status};
 
 /// How the command begins if no service runs; `None` if it is not one of these commands, or needs the service.
 pub(crate) fn find_way_without_service(command: &CliCommand) -> Option<WithoutService> {
@@ -54,7 +54,7 @@ pub(crate) async fn run_case_command(client: &ServiceClient, command: &CliComman
         CliCommand::Check { node, all, .. } => check::run_check(client, node.as_deref(), *all, printer).await,
         CliCommand::Plan { node } => plan::show_plan(client, node, printer).await,
         CliCommand::Cases => cases::list_cases(client, printer).await,
-        CliCommand::Show { case } => cases::show_case(client, case, printer).await,
+        CliCommand::Show { case, log } => show::show_case(client, case, *log, printer).await,
         CliCommand::Report { case: Some(case), post_mortem, .. } => {
             print_case_report(client, case, *post_mortem, printer).await
         }

@@ -1,37 +1,49 @@
 //! `pitlane check`: whether one node, or each node, may leave now. The verdict comes from the service or is computed in
 //! this process.
 
-use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::api::views::{ServiceStatus, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::{JoinMessages, Message, message};
 use pitlane_model::node_state::{NodeCondition, NodeSituation};
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::Verdict;
 
+use super::case_runner::describe_how_other_cases_go_on;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
+use super::plan_text::PlanWarnings;
 use super::screen::{format_cell, plain_table, render_table};
 use super::{GlobalArgs, LocalBackend, Printer, node_state, plan, request, verdict};
 
 /// Checks `node`, or else every member. `all` prints every check with its reading.
 pub(crate) async fn run_check(client: &ServiceClient, node: Option<&str>, all: bool, printer: Printer) -> CliResult {
     let node = node.map(super::parse_node_name).transpose()?;
-    let (verdicts, situations) = fetch_verdicts(client, node.as_ref()).await?;
+    let status = client.fetch_status().await?;
+    let verdicts = fetch_verdicts(client, &status, node.as_ref()).await?;
+    // No node's state is known while the service cannot read the cluster.
+    let situations = if status.members.is_empty() { &[] } else { status.nodes.as_slice() };
     let (Some(node), [one]) = (&node, verdicts.as_slice()) else {
-        return Ok(print_verdict_table(&verdicts, &situations, &[], printer));
+        return Ok(print_verdict_table(&verdicts, situations, &[], printer));
     };
     let situation = situations.iter().find(|situation| &situation.node == node);
     let is_in_service = situation.is_none_or(|it| it.condition != NodeCondition::Out && it.failure.is_none());
     let case = if printer.json { None } else { node_state::fetch_open_case(client, node).await };
     let has_plan_to_show = is_in_service
         && (one.verdict.is_clear() || case.as_ref().is_some_and(|view| view.case.approvable_plan().is_some()));
+    let other_cases = if printer.json || one.verdict.is_clear() {
+        Message::new()
+    } else {
+        describe_how_other_cases_go_on(client, &status, node).await
+    };
     printer.print_prose(one, || {
         let checks = format_checks(&one.verdict, all, &[]);
         if has_plan_to_show {
-            message!("{checks}\n{}", plan::format_plan_and_next_command(one, case.as_ref()))
+            // A NO does not list its warnings.
+            let warnings = if one.verdict.is_clear() { PlanWarnings::LeftToVerdict } else { PlanWarnings::Listed };
+            message!("{checks}\n{}", plan::format_plan_and_next_command(one, case.as_ref(), warnings))
         } else {
             let offer = plan::offer_drain_with_shutdowns(one.for_manual_drain(), &[]).unwrap_or_default();
-            add_node_state(&one.verdict, checks, situation) + offer
+            add_node_state(&one.verdict, checks, situation) + offer + other_cases
         }
     });
     if !one.verdict.is_clear() && one.for_manual_drain().verdict.is_clear() {
@@ -152,16 +164,14 @@ pub(crate) fn missing_setup_hint(global: &GlobalArgs) -> Option<Message> {
     }
 }
 
-/// The verdicts, and the state of every node; no state is known while the service cannot read the cluster.
 async fn fetch_verdicts(
     client: &ServiceClient,
+    status: &ServiceStatus,
     node: Option<&NodeName>,
-) -> Result<(Vec<VerdictWithPlan>, Vec<NodeSituation>), CliError> {
-    let status = client.fetch_status().await?;
-    let situations = if status.members.is_empty() { Vec::new() } else { status.nodes };
-    let nodes = node.map_or(status.members, |node| vec![node.clone()]);
+) -> Result<Vec<VerdictWithPlan>, CliError> {
+    let nodes = node.map_or(status.members.as_slice(), std::slice::from_ref);
     let mut all = Vec::new();
-    for node in &nodes {
+    for node in nodes {
         all.push(client.get_json(&format!("/api/v1/nodes/{node}/verdict")).await?);
     }
     if all.is_empty() {
@@ -170,7 +180,7 @@ async fn fetch_verdicts(
             message!("pitlane cannot see the cluster; `[pitlane status]` says why"),
         ));
     }
-    Ok((all, situations))
+    Ok(all)
 }
 
 /// A longer reason is printed only for the first node that has it.

@@ -19,6 +19,9 @@ pub trait CommandLoop: Send + Sync {
     /// Whether a service has claimed the store. It may not answer yet.
     fn has_service_claim(&self) -> bool;
 
+    /// The process ID of another command that advances the node's case.
+    fn find_other_command_on(&self, node: &NodeName) -> Option<u32>;
+
     /// Whether a service has ever used the store, so that its absence is a failure.
     fn is_service_expected(&self) -> bool;
 

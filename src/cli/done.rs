@@ -18,14 +18,16 @@ pub(crate) async fn run_done(client: &ServiceClient, args: &DoneArgs, printer: P
     let id = case.resolve_open_case(client).await?;
     let done =
         |case| RequestKind::Done { case, note: note.clone(), hands_off: *hands_off, leave_guests: *leave_guests };
-    if *leave_guests && let Some(by_ha) = client.fetch_case(id).await?.case.describe_guests_that_ha_returns() {
+    let case = client.fetch_case(id).await?.case;
+    if *leave_guests && let Some(by_ha) = case.describe_guests_that_ha_returns() {
         printer.print_hint(by_ha);
     }
 
-    if client.has_service() && !printer.is_interactive() {
+    let only_follows = wait.wait && is_work_over(&case);
+    if client.has_service() && !printer.is_interactive() && !only_follows {
         return submit_request_for_open_case(client, &CaseRef::Case(id), done, Some(wait), printer).await;
     }
-    let case = client.fetch_case(id).await?.case;
+
     let has_new_choice = *leave_guests && case.guest_choices.left_by.is_none();
     if !is_work_over(&case) || has_new_choice {
         submit_and_await_acceptance(client, &done(id), None).await?;

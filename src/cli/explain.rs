@@ -16,7 +16,8 @@ use pitlane_model::step::{Step, StepAction};
 use serde_json::json;
 
 use super::exit::{CliError, CliExit, CliResult};
-use super::{Printer, input, text, verdict};
+use super::plan_text::{self, PlanWarnings};
+use super::{Printer, input, verdict};
 
 pub(crate) fn run_explain_command(recorded_turn_file: &Path, node: Option<&str>, printer: Printer) -> CliResult {
     let want = "it must be {\"state\": …, \"observed\": …, \"rules\": …}, as GET /api/v1/observed gives it";
@@ -51,7 +52,7 @@ fn render_decision(recorded: &RecordedTurn, decision: &TurnDecision, verdicts: &
     for one in verdicts {
         out.push(verdict::format_full_verdict(&one.verdict));
         if one.plan.as_ref().is_some_and(|plan: &Plan| !plan.moves.is_empty() || !plan.ha.is_empty()) {
-            out.push(text::format_plan(one));
+            out.push(plan_text::format_plan(one, PlanWarnings::Listed));
         }
     }
     for case in &decision.cases {

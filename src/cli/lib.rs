@@ -13,6 +13,7 @@ mod calls;
 mod cancel;
 mod case_commands;
 mod case_ref;
+mod case_runner;
 mod cases;
 mod check;
 mod client;
@@ -45,6 +46,7 @@ mod outcome;
 mod owed;
 mod patches;
 mod plan;
+mod plan_text;
 mod planner;
 mod policy_test;
 mod precedents;
@@ -57,6 +59,7 @@ mod rounds;
 mod schedule;
 mod screen;
 mod sessions;
+mod show;
 mod status;
 mod status_page;
 mod suggested_commands;
@@ -69,6 +72,15 @@ mod verdict;
 mod webhook_alerts;
 mod work_ref;
 mod wrapping;
+
+/// The lines that `drain` and `done` print at a terminal, for the demo.
+pub mod terminal_lines {
+    pub use crate::case_runner::CaseRunner;
+    pub use crate::drain::format_drain_preview;
+    pub use crate::follow::{describe_soak, format_progress_line};
+    pub use crate::next_steps::describe_case_and_next_steps;
+    pub use crate::screen::fit_to_terminal;
+}
 
 use std::io::Write as _;
 use std::path::PathBuf;

@@ -3,39 +3,39 @@
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
 use pitlane_model::ids::GuestId;
+use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::node_state::OperatorNeed;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::rounds::warn_of_guests_on_node;
 use pitlane_model::text::sanitize::join_into_one_line;
-use pitlane_model::text::words::{capitalize_first, format_guest_ids};
+use pitlane_model::text::words::{capitalize_first, format_count, format_guest_ids};
 use pitlane_model::wait::{ApprovalWait, DrainWait, RepairWait, Wait};
 
+use super::case_runner::CaseRunner;
 use super::node_state;
-use super::systemd_unit::instructions_for_starting_service;
 use super::text::format_age;
 
 /// What is true of the case now, and what to do next.
-pub(crate) fn describe_case_and_next_steps(view: &CaseView, has_service: bool) -> Message {
+pub fn describe_case_and_next_steps(view: &CaseView, runner: CaseRunner) -> Message {
     let case = &view.case;
-    let mut out = message!("Case {}: {}.\n", case.id, join_into_one_line(&describe_phase(view)));
-    // The next command says the same as these two waits.
-    let wait = find_wait_worth_telling(case)
-        .filter(|wait| !matches!(wait, Wait::Repair(RepairWait::Technician | RepairWait::HandsOffPending)));
-    out.extend(wait.filter(|_| case.is_open()).map(format_wait));
+    let id = case.id;
+    let mut out = message!("Case {id}: {}.\n", describe_phase(view));
+    out.extend(find_wait_worth_telling(case).map(format_wait));
     out.push(format_failed_moves(case));
     if matches!(case.phase, Phase::HandedOver { claim: None, .. }) && case.active_helper_work().is_none() {
         out.push(format_clearance(view));
     }
-    let id = case.id;
+
     let mut commands = format_next_commands(view);
-    if !has_service {
-        commands.extend(format_command_to_go_on(case));
-    }
+    commands.extend(runner.describe_how_case_goes_on(case));
     out + match &case.phase {
-        Phase::Closed { .. } => message!("Its report: [pitlane report {id}]\n"),
-        Phase::HandedOver { claim: None, .. } if !has_service => {
-            message!("No service is watching it; to ask again: [pitlane show {}]\n{commands}", case.node)
+        Phase::Closed { .. } => format_report_hint(view),
+        Phase::HandedOver { claim: None, .. } if runner != CaseRunner::Service => {
+            message!(
+                "No service watches it, so ask again before you switch it off: [pitlane show {}]\n{commands}",
+                case.node
+            )
         }
         _ if !commands.is_empty() => commands,
         _ if case.wait.as_ref().is_some_and(Wait::is_open_ended) => message!("Follow it: [pitlane show {id}]\n"),
@@ -43,32 +43,19 @@ pub(crate) fn describe_case_and_next_steps(view: &CaseView, has_service: bool) -
     }
 }
 
-/// Without a service, the command that lets the case go on. `None` if the case waits for a person anyway.
-pub(crate) fn format_command_to_go_on(case: &Case) -> Option<Message> {
-    let is_cancelled = case.pending_cancellation().is_some();
-    let verb = match &case.phase {
-        Phase::Closed { .. } | Phase::HandedOver { claim: None, .. } => return None,
-        Phase::Stranded { .. } => {
-            let node = &case.node;
-            return Some(message!(
-                "No service has followed this since. If {node} is back, go on with [pitlane drain {node}], or take the \
-                 drain back with [pitlane cancel {node}]\n"
-            ));
+/// The last lines about a closed case.
+pub(crate) fn format_report_hint(view: &CaseView) -> Message {
+    let id = view.case.id;
+    let staying = view.story.iter().find_map(|line| match line.note.what {
+        JournalEvent::Case(CaseEvent::Closed { stay: stay @ 1.., .. }) => Some(stay),
+        _ => None,
+    });
+    match staying {
+        Some(count) => {
+            message!("{} not moved back; the report says why: [pitlane report {id}]\n", format_count(count, "guest"))
         }
-        Phase::GivingBack { why: CaseEnding::Aborted { .. } | CaseEnding::Retired { .. }, .. } => "cancel",
-        Phase::HandedOver { .. } | Phase::Proving { .. } if is_cancelled => "cancel",
-        Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::GivingBack { .. } => "done",
-        _ if case.needs_approval() && !case.belongs_to_round() => return None,
-        _ if case.belongs_to_round() || case.schedule.pending_date().is_some() => {
-            let start = instructions_for_starting_service();
-            return Some(message!(
-                "It goes on only with the service: {start}\nTo take it back: [pitlane cancel {}]\n",
-                case.node
-            ));
-        }
-        Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } => "drain",
-    };
-    Some(message!("No service runs, so it goes on only with: [pitlane {verb} {}]\n", case.node))
+        None => message!("Its report: [pitlane report {id}]\n"),
+    }
 }
 
 /// The names of the flags that a drain sets.
@@ -77,10 +64,16 @@ pub(crate) fn list_flags(has_noout: bool, has_maintenance: bool) -> Vec<&'static
     flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, name)| name).collect()
 }
 
-/// Writing the work order ends with the next turn, which without a service is that of the next command. If it fails, the
-/// case has another wait.
+/// The next command says the same as a wait for the work. Writing the work order ends with the next turn; if it fails,
+/// the case has another wait.
 pub(crate) fn find_wait_worth_telling(case: &Case) -> Option<&Wait> {
-    case.wait.as_ref().filter(|wait| !matches!(wait, Wait::Repair(RepairWait::WorkOrderPending)))
+    let is_needless = |wait: &Wait| {
+        matches!(
+            wait,
+            Wait::Repair(RepairWait::WorkOrderPending | RepairWait::Technician | RepairWait::HandsOffPending)
+        )
+    };
+    case.wait.as_ref().filter(|wait| case.is_open() && !is_needless(wait))
 }
 
 pub(crate) fn format_wait(wait: &Wait) -> Message {
@@ -92,7 +85,7 @@ pub(crate) fn has_guests_again(case: &Case) -> bool {
     matches!(case.wait, Some(Wait::Drain(DrainWait::GuestsStartedOnNode { .. } | DrainWait::UndoneByHand { .. })))
 }
 
-fn describe_phase(view: &CaseView) -> String {
+pub(crate) fn describe_phase(view: &CaseView) -> String {
     let case = &view.case;
     let node = &view.case.node;
     let progress = view.progress.filter(|progress| progress.all > 0);
@@ -126,19 +119,22 @@ fn describe_phase(view: &CaseView) -> String {
         Phase::GivingBack { .. } => format!("{node} is being returned to service{moved}"),
         Phase::Stranded { .. } => format!("{node} failed with guests on it"),
         Phase::Closed { ending: CaseEnding::Returned, .. } => format!("{node} is back in service"),
-        Phase::Closed { ending, .. } => format!("closed for {node}: {ending}"),
+        Phase::Closed { ending: ending @ CaseEnding::Aborted { .. }, .. } if case.took.is_some() => {
+            join_into_one_line(&format!("{node} is back in service; the work was {ending}"))
+        }
+        Phase::Closed { ending, .. } => join_into_one_line(&format!("closed for {node}: {ending}")),
     }
 }
 
 /// Whether the service says at this moment that the server may be switched off, or its disk removed.
 pub(crate) fn format_clearance(view: &CaseView) -> Message {
     let disk = match &view.safe_to_pull {
-        Some(Ok(at)) => message!("The disk may be taken out, judged {}.\n", format_age(view.now, *at)),
+        Some(Ok(at)) => message!("The disk may be taken out, checked {}.\n", format_age(view.now, *at)),
         Some(Err(why)) => message!("Do not take the disk out: {why:stored}.\n"),
         None => Message::new(),
     };
     disk + match &view.safe_to_power_off {
-        Ok(at) => message!("Safe to power off, judged {}.\n", format_age(view.now, *at)),
+        Ok(at) => message!("Safe to power off, checked {}.\n", format_age(view.now, *at)),
         Err(_) if node_state::is_offline_with_guests_down(view) => Message::new(),
         Err(why) if node_state::is_confirmed_off(view) => message!(
             "{} has failed, and was confirmed off. It is not shown as safe to power off: {why:stored}.\n\
@@ -247,7 +243,7 @@ pub(crate) fn format_remedy(case: &Case, wait: &Wait) -> Message {
 }
 
 /// Lists every guest whose migration fails, because the wait names at most one.
-fn format_failed_moves(case: &Case) -> Message {
+pub(crate) fn format_failed_moves(case: &Case) -> Message {
     let mut out = Message::new();
     let draining = matches!(case.phase, Phase::Draining { .. });
     for (guest, tries) in &case.owed.tries {

@@ -7,25 +7,45 @@ use pitlane_model::node_state::{
     FailureCause, NextActor, NodeCondition, NodeFailure, NodeSituation, OperatorNeed, RecoveryStep,
 };
 use pitlane_model::text::sanitize::join_into_one_line;
-use pitlane_model::text::words::format_count;
+use pitlane_model::text::words::{format_count, format_guest_ids};
 
 use super::client::ServiceClient;
 
-/// Lists the nodes that have failed, are in an unknown state, or need an operator.
+/// Lists the nodes that are offline, have failed, or need somebody.
 pub(crate) fn format_node_lines(status: &ServiceStatus) -> Message {
+    format_offline_nodes(status) + format_failures_and_needs(status)
+}
+
+/// Lists the nodes that are offline without a case or a reported failure.
+pub(crate) fn format_offline_nodes(status: &ServiceStatus) -> Message {
+    // A service that reads no cluster sees no node, and the status says so once.
+    if status.members.is_empty() {
+        return Message::new();
+    }
+
+    let is_offline =
+        |one: &&NodeSituation| one.condition == NodeCondition::NotSeen && one.is_missing_from_quorum().is_none();
+    let format_node = |NodeSituation { node, unreachable_guests, .. }: &NodeSituation| {
+        if unreachable_guests.is_empty() {
+            return message!("{node} is offline, and Proxmox lists no guest on it.\n");
+        }
+        message!(
+            "{node} is OFFLINE, so {} may be down.\n  If it has failed: [pitlane recovery {node}]\n",
+            format_guest_ids(unreachable_guests)
+        )
+    };
+    status.nodes.iter().filter(is_offline).map(format_node).collect()
+}
+
+pub(crate) fn format_failures_and_needs(status: &ServiceStatus) -> Message {
     let mut out = Message::new();
     // Without quorum the assessment says all that is known about the nodes.
     for situation in status.nodes.iter().filter(|situation| situation.is_missing_from_quorum().is_none()) {
         let node = &situation.node;
         out.extend(situation.failure.iter().map(|failure| format_failure(node, failure)));
-        // A service that reads no cluster sees no node, and the status says so once.
-        if situation.condition == NodeCondition::NotSeen && !status.members.is_empty() {
-            out.push(message!("The state of {node} is unknown: Proxmox says that it is offline.\n"));
-            out.push("  If guests ran on it, they may be down.\n");
-        }
         out.push(format_needs(situation, false));
         if situation.actor == NextActor::Technician {
-            out.push(message!("{node} is handed over. When the work is done: [pitlane done {node}]\n"));
+            out.push(message!("When the work on {node} is done: [pitlane done {node}]\n"));
         }
     }
     // An outage outlasts the failure while guests still have to return to the node.
@@ -35,7 +55,7 @@ pub(crate) fn format_node_lines(status: &ServiceStatus) -> Message {
     out
 }
 
-/// The lines of `pitlane show` about the node's failure, who must act, the date, and the customers.
+/// The lines of `pitlane show` about the node's failure, what operators must do, the date, and the customers.
 pub(crate) fn format_case_situation(view: &CaseView) -> Message {
     let Some(situation) = &view.situation else { return Message::new() };
     let mut out = Message::new();
@@ -44,9 +64,6 @@ pub(crate) fn format_case_situation(view: &CaseView) -> Message {
     for objection in &view.objections {
         let words = if objection.text.is_empty() { Message::new() } else { message!(": \"{}\"", objection.text) };
         out.push(message!("  {}\n", join_into_one_line(&format!("{}{words}", objection.headline()))));
-    }
-    if !situation.needs_operator() {
-        out.push(message!("Next to act: {}.\n", situation.actor));
     }
     out + format_date_and_letters(view)
 }

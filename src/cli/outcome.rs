@@ -6,13 +6,12 @@ use std::time::{Duration, Instant};
 use pitlane_model::api::customers::CustomerLedger;
 use pitlane_model::api::rounds::RoundView;
 use pitlane_model::api::views::{CaseView, ServiceStatus};
-use pitlane_model::case::{CaseEnding, Phase};
+use pitlane_model::case::Phase;
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::node_state::NodeFailure;
 use pitlane_model::request::RequestKind;
-use pitlane_model::text::words::{format_count, format_guest_ids};
+use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::is_within_last;
 use pitlane_model::turn_snapshot::SAFE_FOR;
 use pitlane_model::wait::{RepairWait, Wait};
@@ -20,7 +19,6 @@ use pitlane_readers::FromJson;
 
 use super::client::ServiceClient;
 use super::exit::CliError;
-use super::systemd_unit::instructions_for_starting_service;
 use super::{Printer, next_steps, node_state, recovery, rounds, text};
 
 /// The service answers a request before it has published all results of that poll. This is how long to wait for them.
@@ -62,18 +60,7 @@ pub(crate) async fn fetch_settled_case(client: &ServiceClient, case: CaseId) -> 
 /// Reads a case, and says how it stands and what to do next.
 pub(crate) async fn describe_case_now(client: &ServiceClient, case: CaseId) -> Result<Message, CliError> {
     let view = fetch_settled_case(client, case).await?;
-    let mut text = next_steps::describe_case_and_next_steps(&view, client.has_service());
-    text.extend(view.story.iter().find_map(|line| match line.note.what {
-        JournalEvent::Case(CaseEvent::Closed { stay: stay @ 1.., .. }) => {
-            Some(message!("{} not moved back; the report says why.\n", format_count(stay, "guest")))
-        }
-        _ => None,
-    }));
-    let is_returned = matches!(view.case.phase, Phase::Closed { ending: CaseEnding::Returned, .. });
-    if is_returned && !client.has_service() {
-        text.push(message!("For alerts, updates and the web UI: {}\n", instructions_for_starting_service()));
-    }
-    Ok(text)
+    Ok(next_steps::describe_case_and_next_steps(&view, client.find_case_runner(&view.case.node)))
 }
 
 /// Says how the round stands that is announced under this number, or that has a case with it.

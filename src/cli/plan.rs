@@ -9,7 +9,8 @@ use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
-use super::{DrainArgs, Printer, node_state, parse_node_name, request, schedule, text};
+use super::plan_text::PlanWarnings;
+use super::{DrainArgs, Printer, node_state, parse_node_name, plan_text, request, schedule};
 
 pub(crate) async fn show_plan(client: &ServiceClient, node: &str, printer: Printer) -> CliResult {
     print_plan(client, &fetch_plan(client, &parse_node_name(node)?, &BTreeSet::new()).await?, None, printer).await
@@ -73,19 +74,23 @@ async fn print_plan(
 ) -> CliResult {
     let case = node_state::fetch_open_case(client, &judged.verdict.node).await;
     printer.print_prose(judged, || match next_step {
-        Some(next_step) => format_plan_of_case(judged, case.as_ref()) + &next_step,
-        None => format_plan_and_next_command(judged, case.as_ref()),
+        Some(next_step) => format_plan_of_case(judged, case.as_ref(), PlanWarnings::Listed) + &next_step,
+        None => format_plan_and_next_command(judged, case.as_ref(), PlanWarnings::Listed),
     });
     Ok(if judged.plan.is_some() { CliExit::Done } else { request::exit_for_verdict(&judged.verdict) })
 }
 
-pub(crate) fn format_plan_and_next_command(judged: &VerdictWithPlan, case: Option<&CaseView>) -> Message {
-    format_plan_of_case(judged, case) + format_next_command(judged, case)
+pub(crate) fn format_plan_and_next_command(
+    judged: &VerdictWithPlan,
+    case: Option<&CaseView>,
+    warnings: PlanWarnings,
+) -> Message {
+    format_plan_of_case(judged, case, warnings) + format_next_command(judged, case)
 }
 
-fn format_plan_of_case(judged: &VerdictWithPlan, case: Option<&CaseView>) -> Message {
+fn format_plan_of_case(judged: &VerdictWithPlan, case: Option<&CaseView>, warnings: PlanWarnings) -> Message {
     let date = case.map(node_state::format_date_and_letters).unwrap_or_default();
-    text::format_plan(judged) + &date + text::format_plan_blockers(judged)
+    plan_text::format_plan(judged, warnings) + &date + plan_text::format_plan_blockers(judged)
 }
 
 /// The command that sets the shown plan going. An approval is offered only for the very plan that was shown.

@@ -32,7 +32,7 @@ pub(crate) fn format_cell(text: impl Into<Message>) -> String {
 }
 
 /// Like [`render_message`], and breaks long lines between words.
-pub(crate) fn fit_to_terminal(text: impl Into<Message>) -> Message {
+pub fn fit_to_terminal(text: impl Into<Message>) -> Message {
     wrap_rendered(render_message(text), |_| false)
 }
 

@@ -5,12 +5,12 @@ use pitlane_model::message::{Message, message};
 use pitlane_model::node_state::NodeCondition;
 use pitlane_model::text::words::format_count;
 
-use super::cases::STATE_WITHOUT_SERVICE;
+use super::case_runner::describe_how_cases_go_on;
 use super::client::ServiceClient;
 use super::exit::{CliExit, CliResult};
 use super::screen::fit_to_terminal;
 use super::systemd_unit::instructions_for_starting_service;
-use super::{Printer, next_steps, nodes, text};
+use super::{Printer, nodes, text};
 
 /// In a larger cluster, the nodes that are in service are only counted.
 const LISTED_NODES_MAX: usize = 12;
@@ -42,17 +42,10 @@ fn format_nodes(mut summaries: Vec<NodeSummary>) -> String {
 /// Says that no service runs, and how each open case goes on without it.
 pub(crate) async fn describe_absent_service(client: &ServiceClient, status: &ServiceStatus) -> Message {
     let start = instructions_for_starting_service();
-    let mut text = if client.is_service_missing() {
+    let text = if client.is_service_missing() {
         message!("THE SERVICE DOES NOT RUN: nothing watches the cluster. To start it: {start}\n")
     } else {
         message!("No service runs, so nothing is watched between commands. To start it: {start}\n")
     };
-    text.extend((!status.cases.is_empty()).then(|| message!("{STATE_WITHOUT_SERVICE}\n")));
-    for case in &status.cases {
-        // The list above names a case that cannot be read.
-        if let Ok(view) = client.fetch_case(case.id).await {
-            text.extend(next_steps::format_command_to_go_on(&view.case));
-        }
-    }
-    text
+    text + describe_how_cases_go_on(client, status).await
 }

@@ -5,22 +5,18 @@ use jiff::tz::TimeZone;
 use pitlane_model::api::recovery::explain_red_count;
 use pitlane_model::api::rights::TokenRights;
 use pitlane_model::api::views::{
-    ActiveConfig, CaseListEntry, ClusterSummary, OwedView, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
+    ActiveConfig, CaseListEntry, ClusterSummary, OwedView, ServiceStatus, UnreadableDeliveries,
 };
 use pitlane_model::case::PhaseName;
 use pitlane_model::fault::Fault;
-use pitlane_model::ids::GuestId;
 use pitlane_model::local_time::format_local_time;
 use pitlane_model::message::{JoinMessages, Message, message};
 use pitlane_model::pause::OperatorPause;
-use pitlane_model::plan::Plan;
-use pitlane_model::rates::{DrainForecast, ForecastBasis};
 use pitlane_model::rounds::warn_of_guests_on_node;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{capitalize_first, format_count};
 use pitlane_model::time::{Period, Time, age_at, time_after};
-use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict};
-use pitlane_model::wait::{GuestWait, kill_file_remedy};
+use pitlane_model::wait::kill_file_remedy;
 
 use super::assessment::format_assessment;
 use super::node_state;
@@ -36,133 +32,6 @@ const UNREAD_LINES_MAX: usize = 12;
 
 pub(crate) fn format_age(now: Time, past_time: Time) -> String {
     format!("{} ago", Period::secs(age_at(now, past_time).as_secs()))
-}
-
-pub(crate) fn format_plan(assessment: &VerdictWithPlan) -> Message {
-    if let Some(disks) = &assessment.in_place {
-        // The case is waiting to replace disks without a drain, so show that plan first. The plan for a full drain
-        // follows as an alternative.
-        return message!(
-            "The node's case replaces disks while the node runs.\n{}\nTo drain the whole node instead ([pitlane drain {}]):\n{}",
-            format_plan(disks),
-            assessment.verdict.node,
-            format_drain_plan(assessment)
-        );
-    }
-    format_drain_plan(assessment)
-}
-
-/// Lists why the plan cannot begin. A plan is shown even when the verdict is no; without this list, a reader could
-/// think that the node may leave.
-pub(crate) fn format_plan_blockers(assessment: &VerdictWithPlan) -> Message {
-    let VerdictWithPlan { verdict, plan, .. } = assessment.in_place.as_deref().unwrap_or(assessment);
-    if plan.is_none() || verdict.is_clear() {
-        return Message::new();
-    }
-    let reasons: Message = verdict.shown_reasons().iter().map(|reason| message!("- {reason}\n")).collect();
-    message!("It cannot begin now ([pitlane check {}] says what helps):\n{reasons}", verdict.node)
-}
-
-fn format_drain_plan(assessment: &VerdictWithPlan) -> Message {
-    let Some(plan) = &assessment.plan else {
-        let why: Vec<_> = assessment.verdict.shown_reasons().iter().map(Message::from).collect();
-        return message!("There is no plan for {}: {}.\n", assessment.verdict.node, why.iter().join_messages("; "));
-    };
-    let mut out = message!("Plan {} for {}:\n", plan.approval_hash().short_form(), plan.node);
-    out.push(format_plan_effects(plan));
-    if !plan.in_place.is_empty() {
-        plan.warnings.iter().for_each(|warning| out.push(message!("Warning: {warning}.\n")));
-        return out;
-    }
-    out.extend(plan.forecast.map(format_forecast));
-    out.push(format_work_window(&assessment.verdict));
-    let mut rows = table_with_header(["guest", "name", "goes to", "how"]);
-    rows.add_rows(list_planned_guests(assessment, plan, |target| target.unwrap_or_else(|| "nowhere".to_owned())));
-    out.push(render_table(rows));
-    for warning in &plan.warnings {
-        out.push(message!("{}: {warning}.\n", warning.label_in_plan()));
-    }
-    out + format_start_at_boot_warnings(plan)
-}
-
-/// A guess is given in whole minutes.
-fn format_forecast(mut forecast: DrainForecast) -> String {
-    if forecast.basis == ForecastBasis::Default {
-        forecast.secs = forecast.secs.div_ceil(60).saturating_mul(60);
-    }
-    format!("Takes {forecast}.\n")
-}
-
-/// One row for each guest: its ID, its name, its target as `format_target` writes it, and what happens to it.
-pub(crate) fn list_planned_guests(
-    assessment: &VerdictWithPlan,
-    plan: &Plan,
-    format_target: impl Fn(Option<String>) -> String,
-) -> Vec<[String; 4]> {
-    let mut rows = Vec::new();
-    for step in &plan.moves {
-        rows.push([
-            step.guest.to_string(),
-            step.name.clone(),
-            format_target(Some(step.to.to_string())),
-            plan.describe_move(step),
-        ]);
-    }
-    let name_of = |guest: &GuestId| {
-        let affected = assessment.effect.as_ref().and_then(|effect| effect.guests.get(guest));
-        affected.map(|affected| affected.name.clone()).unwrap_or_default()
-    };
-    for (guest, nodes) in &plan.ha {
-        let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-        let restarts = plan.warnings.contains(&GuestWait::ContainerRestarts { guest: *guest }.into());
-        let how = if restarts { "HA moves it, with a restart" } else { "HA moves it" };
-        rows.push([guest.to_string(), name_of(guest), format_target(Some(nodes.join(" or "))), how.into()]);
-    }
-    for (guest, why) in &plan.stops {
-        rows.push([guest.to_string(), name_of(guest), format_target(None), format!("is shut down: {why}")]);
-    }
-    for (guest, why) in &plan.stays {
-        rows.push([guest.to_string(), name_of(guest), format_target(None), format!("stays: {why}")]);
-    }
-    rows
-}
-
-pub(crate) fn format_start_at_boot_warnings(plan: &Plan) -> String {
-    let warn = |guest: &GuestId| {
-        format!(
-            "If guest {guest} has \"Start at boot\" (onboot), it starts when {} boots, and the work order then says \
-             stop. Turn that option off until the work is done.\n",
-            plan.node
-        )
-    };
-    plan.stops.keys().map(warn).collect()
-}
-
-/// Says when the calendar allows the work to begin; empty if no calendar applies.
-fn format_work_window(verdict: &Verdict) -> Message {
-    let window = verdict.checks.iter().find(|check| check.name == CheckName::Window);
-    let told = window.filter(|check| check.answer != CheckAnswer::NotApplicable).map(|check| {
-        let why: Vec<_> = check.reasons.iter().map(Message::from).collect();
-        if why.is_empty() { check.reading.clone() } else { why.iter().join_messages("; ") }
-    });
-    told.map_or_else(Message::new, |told| message!("When: {told}.\n"))
-}
-
-fn format_plan_effects(plan: &Plan) -> String {
-    let mut out = String::new();
-    if plan.maintenance {
-        out.push_str("- HA maintenance mode is turned on\n");
-    }
-    if let Some(host) = &plan.noout {
-        out.push_str(&format!("- noout is set on {host}, so that Ceph does not rebalance\n"));
-    }
-    for osd in &plan.in_place {
-        out.push_str(&format!("- OSD {osd} is replaced while the node runs; no guest moves\n"));
-    }
-    for disk in &plan.disks {
-        out.push_str(&format!("- to be replaced: {disk}\n"));
-    }
-    out
 }
 
 /// `node_table` stands before the cases.
@@ -198,6 +67,7 @@ pub(crate) fn format_status(status: &ServiceStatus, node_table: &str) -> Message
         out.push(message!("BLIND, the cluster cannot be read: {why:stored}.\n"));
         out.push("  pitlane does not know whether your guests run.\n");
     }
+    out.push(node_state::format_offline_nodes(status));
     out.push(format_assessment(&status.assessment));
     for (node, why) in &status.not_asked {
         out.push(message!("{node} is not queried: {why:stored}.\n"));
@@ -229,7 +99,7 @@ pub(crate) fn format_status(status: &ServiceStatus, node_table: &str) -> Message
     out.push(format_red_recovery_status(status));
     out.push(node_table);
     out.push(format_case_list(&status.cases));
-    fit_to_terminal(out + node_state::format_node_lines(status))
+    fit_to_terminal(out + node_state::format_failures_and_needs(status))
 }
 
 pub(crate) fn describe_kill_file(status: &ServiceStatus) -> Message {
@@ -245,7 +115,11 @@ fn format_red_recovery_status(status: &ServiceStatus) -> Message {
         Some(cause) => message!("{cause}, and {all} in all are at risk: [pitlane recovery]\n"),
         None => message!("{} could not be recovered as required: [pitlane recovery]\n", format_count(all, "guest")),
     };
-    text.extend(explain_red_count(&status.nodes).map(|why| message!("  {why}\n")));
+    let is_whole_count_lasting =
+        status.red_cause.is_some_and(|cause| cause.guests == all && !cause.kind.depends_on_other_nodes());
+    if !is_whole_count_lasting {
+        text.extend(explain_red_count(&status.nodes).map(|why| message!("  {why}\n")));
+    }
     text
 }
 
@@ -474,11 +348,5 @@ mod tests {
         assert!(starting.contains("no poll has ended yet") && !starting.contains("stopped"), "{starting}");
         let stalled = format_status(&status_with(json!({"turns": false, "turn_at": "2026-01-01T11:00:00Z"})), "");
         assert!(stalled.contains("stopped polling"), "{stalled}");
-    }
-
-    #[test]
-    fn a_guess_is_called_one() {
-        let text = format_forecast(DrainForecast { secs: 97, stream: 112 << 20, basis: ForecastBasis::Default });
-        assert_eq!(text, "Takes about 2 min (a guess, until pitlane has timed a migration here).\n");
     }
 }

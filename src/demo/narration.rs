@@ -5,14 +5,15 @@ use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use pitlane_model::api::views::MoveProgress;
+use pitlane_cli::terminal_lines::{fit_to_terminal, format_progress_line};
+use pitlane_model::api::views::{JournalLine, MoveProgress};
 use pitlane_model::case::{Case, PhaseName};
-use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent};
+use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent, PlanEvent};
 use pitlane_model::json::ToJson;
+use pitlane_model::message::Message;
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::verdict::Verdict;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimActor;
 use serde_json::json;
@@ -125,8 +126,9 @@ impl DemoNarrator {
                     "{}",
                     json!({"at": entry.at, "who": "pitlane", "case": entry.case, "text": entry.what.to_string(), "note": entry.what.to_json_value()})
                 );
-            } else {
-                self.print_event("pitlane", &entry.what.to_string());
+            } else if !matches!(entry.what, JournalEvent::Plan(PlanEvent::Warned { .. })) {
+                // The question of `pitlane drain` shows the warnings.
+                self.print_lines(format_progress_line(&JournalLine::from((*seq, entry.clone()))).unwrap_or_default());
             }
             if matches!(entry.what, JournalEvent::Case(CaseEvent::PhaseChanged { .. })) {
                 self.verdict_printed = false;
@@ -134,19 +136,46 @@ impl DemoNarrator {
         }
     }
 
-    /// Prints the verdict's checks once when the node may leave and, in JSON mode, the progress of migrations.
+    /// Whether the typed commands and their output are printed. JSON has only events.
+    pub(crate) fn shows_terminal(&self) -> bool {
+        !self.json
+    }
+
+    pub(crate) fn print_typed_command(&self, command: Message) {
+        if self.shows_terminal() {
+            out!(self, "\n$ {command}");
+        }
+    }
+
+    pub(crate) fn print_blank_line(&self) {
+        if self.shows_terminal() {
+            self.write_line("");
+        }
+    }
+
+    /// Prints what a command shows.
+    pub(crate) fn print_lines(&self, text: Message) {
+        if self.shows_terminal() && !text.is_empty() {
+            self.write_line(&fit_to_terminal(text.trim_end()));
+        }
+    }
+
+    /// In JSON mode, prints the verdict once when the node may leave, and the progress of migrations.
     pub(crate) fn print_verdict_and_progress(&mut self, snapshot: &TurnSnapshot) {
         self.now = self.now.max(snapshot.observed.at);
+        if !self.json {
+            return;
+        }
+
         for verdict in snapshot.display.verdicts.values() {
             if !self.verdict_printed && verdict.is_clear() {
                 self.verdict_printed = true;
-                self.print_checks(verdict);
+                out!(self, "{}", json!({"at": verdict.at, "who": "verdict", "verdict": verdict.to_json_value()}));
             }
         }
         let Some(case) = snapshot.state.cases.first() else { return };
         if let (Some(MoveProgress { done, all }), PhaseName::Draining | PhaseName::GivingBack) =
             (MoveProgress::from_case(case), case.phase.name())
-            && self.json
         {
             out!(
                 self,
@@ -156,23 +185,10 @@ impl DemoNarrator {
         }
     }
 
-    fn print_checks(&self, verdict: &Verdict) {
-        if self.json {
-            out!(self, "{}", json!({"at": verdict.at, "who": "verdict", "verdict": verdict.to_json_value()}));
-            return;
-        }
-        out!(self, "\n          May {} leave now? Yes.", verdict.node);
-        for check in &verdict.checks {
-            out!(self, "            {:<4} {:<14} {}", check.answer, check.name, check.reading);
-        }
-        out!(self, "");
-    }
-
     /// Prints what pitlane did, and anything that was left behind.
     pub(crate) fn print_summary(&mut self, case: &Case, world: &SimCluster, leftovers: &[String]) {
         let did = world.count_effects_by(SimActor::Pitlane);
         let by_ha = case.owed.guests.values().filter(|debt| debt.ha).count();
-        let times = |kind: &str| did.get(kind).copied().unwrap_or(0);
         let out = age_at(world.now, case.opened_at).as_secs() / 60;
         if self.json {
             out!(
@@ -182,11 +198,7 @@ impl DemoNarrator {
             );
             return;
         }
-        out!(self, "\nSummary: {out} minutes from the first alert until the last guest was back.");
-        out!(self, "  Migrations by pitlane: {}", times("migrate"));
-        out!(self, "  Guests that HA moved away and back: {by_ha}");
-        out!(self, "  Guests with a passed-through device, shut down and started again: {}", times("shutdown"));
-        out!(self, "  Ceph's noout flag was set and cleared, and one work order was written.");
+        out!(self, "\nThat took {out} minutes, from the first alert until the last guest was back.");
         if leftovers.is_empty() {
             out!(self, "No changes are left to undo.");
         }
@@ -197,8 +209,7 @@ impl DemoNarrator {
 
     pub(crate) fn print_how_to_serve(&self) {
         if !self.json {
-            out!(self, "\nTo try the web UI, a dead node, planned maintenance with customers and a");
-            out!(self, "rolling update: pitlane demo --serve");
+            out!(self, "To try the web UI, a dead node and a rolling update: pitlane demo --serve");
         }
     }
 

@@ -5,10 +5,13 @@
 
 use anyhow::{Context, ensure};
 use http::Method;
+use pitlane_cli::terminal_lines::{CaseRunner, describe_case_and_next_steps, format_drain_preview};
 use pitlane_model::alert::AlertEpisode;
+use pitlane_model::api::views::{CaseView, VerdictWithPlan};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
+use pitlane_model::message::message;
 use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::monitor::reading::PartHealth;
 use pitlane_model::observed::{PartKey, PartKind};
@@ -16,6 +19,7 @@ use pitlane_model::time::{Time, age_at};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_net::http::{HttpClient, HttpClientSettings};
 use pitlane_net::tls::TlsTrust;
+use pitlane_readers::FromJson;
 use pitlane_sim::world::SimSensorState;
 use pitlane_sim::world::sensor::fan_fault;
 use pitlane_sim::{SimCluster, SimulatedPorts};
@@ -84,6 +88,7 @@ impl DemoActors {
         match &case.phase {
             Phase::Preparing { shown: Some(hash), approval: None, .. } => {
                 narrator.print_actor_event("The operator reads the plan and approves it.");
+                self.show_drain_question(&case.node, narrator).await?;
                 self.submit_request(OPERATOR_TOKEN, json!({"ask": "approve", "case": case.id, "hash": hash})).await?;
                 Ok(None)
             }
@@ -98,6 +103,26 @@ impl DemoActors {
             Phase::Proving { good_since: Some(_), .. } => Ok(Some(SOAK_SKIP_SECS)),
             _ => Ok(None),
         }
+    }
+
+    async fn show_drain_question(&self, node: &NodeName, narrator: &DemoNarrator) -> anyhow::Result<()> {
+        if !narrator.shows_terminal() {
+            return Ok(());
+        }
+        let judged: VerdictWithPlan = self.get_json(&format!("/api/v1/nodes/{node}/verdict")).await?;
+        narrator.print_typed_command(message!("[pitlane drain {node}]"));
+        narrator.print_lines(format_drain_preview(judged.for_manual_drain()) + format!("Drain {node}? [y/N] y"));
+        Ok(())
+    }
+
+    /// Prints the last lines of the command that follows the case.
+    pub(crate) async fn show_result(&self, case: &Case, narrator: &DemoNarrator) -> anyhow::Result<()> {
+        if !narrator.shows_terminal() {
+            return Ok(());
+        }
+        let view: CaseView = self.get_json(&format!("/api/v1/cases/{}?limit=1", case.id)).await?;
+        narrator.print_lines(describe_case_and_next_steps(&view, CaseRunner::Service));
+        Ok(())
     }
 
     /// Sends three fan alerts from the last five minutes, each already resolved.
@@ -151,6 +176,7 @@ impl DemoActors {
                 }
                 narrator.print_actor_event("The technician reports the work as done.");
                 let note = "cleaned FAN3 and FAN4, connector of FAN4 reseated";
+                narrator.print_typed_command(message!("[pitlane done {node} --note {note}]"));
                 self.submit_request(
                     TECHNICIAN_TOKEN,
                     json!({"ask": "done", "case": case.id, "note": note, "hands_off": false}),
@@ -204,6 +230,13 @@ impl DemoActors {
 
     async fn submit_request(&self, token: &str, request: serde_json::Value) -> anyhow::Result<()> {
         self.post_json("/api/v1/requests", token, &request).await
+    }
+
+    async fn get_json<T: FromJson>(&self, path: &str) -> anyhow::Result<T> {
+        let request = self.http.build_request(Method::GET, &format!("{}{path}", self.url)).bearer_auth(OPERATOR_TOKEN);
+        let answer = self.http.send(request).await.context("asking pitlane")?;
+        ensure!(answer.status().is_success(), "pitlane answers {} to {path}", answer.status());
+        T::from_json(answer.body()).map_err(|why| anyhow::anyhow!("the answer to {path}: {why}"))
     }
 
     async fn post_json(&self, path: &str, token: &str, body: &serde_json::Value) -> anyhow::Result<()> {

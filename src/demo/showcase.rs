@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::bail;
+use pitlane_cli::terminal_lines::describe_soak;
 use pitlane_model::case::Case;
 use pitlane_ports::{ArchivePort, StorePort};
 use pitlane_sim::world::{AuditExpectations, audit_final_state};
@@ -29,6 +30,9 @@ impl DemoEnvironment {
             self.store.save_measurements(measure_earlier_migrations(self.now())?).await.map_err(to_anyhow)?;
         }
         narrator.print_intro(&self.ports.lock_cluster(), cases.first());
+
+        let mut is_drain_result_shown = false;
+        let mut is_soak_shown = false;
         loop {
             let interval = self.run_turn().await?;
             let entries = self.store.read_journal(None, narrator.last_printed_seq(), JOURNAL_PAGE).await;
@@ -40,8 +44,21 @@ impl DemoEnvironment {
             }
             let case = scripted_case(&self.store.list_cases(CASES_MAX).await.map_err(to_anyhow)?).cloned();
             if let Some(case) = case.as_ref().filter(|case| !case.is_open()) {
+                self.actors.show_result(case, narrator).await?;
                 return self.audit_and_summarize(narrator, case);
             }
+
+            let is_cleared = |case: &&Case| snapshot.power_off_clearance_time_or_refusal(case.id, self.now()).is_ok();
+            if !is_drain_result_shown && let Some(case) = case.as_ref().filter(is_cleared) {
+                is_drain_result_shown = true;
+                self.actors.show_result(case, narrator).await?;
+                narrator.print_blank_line();
+            }
+            if !is_soak_shown && let Some(soak) = case.as_ref().and_then(describe_soak) {
+                is_soak_shown = true;
+                narrator.print_lines(soak);
+            }
+
             match self.actors.act_and_return_skippable_secs(case.as_ref(), &self.ports, &snapshot, narrator).await? {
                 Some(secs) => self.advance_time(secs)?,
                 None => self.sleep_and_advance_time(interval.max(Duration::from_secs(2)).div_f64(self.speed)).await?,

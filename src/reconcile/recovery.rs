@@ -7,7 +7,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use pitlane_decide::recovery::{self, CardCache, CatalogReadPlan, CatalogReadings};
+use pitlane_decide::recovery::{self, CardCache, CatalogReadPlan, CatalogReadings, RiskNotices};
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::{ClusterSnapshot, PowerState, TokenPrivileges};
@@ -138,9 +138,11 @@ impl Reconciler {
             last.descriptions_due_in = described.next_due_in;
             let state = self.store_cache.load_state(ports).await?;
             last.has_early_reads = CatalogReadPlan::has_early_reads(&described.catalog, &state);
+            let notices = if self.command.is_some() { RiskNotices::LeaveToService } else { RiskNotices::Send };
             let (decision, cards) = run_on_blocking_thread(move || {
                 let seen = &snapshot.observed;
-                (recovery::decide_catalog_update(&catalog, described.catalog, &state, seen, &rules, &mut cards), cards)
+                let new = described.catalog;
+                (recovery::decide_catalog_update(&catalog, new, &state, seen, &rules, &mut cards, notices), cards)
             })
             .await?;
             last.cards = cards;

@@ -96,6 +96,21 @@ fn assert_forecast_is_near_the_truth(narration: &[Value]) {
 }
 
 #[test]
+fn the_demo_shows_a_drain_as_it_is_typed_in_at_most_60_lines() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (code, out, err) = super::run_pitlane_with_env(dir.path(), &[("COLUMNS", "100")], &["demo", "--speed", "60"]);
+    assert_eq!(code, 0, "{out}{err}");
+
+    assert!(out.lines().count() <= 60, "{out}");
+    let mut rest = out.as_str();
+    for expected in ["$ pitlane drain pve2", "Drain pve2? [y/N] y", "Safe to power off", "$ pitlane done pve2"] {
+        (_, rest) = rest.split_once(expected).unwrap_or_else(|| panic!("{expected}: not in its place in\n{out}"));
+    }
+    let (_, after_return) = out.split_once("back in service").expect("the result");
+    assert!(!after_return.contains("back in service") && !after_return.contains("Guest "), "{out}");
+}
+
+#[test]
 fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     let dir = tempfile::tempdir().expect("a directory");
     let demo = DemoOperator::start_after_scripted_part(dir.path());
@@ -113,7 +128,7 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     let doctor = demo.run_command("doctor");
     assert!(doctor.contains("this is the demo") && !doctor.contains("no drain is allowed"), "{doctor}");
     assert!(narration.contains("Downtime: container 205") && !narration.contains("Warning: "), "{narration}");
-    assert!(demo.try_command("plan pve2").1.contains("If guest 207 has \"Start at boot\""));
+    assert!(!demo.try_command("plan pve2").1.contains("Start at boot"), "it is off for guest 207");
 
     for (scenario, node) in [("break-disk", "pve1"), ("break-fan", "pve2")] {
         let outcome = demo.read_json(&format!("demo {scenario}"));

@@ -24,6 +24,7 @@ mod released_service;
 mod reload;
 mod reverse_proxy;
 mod roles_page;
+mod screens;
 mod secrets;
 mod serving_demo;
 pub mod sign_in;

@@ -61,7 +61,8 @@ async fn run_work_verb_capturing_stdout(
     verb: HelperVerb<'_>,
 ) -> Result<String, PortError> {
     let not_configured = PortError::NotConfigured;
-    let key = config.work_key.clone().ok_or_else(|| not_configured("hand.work_key is not configured".to_owned()))?;
+    let no_key = "hand.work_key is not configured; pitlane init root@NODE --update-key adds it";
+    let key = config.work_key.clone().ok_or_else(|| not_configured(no_key.to_owned()))?;
     let member = config.members.iter().find(|member| &member.node == node);
     let member = member.ok_or_else(|| not_configured(format!("hand.members lacks {node}")))?;
     let command = verb.to_args();

@@ -46,6 +46,7 @@ mod proxmox;
 mod replication_rows;
 pub mod request;
 mod requirements;
+mod service_lists;
 mod setup;
 mod sign_in;
 pub mod snapshot;

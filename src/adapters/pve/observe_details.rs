@@ -21,6 +21,7 @@ use super::{
     ha_rules::HaRestrictions,
     observe::{ObservationReader, TimedReading},
     replication_rows,
+    service_lists::ServiceList,
     wire::{PreconditionsResponse, ReplicationJobRow},
 };
 
@@ -137,22 +138,35 @@ impl ObservationReader<'_> {
         // Read the clock first, because the later calls may have to wait for a call slot.
         let time = self.call_before_deadline(calls::node_time(node), &self.route).await?.value;
         let clock_read = self.pve.clock.now();
+        let read_services = async {
+            if let Some(recent) = self.pve.service_lists.find_recent(name, at) {
+                return Ok(recent);
+            }
+            let answer = self.call_before_deadline(calls::node_services(node), &self.route).await;
+            answer.map(|answer| ServiceList { rows: answer.value, read_at: at })
+        };
         let (qemu, lxc, tasks, services, version) = tokio::try_join!(
             self.call_before_deadline(calls::node_guests(node, GuestKind::Qemu), &self.route),
             self.call_before_deadline(calls::node_guests(node, GuestKind::Lxc), &self.route),
             self.call_before_deadline(calls::node_tasks(node, &tasks), &self.route),
-            self.call_before_deadline(calls::node_services(node), &self.route),
+            read_services,
             self.call_before_deadline(calls::node_version(node), &self.route),
         )?;
         let answers = NodeResponses {
             qemu: qemu.value,
             lxc: lxc.value,
             tasks: tasks.value,
-            services: services.value,
+            services: services.rows.clone(),
             time,
             version: version.value,
         };
         let detail = detail::node_detail(name, &answers, clock_read);
+
+        if detail.tasks.iter().any(|task| task.is_migration() && task.is_running()) {
+            self.pve.service_lists.remember(name, services);
+        } else {
+            self.pve.service_lists.forget(name);
+        }
         let mut ahead = self.pve.clock_offsets.lock_ignoring_poison();
         ahead.insert(name.clone(), detail.clock_ahead);
         Ok(((detail, answers.live_states()), at))

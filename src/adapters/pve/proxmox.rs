@@ -33,6 +33,7 @@ use super::https::{HttpsTransport, PveConnectionLimits};
 use super::monitor::disk_calls::DiskCallSender;
 use super::pins::PinMonitor;
 use super::request::ApiToken;
+use super::service_lists::ServiceListsOfBusyNodes;
 use super::transport::HttpTransport;
 use super::views;
 use super::wire::ClusterStatusResponse;
@@ -94,6 +95,7 @@ pub struct ProxmoxAdapter {
     pub(super) has_other_backup_sources: bool,
     /// Each node's clock minus ours in seconds, as last read. It is needed because tasks are dated by the node's clock.
     pub(super) clock_offsets: Mutex<BTreeMap<NodeName, i64>>,
+    pub(super) service_lists: ServiceListsOfBusyNodes,
     discovery: Option<MemberDiscovery>,
     pins: PinMonitor,
 }
@@ -131,6 +133,7 @@ impl ProxmoxAdapter {
             observation_timeout: settings.observation_timeout,
             has_other_backup_sources: settings.has_other_backup_sources,
             clock_offsets: Mutex::default(),
+            service_lists: ServiceListsOfBusyNodes::default(),
             discovery: None,
             pins: PinMonitor::default(),
         }

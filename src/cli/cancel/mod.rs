@@ -31,7 +31,7 @@ pub struct CancelArgs {
     #[arg(value_name = "NODE|CASE|NAME", add = ArgValueCandidates::new(complete::case_completion_candidates))]
     pub work: WorkRef,
     /// Why; it is recorded in the journal.
-    #[arg(long, default_value = "it is not wanted any more")]
+    #[arg(long, default_value = "")]
     pub reason: String,
     /// Do not ask at a terminal. This does not confirm that nobody works on the server.
     #[arg(long)]

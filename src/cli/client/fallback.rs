@@ -7,12 +7,14 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use pitlane_config::ServiceAddress;
+use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::message::message;
 use tokio::net::TcpStream;
 
 use super::ServiceClient;
 use super::endpoint::{CONNECT_TIMEOUT, Endpoint, read_token};
+use crate::case_runner::CaseRunner;
 use crate::command_loop::{CommandLoop, LoopCaller, LoopRoute, LoopTask, WithoutService};
 use crate::exit::{CliError, CliExit};
 use crate::{GlobalArgs, LocalBackend};
@@ -93,6 +95,16 @@ impl ServiceClient {
     pub(crate) fn is_advancing_cases(&self) -> bool {
         let is_working = |fallback: &Fallback| matches!(fallback.current_task(), LoopTask::Work(_));
         self.has_service() || self.fallback.as_ref().is_some_and(is_working)
+    }
+
+    pub(crate) fn find_case_runner(&self, node: &NodeName) -> CaseRunner {
+        if self.has_service() {
+            return CaseRunner::Service;
+        }
+        match self.fallback.as_ref().and_then(|fallback| fallback.command_loop.find_other_command_on(node)) {
+            Some(process) => CaseRunner::OtherCommand { process },
+            None => CaseRunner::Nobody,
+        }
     }
 
     /// Whether a service is in use on this host, but does not run.

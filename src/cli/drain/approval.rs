@@ -13,7 +13,7 @@ use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::{Drain, preview};
 use crate::exit::{CliError, CliExit, CliResult};
-use crate::follow::{CaseFollower, WaitGoal};
+use crate::follow::CaseFollower;
 use crate::request::submit_and_await_acceptance;
 use crate::{node_state, outcome, question};
 
@@ -58,8 +58,8 @@ fn describe_changes(changes: &[PlanChange]) -> Message {
 
 impl Drain<'_> {
     /// Follows the case until the node is drained.
-    pub(super) async fn follow_with_consent(&self, id: CaseId, mut consent: Consent) -> CliResult {
-        let mut follower = CaseFollower::new(self.client, id, WaitGoal::Drained, &self.deadline, self.printer);
+    pub(super) async fn follow_with_consent(&self, mut follower: CaseFollower<'_>, mut consent: Consent) -> CliResult {
+        let id = follower.case_id();
         let waits_for_others = !self.may_ask() && self.is_told_to_wait();
         let mut questions = 0;
         let mut revision_when_asked = None;

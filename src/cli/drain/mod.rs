@@ -11,17 +11,20 @@ use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::message::{CommandWord, Message, message};
+use pitlane_model::node_state::NodeCondition;
 use pitlane_model::request::RequestKind;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::time::Period;
 use pitlane_model::wait::{ApprovalWait, Wait};
+pub use preview::format_drain_preview;
 
 use super::args::DEFAULT_TIMEOUT;
+use super::case_runner::describe_how_other_cases_go_on;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
-use super::follow::{WaitDeadline, WaitGoal, follow_case};
+use super::follow::{CaseFollower, WaitDeadline, WaitGoal, follow_case};
 use super::request::{exit_for_verdict, print_acceptance, submit_and_await_acceptance};
-use super::{DrainArgs, LoopTask, Printer, next_steps, outcome, plan, question, verdict};
+use super::{DrainArgs, LoopTask, Printer, outcome, plan, question, verdict};
 
 const OBSERVE_ONLY: Wait = Wait::Approval(ApprovalWait::ObserveOnly);
 /// The clearance to power off follows the hand-over by a turn or two.
@@ -76,32 +79,35 @@ impl<'a> Drain<'a> {
     async fn run(&self, status: &ServiceStatus) -> CliResult {
         let Self { client, args, printer, node, .. } = self;
         let observes = status.mode == AutomationMode::Observe;
-        self.print_opening_hints(status, observes);
+        if observes && !self.may_ask() {
+            printer.print_hint(
+                "Mode observe: nothing will be touched, also with --yes; the case only shows what would be done.",
+            );
+        }
+
         let open = self.fetch_open_case(status).await?;
         if let Some(case) = open.as_ref().filter(|case| !client.has_service() && case.belongs_to_round()) {
             let mut text = message!("{node} was not drained: case {} updates it.\n", case.id);
-            text.extend(next_steps::format_command_to_go_on(case));
+            text.extend(client.find_case_runner(node).describe_how_case_goes_on(case));
             return Err(CliError::new(CliExit::Refused, text.trim_end()));
         }
         if let Some(case) = open.as_ref().filter(|case| self.needs_following() && self.is_under_way(case)) {
             // The follower would wait in silence for a loop that does not answer.
             client.ensure_loop_does(LoopTask::Work(node.clone())).await?;
             printer.print_hint(format!("Case {} drains {node} already.", case.id));
-            return self.follow_with_consent(case.id, Consent::None).await;
+            let mut follower = self.create_follower(case.id);
+            follower.begin_at_current_phase();
+            return self.follow_with_consent(follower, Consent::None).await;
         }
         let judged = self.deadline.run_before_deadline(self.fetch_plan()).await?;
         let judged = judged.for_manual_drain();
         if !judged.verdict.is_clear() && !args.when_clear {
             printer.print_prose(judged, || verdict::format_verdict_summary(&judged.verdict, &[]));
-            printer.print_hint(match open.filter(Case::is_holding_node) {
-                _ if let Some(offer) = plan::offer_drain_with_shutdowns(judged, &self.list_options_to_repeat()) => {
-                    message!("{node} was not drained. {}", offer.trim_end())
-                }
-                Some(case) => message!("Case {} has {node} already; see [pitlane show {node}]", case.id),
-                None => self.describe_waiting_drain(),
-            });
+            printer.print_hint(self.describe_refusal(judged, open.as_ref(), status).await);
             return Ok(exit_for_verdict(&judged.verdict));
         }
+
+        self.warn_of_other_cases(status).await;
         if self.may_ask() && observes {
             return self.show_plan_in_observe_mode(judged);
         }
@@ -117,25 +123,51 @@ impl<'a> Drain<'a> {
         self.continue_after_acceptance(id, consent, observes).await
     }
 
+    fn create_follower(&self, id: CaseId) -> CaseFollower<'_> {
+        CaseFollower::new(self.client, id, WaitGoal::Drained, &self.deadline, self.printer)
+    }
+
     async fn fetch_plan(&self) -> Result<VerdictWithPlan, CliError> {
         plan::fetch_plan(self.client, &self.node, &self.args.guests_to_shut_down()).await
     }
 
-    fn print_opening_hints(&self, status: &ServiceStatus, observes: bool) {
-        if observes && !self.may_ask() {
-            self.printer.print_hint(
-                "Mode observe: nothing will be touched, also with --yes; the case only shows what would be done.",
-            );
+    /// The last lines below a NO.
+    async fn describe_refusal(&self, judged: &VerdictWithPlan, open: Option<&Case>, status: &ServiceStatus) -> Message {
+        let node = &self.node;
+        if let Some(offer) = plan::offer_drain_with_shutdowns(judged, &self.list_options_to_repeat()) {
+            return message!("{node} was not drained. {}", offer.trim_end());
         }
-        if !self.client.has_service() {
-            for other in status.cases.iter().filter(|case| case.node != self.node) {
-                self.printer.print_hint(format!(
-                    "Case {} of {} is open too: {}.",
-                    other.id,
-                    other.node,
-                    other.phase_label()
-                ));
-            }
+        if let Some(case) = open.filter(|case| case.is_holding_node()) {
+            return message!("Case {} has {node} already; see [pitlane show {node}]", case.id);
+        }
+
+        // A waiting command would only keep the other node's case from going on.
+        let is_other_node_out =
+            status.nodes.iter().any(|other| other.node != *node && other.condition == NodeCondition::Out);
+        if is_other_node_out && !self.client.has_service() {
+            let other_cases = describe_how_other_cases_go_on(self.client, status, node).await;
+            return message!("{node} was not drained.\n{other_cases}").trim_end();
+        }
+        self.describe_waiting_drain()
+    }
+
+    /// Without a service, this command advances no other node's case.
+    async fn warn_of_other_cases(&self, status: &ServiceStatus) {
+        if self.client.has_service() {
+            return;
+        }
+        for other in status.cases.iter().filter(|case| case.node != self.node) {
+            self.printer.print_hint(format!(
+                "Case {} of {} is open too: {}.",
+                other.id,
+                other.node,
+                other.phase_label()
+            ));
+        }
+
+        let how_they_go_on = describe_how_other_cases_go_on(self.client, status, &self.node).await;
+        if !how_they_go_on.is_empty() {
+            self.printer.print_hint(how_they_go_on.trim_end());
         }
     }
 
@@ -285,7 +317,7 @@ impl<'a> Drain<'a> {
             let text = message!("case {id} is open and waits: {OBSERVE_ONLY}; {}", OBSERVE_ONLY.remedy());
             Err(CliError::new(CliExit::Waiting, text))
         } else {
-            self.follow_with_consent(id, consent).await
+            self.follow_with_consent(self.create_follower(id), consent).await
         };
         let is_waiting = matches!(&result, Err(error) if error.exit == CliExit::Waiting);
         if is_waiting && (self.may_ask() || !client.has_service()) {

@@ -6,11 +6,13 @@ use pitlane_model::plan::Plan;
 use pitlane_model::rates::RoundedSeconds;
 use pitlane_model::text::words::format_list;
 
+use crate::next_steps;
+use crate::plan_text::{self, PlanWarnings};
 use crate::screen::{plain_table, render_table};
-use crate::{next_steps, text};
 
-pub(super) fn format_drain_preview(judged: &VerdictWithPlan) -> Message {
-    let Some(plan) = &judged.plan else { return text::format_plan(judged) };
+/// The lines above the question.
+pub fn format_drain_preview(judged: &VerdictWithPlan) -> Message {
+    let Some(plan) = &judged.plan else { return plan_text::format_plan(judged, PlanWarnings::Listed) };
     let node = &plan.node;
     let mut out = if judged.verdict.is_clear() {
         message!("{node} can be drained.{}\n", describe_duration(plan))
@@ -19,7 +21,7 @@ pub(super) fn format_drain_preview(judged: &VerdictWithPlan) -> Message {
     };
     let mut rows = plain_table();
     let format_target = |target: Option<String>| target.map(|target| format!("to {target}")).unwrap_or_default();
-    for [guest, name, target, how] in text::list_planned_guests(judged, plan, format_target) {
+    for [guest, name, target, how] in plan_text::list_planned_guests(judged, plan, format_target) {
         rows.add_row([format!("  {guest}"), name, target, how]);
     }
     out.push(if rows.is_empty() { "It has no guests.\n".to_owned() } else { render_table(rows) });
@@ -30,7 +32,7 @@ pub(super) fn format_drain_preview(judged: &VerdictWithPlan) -> Message {
     // The rows name the guests that restart or are shut down.
     let warnings = plan.warnings.iter().filter(|warning| !warning.is_planned_downtime()).chain(&plan.design_limits);
     out.extend(warnings.map(|warning| message!("Warning: {warning}.\n")));
-    out + text::format_start_at_boot_warnings(plan) + text::format_plan_blockers(judged)
+    out + plan_text::format_start_at_boot_warnings(plan) + plan_text::format_plan_blockers(judged)
 }
 
 fn describe_duration(plan: &Plan) -> String {

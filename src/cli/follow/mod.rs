@@ -3,18 +3,20 @@
 
 mod deadline;
 mod progress;
+mod progress_lines;
 mod unfinished;
 
 use std::time::{Duration, Instant};
 
 pub(crate) use deadline::WaitDeadline;
-use pitlane_model::api::views::CaseView;
+use pitlane_model::api::views::{CaseView, JournalLine};
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::wait::{ApprovalWait, Wait};
 use progress::ProgressDisplay;
+pub use progress_lines::{describe_soak, format_progress_line};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::client::ServiceClient;
@@ -56,6 +58,8 @@ pub(crate) struct CaseFollower<'a> {
     /// The number of the last journal entry that was read.
     after: u64,
     last_seen: Option<CaseView>,
+    /// An earlier command has begun the case.
+    is_case_under_way: bool,
 }
 
 impl<'a> CaseFollower<'a> {
@@ -66,7 +70,25 @@ impl<'a> CaseFollower<'a> {
         deadline: &'a WaitDeadline,
         printer: Printer,
     ) -> Self {
-        Self { client, id, goal, deadline, printer, after: 0, last_seen: None }
+        Self {
+            client,
+            id,
+            goal,
+            deadline,
+            printer,
+            after: 0,
+            last_seen: None,
+            is_case_under_way: goal == WaitGoal::Closed,
+        }
+    }
+
+    pub(crate) fn case_id(&self) -> CaseId {
+        self.id
+    }
+
+    /// Leaves out the entries of earlier phases.
+    pub(crate) fn begin_at_current_phase(&mut self) {
+        self.is_case_under_way = true;
     }
 
     pub(crate) async fn follow(mut self) -> CliResult {
@@ -91,7 +113,7 @@ impl<'a> CaseFollower<'a> {
 
     /// The error of a command that ends before the goal. It says how the case stands, and what goes on.
     pub(crate) fn unfinished_case_error(&self, exit: CliExit, why: impl Into<Message>) -> CliError {
-        let state = unfinished::describe_unfinished_case(self.id, self.last_seen.as_ref(), self.client.has_service());
+        let state = unfinished::describe_unfinished_case(self.id, self.last_seen.as_ref(), self.client);
         CliError::new(exit, why.into() + ".\n" + state.trim_end())
     }
 
@@ -143,10 +165,7 @@ impl<'a> CaseFollower<'a> {
             Some(view) => view.case.node.clone(),
             None => {
                 let view: CaseView = self.client.get_json(&format!("/api/v1/cases/{id}")).await?;
-                // A person has seen the earlier entries, or can ask for them.
-                if self.printer.is_interactive() {
-                    self.after = view.story.last().map_or(0, |line| line.seq);
-                }
+                self.after = self.find_last_entry_to_skip(&view).map_or(0, |line| line.seq);
                 self.last_seen.insert(view).case.node.clone()
             }
         };
@@ -154,6 +173,18 @@ impl<'a> CaseFollower<'a> {
         let view: CaseView = self.client.get_json(&format!("/api/v1/cases/{id}?after={}", self.after)).await?;
         self.after = view.story.last().map_or(self.after, |line| line.seq);
         Ok(self.last_seen.insert(view).clone())
+    }
+
+    /// A person has seen the earlier entries, or can ask for them. A log gets those that an earlier command has not
+    /// printed, and a program gets all.
+    fn find_last_entry_to_skip<'v>(&self, view: &'v CaseView) -> Option<&'v JournalLine> {
+        if self.printer.is_interactive() {
+            return view.story.last();
+        }
+        if self.printer.json || !self.is_case_under_way {
+            return None;
+        }
+        view.story.iter().take_while(|line| line.at < view.case.phase.since()).last()
     }
 
     async fn print_state_at_goal(&self) {

@@ -4,10 +4,9 @@ use std::cell::Cell;
 use std::io::IsTerminal;
 
 use indicatif::{ProgressBar, ProgressStyle};
-use jiff::tz::TimeZone;
 use pitlane_model::api::views::{CaseView, JournalLine};
 use pitlane_model::case::{CaseEnding, Phase, PhaseName};
-use pitlane_model::journal::{CaseEvent, DrainEvent, JournalEvent, PlanEvent, RepairEvent};
+use pitlane_model::journal::{JournalEvent, PlanEvent};
 use pitlane_model::json::ToJson as _;
 use pitlane_model::message::Message;
 use pitlane_model::text::sanitize::sanitize_for_terminal;
@@ -15,12 +14,13 @@ use pitlane_model::time::Time;
 use pitlane_model::wait::{RepairWait, Wait};
 use serde_json::json;
 
-use crate::{Printer, cases, screen};
+use super::{describe_soak, format_progress_line};
+use crate::{Printer, screen, show};
 
 /// The layout of the progress bar. The reason for waiting gets its own line, because next to the bar it would be cut
 /// off at 80 columns.
-const BAR_TEMPLATE: &str = "{prefix} [{bar:20}] {pos}/{len} guests\n{wide_msg}";
-const PLAIN_TEMPLATE: &str = "{prefix}\n{wide_msg}";
+const BAR_TEMPLATE: &str = "{prefix} [{bar:20}] {pos}/{len} guests\n{msg}";
+const PLAIN_TEMPLATE: &str = "{prefix}\n{msg}";
 
 /// Shows migration progress and the current wait in the last lines of a terminal. Without a terminal it prints plain
 /// lines.
@@ -41,14 +41,9 @@ impl ProgressDisplay {
     }
 
     fn print_entry(&self, line: &JournalLine) {
-        let text = if !self.printer.is_interactive() {
-            cases::format_log_line(line)
-        } else if is_bookkeeping(&line.note.what) {
-            return;
-        } else {
-            let time = line.at.to_zoned(TimeZone::system()).strftime("%H:%M:%S").to_string();
-            cases::format_log_line_with_time(line, &time)
-        };
+        let text =
+            if self.printer.is_interactive() { format_progress_line(line) } else { Some(show::format_log_line(line)) };
+        let Some(text) = text else { return };
         match &self.bar {
             Some(bar) => bar.println(sanitize_for_terminal(&text)),
             None => self.printer.print_event(&text, || json!({"event": "story", "line": line.to_json_value()})),
@@ -66,12 +61,7 @@ impl ProgressDisplay {
     fn announce_soak(&self, view: &CaseView) {
         let Some(Wait::Repair(RepairWait::Soaking { until })) = &view.case.wait else { return };
         if self.printer.is_interactive() && self.announced_soak.replace(Some(*until)) != Some(*until) {
-            let until = until.to_zoned(TimeZone::system()).strftime("%H:%M").to_string();
-            self.print_hint(format!(
-                "{} is online, and its health checks pass. They must keep passing until {until}. Ctrl-C is safe: the \
-                 same command goes on.",
-                view.case.node
-            ));
+            self.print_hint(describe_soak(&view.case).unwrap_or_default());
         }
     }
 
@@ -87,7 +77,7 @@ impl ProgressDisplay {
         // The person has answered already, or is about to be asked.
         let wait = case.wait.as_ref().filter(|_| !(is_asked && case.needs_approval()));
         bar.set_message(sanitize_for_terminal(
-            &wait.map_or_else(Message::new, |wait| screen::render_message(wait.message().to_one_line())),
+            &wait.map_or_else(Message::new, |wait| screen::fit_to_terminal(wait.message().to_one_line())),
         ));
         let is_retired = matches!(case.phase, Phase::GivingBack { why: CaseEnding::Retired { .. }, .. });
         let may_move_guests = case.is_open() && !is_retired;
@@ -114,31 +104,6 @@ impl Drop for ProgressDisplay {
             bar.finish_and_clear();
         }
     }
-}
-
-/// Whether the entry tells a person at the terminal nothing new: the question has shown the plan, a wait is shown with
-/// its remedy, and the last lines give the result.
-fn is_bookkeeping(event: &JournalEvent) -> bool {
-    matches!(
-        event,
-        JournalEvent::Case(CaseEvent::Waits { .. } | CaseEvent::PhaseChanged { .. } | CaseEvent::Closed { .. })
-            | JournalEvent::Plan(PlanEvent::Planned { .. } | PlanEvent::Approved { .. })
-            | JournalEvent::Drain(
-                DrainEvent::PartsListed { .. }
-                    | DrainEvent::DrainBegins { .. }
-                    | DrainEvent::NodeEmpty { .. }
-                    | DrainEvent::DrainTimed { .. }
-            )
-            | JournalEvent::Repair(
-                RepairEvent::HandedOver { .. }
-                    | RepairEvent::WorkOrderAsked { .. }
-                    | RepairEvent::WorkOrderWritten { .. }
-                    | RepairEvent::WorkOrderClosed
-                    | RepairEvent::ClaimedDone { .. }
-                    | RepairEvent::NodeBack { .. }
-                    | RepairEvent::ProofBegins { .. }
-            )
-    )
 }
 
 fn bar_style(template: &str) -> ProgressStyle {

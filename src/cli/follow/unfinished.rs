@@ -7,18 +7,23 @@ use pitlane_model::message::{Message, message};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::text::words::{format_guest_ids, format_list};
 
+use crate::case_runner::CaseRunner;
+use crate::client::ServiceClient;
 use crate::next_steps;
 
 /// `view` is the case as it was last read.
-pub(super) fn describe_unfinished_case(id: CaseId, view: Option<&CaseView>, has_service: bool) -> Message {
+pub(super) fn describe_unfinished_case(id: CaseId, view: Option<&CaseView>, client: &ServiceClient) -> Message {
     let Some(view) = view else {
         return message!("Case {id} could not be read. Your request still stands. Look again: [pitlane show {id}]");
     };
     let case = &view.case;
-    let mut text = next_steps::describe_case_and_next_steps(view, has_service);
-    if !has_service {
+    let runner = client.find_case_runner(&case.node);
+    let mut text = Message::new();
+    if runner == CaseRunner::Nobody {
         text.push(describe_changes_in_force(case));
     }
+    text.push(next_steps::describe_case_and_next_steps(view, runner));
+
     let is_cancelled = case.pending_cancellation().is_some()
         || matches!(case.phase, Phase::GivingBack { why: CaseEnding::Aborted { .. }, .. });
     if !is_cancelled

@@ -49,6 +49,8 @@ const CONFIRMATION_TEXT: &str =
     "pitlane will create the user pitlane@pve with an API token (read; migrate, start and shut down \
 guests), a key if there is Ceph (read; set noout), and a root script for HA maintenance mode and backup lists, with its SSH key.
 Before Ceph 19.2.6 and 20.2.4, a thief can do much more with any Ceph key: docs/reference/permissions.md#ceph";
+const UPGRADE_CONFIRMATION_TEXT: &str = "pitlane is set up already, so this is an upgrade: it renews its roles, its Ceph \
+key's rights and its scripts, and creates what is missing. Your configuration stays as it is.";
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
 With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could
 destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";
@@ -80,13 +82,12 @@ pub(crate) async fn run_init(
     let mut update_key = args.update_key;
     match (&args.member, &args.answer) {
         (Some(member), None) => {
+            let intro = if is_set_up_already(global) { UPGRADE_CONFIRMATION_TEXT } else { CONFIRMATION_TEXT };
             let more = if args.maintenance_api { MAINTENANCE_CONFIRMATION_TEXT } else { "" };
             let scripts = [(UPDATE_SCRIPT, update_key), (RESTORE_SCRIPT, restore_key)]
                 .map(|(script, is_requested)| script.describe_for_confirmation(is_requested, dir));
-            let question = message!(
-                "{CONFIRMATION_TEXT}\nTo read the commands first: [pitlane init --print]{more}{}",
-                scripts.concat()
-            );
+            let question =
+                message!("{intro}\nTo read the commands first: [pitlane init --print]{more}{}", scripts.concat());
             // Released versions offered these letters, and scripts may type them.
             let answer =
                 ask_for_answer(member, &question, args.yes, &['m', RESTORE_SCRIPT.letter, UPDATE_SCRIPT.letter])?;
@@ -112,6 +113,10 @@ pub(crate) async fn run_init(
     run_until_interrupted(perform_setup(global, args, monitor_options, &config_dir, backend, printer), again).await
 }
 
+fn is_set_up_already(global: &GlobalArgs) -> bool {
+    global.config.exists() && global.config.with_file_name("secrets").join("proxmox").exists()
+}
+
 /// Runs `work`. On Ctrl-C it fails with `resume_hint`, which says how to resume.
 async fn run_until_interrupted(work: impl Future<Output = CliResult>, resume_hint: impl Into<Message>) -> CliResult {
     let resume_hint: Message = resume_hint.into();
@@ -130,6 +135,7 @@ async fn perform_setup(
     backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
+    let is_upgrade = is_set_up_already(global);
     let key = read_or_generate_ssh_public_key(config_dir, "secrets/hand", "pitlane").await?;
     let variables = setup_script_variables(&key, !config_dir.has_file("secrets/proxmox"), args.maintenance_api);
     let variables = variables + &RESTORE_SCRIPT.build_script_variables(args.restore_key, config_dir).await?;
@@ -204,7 +210,8 @@ async fn perform_setup(
     let discovered = GlobalArgs { config: written.file, ..global.clone() };
     warn_about_pin_expiry(&discovered, backend, printer).await;
     let verdicts = check::compute_verdicts_without_service(&discovered, None, backend).await?;
-    let summary = summary::SetupSummary { global, found: &found, ready: &ready, verdicts: &verdicts, config_dir };
+    let summary =
+        summary::SetupSummary { global, found: &found, ready: &ready, verdicts: &verdicts, config_dir, is_upgrade };
     summary.print(args, token.as_deref(), printer);
     Ok(CliExit::Done)
 }

@@ -19,13 +19,21 @@ pub(super) struct SetupSummary<'a> {
     pub ready: &'a ExistingSetup,
     pub verdicts: &'a [VerdictWithPlan],
     pub config_dir: &'a ConfigDir,
+    /// An earlier run has connected the cluster, so a node may be in maintenance.
+    pub is_upgrade: bool,
 }
 
 impl SetupSummary<'_> {
     /// `token_file` is set if this run made the first token.
     pub(super) fn print(&self, args: &InitArgs, token_file: Option<&Path>, printer: Printer) {
         let is_brief = self.ready.asks_before_moving && !printer.json;
-        if is_brief && self.verdicts.iter().all(|judged| judged.verdict.is_clear()) {
+        if self.is_upgrade && !printer.json {
+            let version = env!("CARGO_PKG_VERSION");
+            printer.print_summary(format!(
+                "{} The upgrade of its access to pitlane {version} is done.",
+                self.describe_cluster()
+            ));
+        } else if is_brief && self.verdicts.iter().all(|judged| judged.verdict.is_clear()) {
             let nodes = format_list(self.verdicts.iter().map(|judged| &judged.verdict.node));
             printer.print_summary(format!("{} Each of {nodes} can be drained now.", self.describe_cluster()));
         } else {
@@ -57,6 +65,7 @@ impl SetupSummary<'_> {
         let service = pitlane_config::load_service_config(&self.global.config).ok();
         let config = service.as_ref().and_then(|service| service.find_cluster(self.global.cluster.as_deref()).ok());
         let mut text = match config.map(|config| config.mode) {
+            _ if self.is_upgrade => message!("Next: [pitlane doctor]"),
             Some(AutomationMode::Approve) => message!("Nothing moves until you say yes.\nNext: [pitlane drain NODE]"),
             Some(AutomationMode::Observe) => {
                 message!("To see what a drain would do: [pitlane check NODE]\nTo let it happen, set mode: approve.")

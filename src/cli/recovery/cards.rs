@@ -2,9 +2,9 @@
 
 use pitlane_model::api::recovery::{GuestCard, RecoveryView};
 use pitlane_model::message::{JoinMessages, Message, message};
-use pitlane_model::recovery::{CardColour, FindingKind, RestoreTestResult};
+use pitlane_model::recovery::{CardColour, FindingKind, RecoveryFinding, RestoreTestResult};
 use pitlane_model::text::sanitize::join_into_one_line;
-use pitlane_model::text::words::{format_count, format_guest_ids};
+use pitlane_model::text::words::{format_count, format_guest_ids, format_list};
 use pitlane_model::time::{Period, Time, age_at};
 
 use crate::screen::{render_table, table_with_header};
@@ -37,13 +37,23 @@ pub(super) fn format_cards(view: &RecoveryView) -> Message {
             colour.name(),
             format_guest_ids(&ids),
             join_into_one_line(&finding.text),
-            finding.remedy.capitalized()
+            describe_remedy(finding, view)
         );
     }
     text.extend(
         view.outages.iter().map(|(node, headline)| message!("\n{headline}. The plan: [pitlane recovery {node}]\n")),
     );
+    let unreported = view.offline_nodes.iter().filter(|node| !view.outages.contains_key(*node));
+    text.extend(unreported.map(|node| message!("\n{node} is offline. If it has failed: [pitlane recovery {node}]\n")));
     text
+}
+
+/// While a node is offline, advice to build a larger cluster would miss the cause.
+fn describe_remedy(finding: &RecoveryFinding, view: &RecoveryView) -> Message {
+    if finding.kind.depends_on_other_nodes() && !view.offline_nodes.is_empty() {
+        return message!("Look again when {} is back", format_list(&view.offline_nodes));
+    }
+    finding.remedy.capitalized()
 }
 
 fn append_promise(text: String, promised: Option<Period>) -> String {

@@ -60,6 +60,7 @@ pub(crate) fn empty_plan(node: &NodeName) -> Plan {
         ha_expected: BTreeMap::new(),
         timing_changes: Default::default(),
         stops: BTreeMap::new(),
+        starts_at_boot: BTreeSet::new(),
         stays: BTreeMap::new(),
         in_place: BTreeSet::new(),
         disks: BTreeSet::new(),
@@ -300,6 +301,11 @@ impl DeparturePlanner<'_> {
             Migratability::ShutDown(why) => {
                 self.warnings.push(GuestWait::ShutsDown { guest: id }.into());
                 self.plan.stops.insert(id, why);
+                // "Start at boot" does not apply to HA's guests.
+                let detail = self.view.guest_detail(id);
+                if !guest.ha && detail.is_known_and("only a hint is missing", |detail| detail.onboot) {
+                    self.plan.starts_at_boot.insert(id);
+                }
                 GuestDeparture::Down
             }
             Migratability::Stays(why) => {

@@ -52,7 +52,8 @@ impl Case {
         }
 
         Some(message!(
-            "HA moves {} back to {} by itself. To prevent that, turn off failback in Proxmox's HA settings.",
+            "HA moves {} back to {} by itself. To prevent that, turn off failback in Proxmox's HA settings before the \
+             health checks end.",
             name_guests(&guests),
             self.node
         ))

@@ -482,6 +482,7 @@ impl fmt::Display for CaseEnding {
             Self::FalseAlarm => f.write_str("a false alarm"),
             Self::Aborted { by, reason } if reason.is_empty() => write!(f, "aborted by {by}"),
             Self::Aborted { by, reason } => write!(f, "aborted by {by}: {reason}"),
+            Self::Retired { by, reason } if reason.is_empty() => write!(f, "retired by {by}"),
             Self::Retired { by, reason } => write!(f, "retired by {by}: {reason}"),
         }
     }

@@ -169,7 +169,7 @@ impl ToMessage for RepairEvent {
                  {within} ends at {}.",
                 ends
             ),
-            Self::NodeBack { node } => message!("{node} is online again."),
+            Self::NodeBack { node } => message!("{node} is online."),
             Self::PartReplaced { part, old, new } => {
                 message!("{} {}.", capitalize_first(&part.to_string()), describe_replacement(old, new))
             }

@@ -66,6 +66,7 @@ pub enum ReturnEvent {
 impl ToMessage for ReturnEvent {
     fn to_message(&self) -> Message {
         match self {
+            Self::ReturnBegins { why: CaseEnding::Returned } => message!("The return to service begins."),
             Self::ReturnBegins { why } => message!("Undoing all changes: {why}."),
             Self::ReturnStopped { fault } => message!("The return to service stops: {fault} fails again."),
             Self::GoesHome { guest, name, how } => message!("Guest {guest} ({name}) migrates back, {how}."),

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::assessment::NextActor;
 use crate::case::schedule::find_acting_case;
 use crate::case::{Case, Phase};
-use crate::ids::{CaseId, NodeName};
+use crate::ids::{CaseId, GuestId, NodeName};
 use crate::turn_snapshot::TurnSnapshot;
 
 /// The state of one node, and who has to act on it.
@@ -26,6 +26,9 @@ pub struct NodeSituation {
     pub case: Option<CaseId>,
     /// Set exactly if the condition is [`NodeCondition::Failed`].
     pub failure: Option<NodeFailure>,
+    /// The guests on a node that is offline and does not count as failed yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreachable_guests: Vec<GuestId>,
     /// What operators have to do, most urgent first.
     pub needs: Vec<OperatorNeed>,
     pub actor: NextActor,
@@ -145,7 +148,15 @@ impl TurnSnapshot {
             Some(_) => NextActor::Pitlane,
             None => NextActor::Nobody,
         };
-        NodeSituation { node: node.clone(), condition, case: case.map(|case| case.id), failure, needs, actor }
+        let is_offline = condition == NodeCondition::NotSeen && is_online == Some(false);
+        let unreachable_guests = if is_offline { self.list_guests_on(node) } else { Vec::new() };
+        let case = case.map(|case| case.id);
+        NodeSituation { node: node.clone(), condition, case, failure, unreachable_guests, needs, actor }
+    }
+
+    fn list_guests_on(&self, node: &NodeName) -> Vec<GuestId> {
+        let Some(cluster) = self.observed.pve.first.last_value() else { return Vec::new() };
+        cluster.guests_on(node).filter(|(_, guest)| !guest.template).map(|(id, _)| *id).collect()
     }
 }
 

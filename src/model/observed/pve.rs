@@ -255,7 +255,11 @@ impl PveTask {
     /// Whether this task migrates `guest`. `hamigrate` does not count: it only queues a command, so its end means
     /// nothing.
     pub fn is_migration_of(&self, guest: GuestId) -> bool {
-        self.guest == Some(guest) && matches!(self.kind.as_str(), "qmigrate" | "vzmigrate")
+        self.guest == Some(guest) && self.is_migration()
+    }
+
+    pub fn is_migration(&self) -> bool {
+        matches!(self.kind.as_str(), "qmigrate" | "vzmigrate")
     }
 }
 

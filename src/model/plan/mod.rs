@@ -39,6 +39,9 @@ pub struct Plan {
     pub ha_expected: BTreeMap<GuestId, MoveTiming>,
     /// Guests that cannot migrate, with the reason. They are shut down during the work and started afterwards.
     pub stops: BTreeMap<GuestId, String>,
+    /// Those of `stops` that Proxmox would start when the node boots. This is not part of the approval.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub starts_at_boot: BTreeSet<GuestId>,
     /// Stopped guests that are bound to the node and remain on it, with the reason.
     pub stays: BTreeMap<GuestId, String>,
     /// The OSDs to repair while the node stays in service. If there are any, no guest moves and only noout is set.

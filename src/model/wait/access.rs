@@ -32,13 +32,15 @@ impl Reason for AccessWait {
     fn remedy(&self, case: CaseArgument) -> Message {
         match self {
             Self::MissingPrivilege { privilege, path } => message!("give the token a role with {privilege} on {path}"),
-            Self::CannotSee { source, why } => {
-                if why.is_first_read_pending() {
-                    message!("wait; a slow controller takes minutes")
-                } else {
-                    source.remedy(case)
-                }
+            Self::CannotSee { why, .. } if why.is_first_read_pending() => {
+                message!("wait; a slow controller takes minutes")
             }
+            Self::CannotSee { source, why: UnseenReason::Unknown(PortError::TooSlow(_)) }
+                if source.is_proxmox_api() =>
+            {
+                message!("check that the nodes answer and are not overloaded")
+            }
+            Self::CannotSee { source, .. } => source.remedy(case),
         }
     }
 
@@ -81,5 +83,20 @@ impl Wait {
     /// Whether a reading was too old when it was needed.
     pub fn is_about_stale_reading(&self) -> bool {
         matches!(self, Wait::Access(AccessWait::CannotSee { why: UnseenReason::Stale { .. }, .. }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slow_answer_is_not_blamed_on_the_token() {
+        let remedy = |error| {
+            Wait::from(AccessWait::CannotSee { source: ReadingSource::Node, why: UnseenReason::Unknown(error) })
+                .remedy()
+        };
+        assert!(remedy(PortError::Refused("401".into())).contains("token"));
+        assert!(!remedy(PortError::TooSlow("no answer within 10 s".into())).contains("token"));
     }
 }

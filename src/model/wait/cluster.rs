@@ -9,6 +9,7 @@ use crate::ids::{GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message, name_guests};
 use crate::notice::ChannelName;
 use crate::text::words::format_list;
+use crate::time::Time;
 
 /// A reason to wait that concerns cluster members, quorum and where pitlane runs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -46,6 +47,10 @@ pub enum ClusterWait {
     },
     NodeOffline {
         node: NodeName,
+    },
+    /// The work is reported as done, and the node may still be starting. At `until` this becomes `NodeNotBack`.
+    NodeBooting {
+        until: Time,
     },
     NodeNotBack,
     /// The cluster lists the node as offline, but the node itself answers.
@@ -131,6 +136,7 @@ impl ToMessage for ClusterWait {
             Self::GuestFilesNotBack { node } => {
                 message!("{node} was never off, and its guests' files are not back yet")
             }
+            Self::NodeBooting { until } => message!("the node is not online yet; it has until {until} to boot"),
             Self::NodeNotBack => message!("the node has to come back online"),
             Self::NoMemberAnyMore { node } => {
                 message!("{node} is no longer a cluster member: removed, or reinstalled under another name")
@@ -186,6 +192,7 @@ impl Reason for ClusterWait {
             Self::GuestFilesNotBack { node } => {
                 message!("do not reboot it; [pitlane recovery {node}] shows what is left")
             }
+            Self::NodeBooting { .. } => message!("switch the node on, if it is still off"),
             Self::NodeNotBack => message!("switch the node on"),
             Self::NoMemberAnyMore { node } => message!(
                 "join it to the cluster again as {node}; or [pitlane cancel {case} --gone] undoes pitlane's \
@@ -203,6 +210,7 @@ impl Reason for ClusterWait {
 
     fn resolved_by(&self) -> ResolvedBy {
         match self {
+            Self::NodeBooting { .. } => ResolvedBy::Time,
             Self::ChannelOnNode { .. }
             | Self::NoQuorum { .. }
             | Self::QuorumAtRisk { .. }
@@ -242,6 +250,7 @@ impl Reason for ClusterWait {
             | Self::QuorumServerOnNode { .. }
             | Self::TwoNodesOnly
             | Self::NotAMember { .. }
+            | Self::NodeBooting { .. }
             | Self::NodeNotBack
             | Self::NoMemberAnyMore { .. }
             | Self::OwnLocationUnset

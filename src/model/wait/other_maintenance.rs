@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{AccessWait, BudgetWait, ClusterWait, Wait};
+use super::{AccessWait, BudgetWait, ClusterWait, GuestWait, Wait};
 use crate::ids::{CaseId, NodeName};
 use crate::message::{Message, message};
 
@@ -30,18 +30,35 @@ impl OtherMaintenance {
         if *awaits_done {
             message!("when the work on {node} is done: [pitlane done {node}]")
         } else {
-            message!("wait until {node} is back: [pitlane show {case}]")
+            message!("{node} has to be back first: [pitlane show {case}]")
         }
     }
 }
 
-/// Those of a verdict's blocking reasons that people are shown first. What cannot be read is never left out.
+/// Those of a verdict's blocking reasons that people are shown first.
 pub fn select_shown_reasons(reasons: &[Wait]) -> Vec<&Wait> {
     let Some(maintenance) = reasons.iter().find(|reason| is_other_maintenance(reason)) else {
         return reasons.iter().collect();
     };
-    let unread = reasons.iter().filter(|reason| matches!(reason, Wait::Access(AccessWait::CannotSee { .. })));
-    std::iter::once(maintenance).chain(unread).collect()
+    let lasting = reasons.iter().filter(|reason| is_independent_of_other_nodes(reason));
+    std::iter::once(maintenance).chain(lasting).collect()
+}
+
+/// Whether the return of another node cannot be expected to remove the obstacle.
+fn is_independent_of_other_nodes(reason: &Wait) -> bool {
+    matches!(
+        reason,
+        Wait::Access(AccessWait::CannotSee { .. } | AccessWait::MissingPrivilege { .. })
+            | Wait::Guest(
+                GuestWait::Unmovable { .. } | GuestWait::LockLeftBehind { .. } | GuestWait::ContainerRestarts { .. }
+            )
+            | Wait::Cluster(
+                ClusterWait::ChannelOnNode { .. }
+                    | ClusterWait::QuorumServerOnNode { .. }
+                    | ClusterWait::OwnLocationUnset
+                    | ClusterWait::PitlaneOnNode { .. }
+            )
+    )
 }
 
 /// The message of one shown reason. Another node's maintenance also speaks for the quorum among `all_reasons`.
@@ -67,6 +84,17 @@ mod tests {
         let quorum = ClusterWait::QuorumAtRisk { votes_left: 1, votes_total: 3 };
         let budget = BudgetWait::NodesOut { out: vec!["pve3".into()], max: 1, maintenances };
         CheckWait::Verdict { reasons: vec![quorum.into(), budget.into()] }.into()
+    }
+
+    #[test]
+    fn an_obstacle_that_outlasts_the_other_maintenance_is_shown_beside_it() {
+        let maintenances = vec![OtherMaintenance { node: "pve3".into(), case: CaseId(1), awaits_done: true }];
+        let budget: Wait = BudgetWait::NodesOut { out: vec!["pve3".into()], max: 1, maintenances }.into();
+        let quorum: Wait = ClusterWait::QuorumAtRisk { votes_left: 1, votes_total: 3 }.into();
+        let own_node: Wait = ClusterWait::PitlaneOnNode { node: "pve2".into(), command: None }.into();
+
+        let reasons = [quorum, own_node.clone(), budget.clone()];
+        assert_eq!(select_shown_reasons(&reasons), [&budget, &own_node]);
     }
 
     #[test]

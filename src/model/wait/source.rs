@@ -89,6 +89,23 @@ impl ReadingSource {
             | Self::Places => message!("check that the nodes answer and that the token is valid"),
         }
     }
+
+    pub(super) fn is_proxmox_api(self) -> bool {
+        matches!(
+            self,
+            Self::Cluster
+                | Self::SecondMember
+                | Self::Ha
+                | Self::HaRules
+                | Self::Votes
+                | Self::Privileges
+                | Self::Node
+                | Self::Guest
+                | Self::Inventory
+                | Self::Storages
+                | Self::Places
+        )
+    }
 }
 
 impl fmt::Display for ReadingSource {

@@ -14,6 +14,7 @@ use pitlane_cli::{CliError, CliExit, CommandLoop, GlobalArgs, LoopCaller, LoopRo
 use pitlane_config::ClusterConfig;
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::api::access::KnownToken;
+use pitlane_model::ids::NodeName;
 use pitlane_model::message::message;
 use pitlane_model::roles::Role;
 use pitlane_ports::random_hex;
@@ -176,6 +177,12 @@ impl CommandLoop for InProcessLoop {
 
     fn has_service_claim(&self) -> bool {
         store::is_service_running(self.state_dir())
+    }
+
+    fn find_other_command_on(&self, node: &NodeName) -> Option<u32> {
+        let LoopHolder::Command(Some(other)) = store::find_loop_holder(self.state_dir()) else { return None };
+        let is_at_work = other.node.as_ref() == Some(node) && !is_process_stopped(other.process);
+        (is_at_work && other.process != std::process::id()).then_some(other.process)
     }
 
     fn is_service_expected(&self) -> bool {

@@ -204,6 +204,7 @@ impl WebFixture {
             ha_expected: Default::default(),
             timing_changes: Default::default(),
             stops: [(GuestId(102), if name == "web1" { "a passed-through device".into() } else { name.into() })].into(),
+            starts_at_boot: Default::default(),
             stays: Default::default(),
             warnings: Vec::new(),
             design_limits: Vec::new(),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use pitlane::adapters::store::SqlStore;
 use pitlane::decide::recovery::{
-    CardCache, CatalogReadings, decide_catalog_update, merge_catalog_readings, plan_description_reads,
+    CardCache, CatalogReadings, RiskNotices, decide_catalog_update, merge_catalog_readings, plan_description_reads,
 };
 use pitlane::model::ids::GuestId;
 use pitlane::model::observation::Observed;
@@ -81,7 +81,7 @@ fn update_catalog(
     let state = StoredState::default();
     let mut new = merge_catalog_readings(old, readings, &state, seen, rules, cache).expect("the guests are visible");
     assert!(plan_description_reads(&mut new, &state, seen, rules).reads.is_empty(), "no backup is read twice");
-    decide_catalog_update(old, new, &state, seen, rules, cache)
+    decide_catalog_update(old, new, &state, seen, rules, cache, RiskNotices::Send)
 }
 
 /// Returns the observation and the readings after the change.

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `sh` | runs it. `HASH` stands for the last plan hash that was printed, `POST_ID` for the last post |
 //! | `text` | expects these lines from the block before. If that ends with a read-only command, it is repeated until they appear |
+//! | `console` | runs its first line, and expects the rest as the [whole screen](super::screens) |
 //! | a file whose first line is `# NAME.EXT` | writes it to the working directory |
 //!
 //! Blocks inside an HTML comment count too: they are the steps that only the test needs.
@@ -19,6 +20,7 @@ use pitlane_stories::check_in_parallel;
 
 use self::shell::PageShell;
 use super::run_pitlane;
+use super::screens::{SCREEN_COLUMNS, assert_page_shows_screen};
 use crate::end_to_end::pages::blocks::{DocBlock, DocBlockKind, read_doc_blocks};
 
 /// Programs that a demo cannot serve, each with the beginnings of the arguments that its stand-in accepts.
@@ -119,9 +121,17 @@ fn follow_page(page: &str) {
                 run_and_compare(&mut shell, block, expected);
             }
             DocBlockKind::Output => panic!("{}: this output follows no block of commands", block.location),
+            DocBlockKind::File if block.text.starts_with("# pitlane ") => compare_screen(&mut shell, page, block),
             DocBlockKind::File => shell.write_file_if_named(&block.text),
         }
     }
+}
+
+fn compare_screen(shell: &mut PageShell, page: &str, block: &DocBlock) {
+    let command = block.text.lines().next().unwrap_or_default().trim_start_matches("# ");
+    let run = shell.run_script(&format!("COLUMNS={SCREEN_COLUMNS} {command}"));
+    assert_eq!(run.exit, Some(0), "{}: {}", block.location, run.output);
+    assert_page_shows_screen(&format!("docs/{page}"), command, &run.output);
 }
 
 fn run_and_compare(shell: &mut PageShell, block: &DocBlock, expected: Option<&DocBlock>) {

@@ -86,7 +86,7 @@ async fn check_front_ends(turn: TurnSnapshot, condition: &str, actor: &str, head
     assert_eq!(metrics.contains("pitlane_person_needed{node=\"pve2\"} 1"), needs_operator);
 
     let mut printed = vec![served.command("status").await];
-    assert_eq!(printed[0].contains("The state of pve2 is unknown"), condition == "not-seen", "{}", printed[0]);
+    assert_eq!(printed[0].to_lowercase().contains("\npve2 is offline, "), condition == "not-seen", "{}", printed[0]);
     let overview = served.page("operate", "/").await;
     let node_page = served.page("operate", "/nodes/pve2").await;
     let mut pages = vec![overview.clone()];

@@ -38,7 +38,7 @@ pub use plan::{
 pub use power::plan_power_reads;
 pub(super) use readiness::guest_cards_for_verdict;
 pub use readiness::{CardCache, CardWork, CatalogReadPlan, CatalogReadings, plan_script_version_reads};
-use readiness::{alert_on_red_cards, guest_cards, updated_catalog};
+use readiness::{alert_on_red_cards, guest_cards, record_card_counts, updated_catalog};
 pub(crate) use restore_tests::{advance_restore_tests, plan_test_reads};
 use restore_tests::{describe_schedule, next_restore_test, remind_of_restore_test};
 pub use restore_tests::{hide_test_copies, needs_catalog_for_tests};
@@ -86,6 +86,14 @@ pub fn merge_catalog_readings(
     updated_catalog(old_catalog, readings, &DecisionView::new(state, observed, rules))
 }
 
+/// Whether people are told of recovery risks. A command's loop leaves that to the service: its user reads the same in
+/// the plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RiskNotices {
+    Send,
+    LeaveToService,
+}
+
 /// Returns the changed recovery info and the notices about new red cards, which are committed together.
 pub fn decide_catalog_update(
     old_catalog: &RecoveryCatalog,
@@ -94,11 +102,16 @@ pub fn decide_catalog_update(
     observed: &Observed,
     rules: &Rules,
     cards: &mut CardCache,
+    notices: RiskNotices,
 ) -> TurnDecision {
     let view = DecisionView::new(state, observed, rules);
     let mut out = TurnDecision::default();
-    alert_on_red_cards(&mut new, cards, &view, &mut out);
-    remind_of_restore_test(&mut new, &view, &mut out);
+    let summaries = record_card_counts(&new, cards, &view, &mut out);
+    if notices == RiskNotices::Send {
+        alert_on_red_cards(&mut new, summaries, &view, &mut out);
+        remind_of_restore_test(&mut new, &view, &mut out);
+    }
+
     out.records.extend((new.cluster != old_catalog.cluster).then(|| new.cluster.to_write()));
     let changed =
         new.guests.values().filter(|recovery_info| old_catalog.guests.get(&recovery_info.guest) != Some(recovery_info));
@@ -125,7 +138,9 @@ pub fn build_recovery_view(
     let facts = RecoveryFacts::new(last_known.as_ref().unwrap_or(catalog), &view);
     let mut trials = state.trials.clone();
     trials.sort_by_key(|trial| Reverse(trial.at));
+    let offline = facts.nodes.iter().filter(|(node, row)| !row.online && !rules.budgets.spare_nodes.contains(*node));
     RecoveryView {
+        offline_nodes: offline.map(|(node, _)| node.clone()).collect(),
         read_at: catalog.cluster.read_at,
         outages: state.outage_headlines(),
         cards: guest_cards(query.node.as_ref(), &facts),

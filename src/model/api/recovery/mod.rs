@@ -40,6 +40,9 @@ pub struct RecoveryView {
     pub read_at: Option<Time>,
     /// The headline of each node's outage.
     pub outages: BTreeMap<NodeName, String>,
+    /// The nodes that are offline, except spare ones. The cards then assume that a further node fails.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub offline_nodes: Vec<NodeName>,
     /// The guests' cards, most harmful first.
     pub cards: Vec<GuestCard>,
     pub plan: Option<RecoveryPlan>,

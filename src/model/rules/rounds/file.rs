@@ -263,7 +263,7 @@ fn default_soak() -> Period {
 }
 
 /// How long a node may take to reboot by default. Users of other tools found limits of 5 and 10 minutes too short.
-fn default_reboot_timeout() -> Period {
+pub fn default_reboot_timeout() -> Period {
     Period::mins(30)
 }
 

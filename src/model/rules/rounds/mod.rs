@@ -7,7 +7,10 @@ mod precedent;
 pub mod schedule;
 mod standing_approval;
 
-pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name};
+pub use file::{
+    AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, default_reboot_timeout,
+    validate_round_name,
+};
 pub use precedent::{FleetPeer, FleetPeers, FleetPrecedent};
 use serde::{Deserialize, Serialize};
 pub use standing_approval::{ApprovedDowntime, ChangeKind, StandingApproval};

@@ -21,8 +21,11 @@ async fn a_no_offers_the_shutdown_that_cures_it() {
         assert!(mistyped.code != 0 && mistyped.shown.contains("301, 302 and 303"), "{}", mistyped.shown);
         assert_eq!(lab.count_actions(), 0);
 
-        lab.run_and_agree("drain pve3 --shut-down 301").await.assert_ends(0, &["is shut down", "Safe to power off"]);
-        lab.run_and_agree("done pve3").await.assert_ends(0, &["back in service"]);
+        lab.run_and_agree("drain pve3 --shut-down 301")
+            .await
+            .assert_ends(0, &["is shut down", "\"Start at boot\" off for guest 301", "Safe to power off"]);
+        lab.run_and_agree("done pve3").await.assert_ends(0, &["(vm301) runs again", "back in service"]);
+        assert!(lab.run_ok("report 1").await.out.contains("- moved back: 2, not moved back: 0"));
         lab.assert_nothing_is_left().await;
     })
     .await;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use pitlane::model::ids::GuestId;
 use pitlane::model::time::Time;
 use pitlane::sim::SimCluster;
-use pitlane::sim::world::{AuditExpectations, MigrationFault, SimActor, audit_final_state};
+use pitlane::sim::world::{AuditExpectations, MigrationFault, SimActor, SimClusterBuilder, audit_final_state};
 use serde_json::{Value, json};
 
 use super::terminal::{Terminal, Transcript};
@@ -14,7 +14,7 @@ use crate::end_to_end::helper_labs::{HelperLabs, set_up_simulated_ceph};
 use crate::end_to_end::site::{CliOutput, EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite};
 
 const SPEED: f64 = 8.0;
-const STATE_TIMEOUT: Duration = Duration::from_secs(180);
+pub(super) const STATE_TIMEOUT: Duration = Duration::from_secs(180);
 /// In bytes per second. At the slow rate, a migration outlasts a test.
 const SLOW_NETWORK: u64 = 1 << 20;
 const FAST_NETWORK: u64 = 1 << 30;
@@ -46,8 +46,18 @@ pub(super) struct Homelab {
 impl Homelab {
     /// In mode approve, without a service.
     pub(super) async fn new(equipment: Equipment) -> Self {
+        let add_guests =
+            |builder: SimClusterBuilder| builder.with_vm(301, "pve3").with_container(302, "pve3").with_vm(303, "pve3");
+        Self::with_guests_on_pve3(equipment, add_guests).await
+    }
+
+    /// `add_guests` has to add guest 303.
+    pub(super) async fn with_guests_on_pve3(
+        equipment: Equipment,
+        add_guests: impl FnOnce(SimClusterBuilder) -> SimClusterBuilder,
+    ) -> Self {
         let mut builder = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").with_vm(201, "pve2");
-        builder = builder.with_vm(301, "pve3").with_container(302, "pve3").with_vm(303, "pve3");
+        builder = add_guests(builder);
         builder = match equipment {
             Equipment::Plain => builder,
             Equipment::Ceph => builder.with_ceph(1),
@@ -92,6 +102,12 @@ impl Homelab {
         self.site.write_config(&format!("mode: {mode}\n{QUICK_CONFIG}monitor: {{webhook: true}}\n{}", self.sections));
     }
 
+    /// Call it before the service starts.
+    pub(super) fn add_to_config(&mut self, section: &str) {
+        self.sections += section;
+        self.write_config("approve");
+    }
+
     pub(super) async fn set_mode(&self, mode: &str) {
         self.write_config(mode);
         if self.is_service_running {
@@ -103,7 +119,11 @@ impl Homelab {
 
     /// Makes the soak outlast the test. Call it before the service starts.
     pub(super) fn lengthen_soak(&self) {
-        self.site.write_file("policies/manual.yaml", &MANUAL_POLICY.replace("soak: 3s", "soak: 3h"));
+        self.set_soak("3h");
+    }
+
+    pub(super) fn set_soak(&self, soak: &str) {
+        self.site.write_file("policies/manual.yaml", &MANUAL_POLICY.replace("soak: 3s", &format!("soak: {soak}")));
     }
 
     /// Runs the command without a terminal.
@@ -169,6 +189,10 @@ impl Homelab {
 
     pub(super) async fn switch_node_off(&self) {
         self.world().human_switches_node_off(&"pve3".into());
+        self.wait_until_node_is_offline().await;
+    }
+
+    pub(super) async fn wait_until_node_is_offline(&self) {
         let is_offline = |nodes: &Value| nodes[2]["name"] == "pve3" && nodes[2]["online"] == false;
         self.site
             .wait_until("pve3 is offline", STATE_TIMEOUT, async || self.read_json("nodes").await, is_offline)

@@ -43,6 +43,11 @@ async fn init_asks_briefly_and_leads_to_a_drain() {
     assert!(init.shown.ends_with("pitlane drain NODE"), "{}", init.shown);
     let config = fs::read_to_string(site.path("new/pitlane.yaml")).expect("it was written");
     assert!(config.lines().any(|line| line.starts_with("mode: approve")), "{config}");
+
+    let upgrade = Terminal::start_with_env(&site, &variables, &format!("init root@127.0.0.9 --endpoint {endpoint}"));
+    let upgrade = upgrade.agree_until_end().await;
+    upgrade.assert_ends(0, &["this is an upgrade", "pitlane doctor"]);
+    assert!(!upgrade.shown.contains("will create") && !upgrade.shown.contains("can be drained"), "{}", upgrade.shown);
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

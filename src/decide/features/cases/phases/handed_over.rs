@@ -18,7 +18,7 @@ use pitlane_model::wait::{
     WorkWait,
 };
 
-use super::presence::{check_is_member, check_node_back, check_still_member, detect_node_death};
+use super::presence::{check_is_member, check_node_back_after_work, check_still_member, detect_node_death};
 use super::undone_by_hand::record_if_undone_by_hand;
 use super::work_hold::ensure_work_may_finish;
 use crate::features::case_context::CaseContext;
@@ -127,7 +127,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
         Ok(claim) => claim,
     };
     let node = context.case.node.clone();
-    check_node_back(context)?;
+    check_node_back_after_work(context, &claim)?;
     // Unreachable: nothing above has changed the phase.
     let Phase::HandedOver { handover, cancelled, .. } = &context.case.phase else {
         return Err(RepairWait::Technician.into());

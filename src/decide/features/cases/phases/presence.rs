@@ -1,8 +1,10 @@
 //! Checks whether the case's node is back, has left the cluster, or has died with guests on it.
 
-use pitlane_model::case::Phase;
+use pitlane_model::case::{DoneClaim, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::CaseEvent;
+use pitlane_model::rules::rounds::default_reboot_timeout;
+use pitlane_model::time::time_after;
 use pitlane_model::wait::{ClusterWait, Wait};
 
 use crate::features::case_context::CaseContext;
@@ -15,6 +17,20 @@ pub(super) fn check_node_back(context: &CaseContext) -> Result<(), Wait> {
     }
     check_still_member(context)?;
     Err(ClusterWait::NodeNotBack.into())
+}
+
+/// Like [`check_node_back`], after the work was reported as done. People say so when they have pressed the power button,
+/// so nobody is called while the node may be booting.
+pub(super) fn check_node_back_after_work(context: &CaseContext, claim: &DoneClaim) -> Result<(), Wait> {
+    let Err(wait) = check_node_back(context) else { return Ok(()) };
+
+    // Whoever cancels may not know that the node is off. A rolling update has waited for the boot already.
+    let is_boot_expected = context.case.pending_cancellation().is_none() && !context.case.belongs_to_round();
+    let until = time_after(claim.at, default_reboot_timeout().0);
+    if wait == ClusterWait::NodeNotBack.into() && is_boot_expected && context.view.now < until {
+        return Err(ClusterWait::NodeBooting { until }.into());
+    }
+    Err(wait)
 }
 
 /// Checks that the case's node is still a member of the cluster.

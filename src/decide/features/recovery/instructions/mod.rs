@@ -20,7 +20,7 @@ use super::outage::{lost_quorum_advice, quorum_advice_if_node_died, recovery_for
 use super::plan::{RecoveryCapacity, RecoveryFacts, RecoveryForecast, hypothetical_outage, unowned_guests};
 use super::readiness::node_loss_advice;
 use crate::rules::node_off::{collect_power_off_evidence, may_run_recovery_commands};
-use crate::view::Reading;
+use crate::view::{DecisionView, Reading};
 
 /// Returns the recovery plan for the node's open outage or, if there is none, the plan for a hypothetical failure of
 /// the node.
@@ -53,7 +53,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
     Some(RecoveryPlan {
         node: node.clone(),
         at: view.now,
-        headline: view.state.outage_headline(outage),
+        headline: describe_outage(outage, view),
         since: Some(outage.since),
         offline: outage.is_node_offline(),
         case: outage.case,
@@ -81,6 +81,17 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
             .unwrap_or_default(),
         away: view.cluster().for_display().map(|cluster| guests_not_moved_back(outage, cluster)).unwrap_or_default(),
     })
+}
+
+fn describe_outage(outage: &Outage, view: &DecisionView) -> String {
+    let node = &outage.node;
+    let is_cut_off = outage.is_node_offline() && view.seen.answering_nodes.contains_key(node);
+    // That guests may run twice is the more urgent fact.
+    let has_lost_guests = view.state.takeovers.iter().any(|takeover| takeover.node == *node);
+    if is_cut_off && !has_lost_guests {
+        return format!("{node} is cut off from the cluster, and its guests may still run");
+    }
+    view.state.outage_headline(outage)
 }
 
 fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &RecoveryFacts) -> RecoveryPlan {

@@ -19,6 +19,6 @@ pub(super) use cards::guest_cards;
 pub(super) use catalog::updated_catalog;
 pub use catalog::{CatalogReadPlan, CatalogReadings};
 pub(super) use node_loss_texts::node_loss_advice;
-pub(super) use red_cards::alert_on_red_cards;
+pub(super) use red_cards::{alert_on_red_cards, record_card_counts};
 pub use script_versions::plan_script_version_reads;
 pub(crate) use verdict::guest_cards_for_verdict;

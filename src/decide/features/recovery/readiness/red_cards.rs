@@ -29,16 +29,25 @@ const REALERT_AFTER: Duration = Duration::from_secs(8 * 24 * 3600);
 /// node was down needs up to half an hour to retry.
 const SETTLE_TIME: Duration = Duration::from_secs(3600);
 
-pub(crate) fn alert_on_red_cards(
-    catalog: &mut RecoveryCatalog,
+/// Saves how many cards have each colour, and returns the cards.
+pub(crate) fn record_card_counts(
+    catalog: &RecoveryCatalog,
     cards: &mut CardCache,
     view: &DecisionView,
     decision: &mut TurnDecision,
-) {
+) -> Vec<CardSummary> {
     let all = cards.update_summaries(&RecoveryFacts::new(catalog, view));
     let counts = count_cards(&all, catalog.cluster.read_at);
     decision.records.extend((counts != view.state.card_counts).then(|| counts.to_write()));
+    all
+}
 
+pub(crate) fn alert_on_red_cards(
+    catalog: &mut RecoveryCatalog,
+    all: Vec<CardSummary>,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
     // When paging has just become possible, forget which findings were reported. They were only written to the journal,
     // and must now be sent too.
     let pages = view.rules.mode != AutomationMode::Observe && !view.rules.notify.page.is_empty();

@@ -19,7 +19,7 @@ use failed_returns::why_requests_keep_failing;
 use ha_failback::is_home_being_rechecked;
 use home_storages::wait_for_storages;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::ReturnEvent;
+use pitlane_model::journal::{DrainEvent, ReturnEvent};
 use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
@@ -262,17 +262,28 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
         }
         return Ok(());
     }
-    let journal_duration = match debt.at {
-        GuestLocation::Returning { since, .. } => Some(Some(whole_seconds(age_at(context.view.now, since)))),
-        // The guest never left.
-        GuestLocation::OnNode => None,
-        _ => Some(None),
-    };
-    if let Some(took) = journal_duration {
-        context.record_event(ReturnEvent::GuestHome { guest: id, name: debt.name.clone(), took });
-    }
+    journal_return(context, id, debt);
     set_guest_location(context, id, GuestLocation::Home);
     Ok(())
+}
+
+/// Records that the guest is on its node as it was before the case.
+fn journal_return(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) {
+    let name = debt.name.clone();
+    let was_started_at_home = matches!(&debt.at, GuestLocation::Returning { from, .. } if *from == debt.home);
+    if was_started_at_home || debt.at.is_shut_down_by_plan() {
+        if debt.was == PowerState::Running && !context.case.owed.running_again.contains(&id) {
+            context.record_event(DrainEvent::RunsAgain { guest: id, name });
+        }
+        return;
+    }
+
+    let took = match debt.at {
+        GuestLocation::OnNode => return,
+        GuestLocation::Returning { since, .. } => Some(whole_seconds(age_at(context.view.now, since))),
+        _ => None,
+    };
+    context.record_event(ReturnEvent::GuestHome { guest: id, name, took });
 }
 
 /// Whether a shutdown was requested shortly before an abort. The guest may still go down, and must then be started
