@@ -238,8 +238,27 @@ pub(crate) fn format_remedy(case: &Case, wait: &Wait) -> Message {
             case.id,
             hash.short_form()
         ),
+        Wait::Drain(DrainWait::GuestsStartedOnNode { guests })
+            if guests.iter().all(|guest| case.owed.running_again.contains(guest)) =>
+        {
+            message!(
+                "If \"Start at boot\" has started {}, that matters only before another power-off.\n",
+                format_guest_ids(guests)
+            )
+        }
+        Wait::Drain(DrainWait::MoveFails { guest, .. }) => {
+            message!("What helps: {}\n", wait.remedy_for_case(case.id)) + offer_shutdown(case, *guest)
+        }
         other => message!("What helps: {}\n", other.remedy_for_case(case.id)),
     }
+}
+
+/// The way around a guest that does not leave. Empty if the case is not a person's to change.
+fn offer_shutdown(case: &Case, guest: GuestId) -> Message {
+    if !matches!(case.phase, Phase::Draining { .. }) || case.belongs_to_round() {
+        return Message::new();
+    }
+    message!("To shut it down instead: [pitlane drain {} --shut-down {guest}]\n", case.node)
 }
 
 /// Lists every guest whose migration fails, because the wait names at most one.
@@ -260,6 +279,7 @@ pub(crate) fn format_failed_moves(case: &Case) -> Message {
                 "Guest {guest} did not move: {why:stored}. To try it at once: [pitlane retry {} {guest}]\n",
                 case.id
             ));
+            out.push(offer_shutdown(case, *guest));
         }
     }
     out

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
 
 use jiff::tz::TimeZone;
-use pitlane_model::api::views::{CaseView, JournalLine};
+use pitlane_model::api::views::{CaseView, JournalLine, NodeSummary};
 use pitlane_model::case::time_box::TimeBox;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
@@ -31,6 +31,7 @@ pub(crate) async fn show_case(
 ) -> CliResult {
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{}", case.resolve_latest_case(client).await?)).await?;
     let case = &view.case;
+    let node = if printer.json { None } else { fetch_node(client, &case.node).await };
     let has_log = is_log_wanted || !std::io::stdout().is_terminal();
 
     printer.print_result(&view, || {
@@ -38,11 +39,7 @@ pub(crate) async fn show_case(
         if !has_log {
             state.push(message!("What has happened so far: [pitlane show {} --log]\n", case.id));
         }
-        // Somebody has just switched the node on.
-        let is_needless = is_reported_as_done(case) && view.safe_to_power_off.is_ok();
-        if !is_needless {
-            state.push(next_steps::format_clearance(&view));
-        }
+        state.push(format_power_state(&view, node.as_ref()));
         state.push(if case.is_open() {
             next_steps::format_next_commands(&view)
         } else {
@@ -56,8 +53,30 @@ pub(crate) async fn show_case(
     Ok(CliExit::Done)
 }
 
-fn is_reported_as_done(case: &Case) -> bool {
-    matches!(case.phase, Phase::HandedOver { claim: Some(_), .. })
+/// It only adds to the case, so nothing is returned if it cannot be read.
+async fn fetch_node(client: &ServiceClient, name: &NodeName) -> Option<NodeSummary> {
+    let nodes: Vec<NodeSummary> = client.get_json("/api/v1/nodes").await.ok()?;
+    nodes.into_iter().find(|node| node.name == *name)
+}
+
+/// Whether the node may be switched off, or that it is off already.
+fn format_power_state(view: &CaseView, node: Option<&NodeSummary>) -> Message {
+    let name = &view.case.node;
+    let is_offline = node.is_some_and(|node| node.online == Some(false));
+    let has_failed = view.situation.as_ref().is_some_and(|situation| situation.failure.is_some());
+    if !is_offline || has_failed {
+        return next_steps::format_clearance(view);
+    }
+
+    match (&view.case.phase, &view.safe_to_power_off) {
+        (Phase::Closed { .. }, _) => message!("Now {name} is OFFLINE; see [pitlane status]\n"),
+        // Somebody has just switched the node on, and the wait says so.
+        (Phase::HandedOver { claim: Some(_), .. }, _) => Message::new(),
+        (Phase::HandedOver { .. }, Err(why)) if !view.case.is_updated_in_place() => {
+            message!("{name} is offline. If you have not switched it off, do not power it off: {why:stored}.\n")
+        }
+        _ => message!("{name} is offline.\n") + next_steps::format_clearance(view),
+    }
 }
 
 fn format_headline(view: &CaseView) -> Message {
@@ -123,7 +142,8 @@ fn format_cause_of_work(case: &Case) -> Message {
 fn format_changes_in_force(case: &Case) -> Message {
     let mut guests_by_place: BTreeMap<String, Vec<GuestId>> = BTreeMap::new();
     for (id, debt) in &case.owed.guests {
-        guests_by_place.entry(describe_place(&debt.at, &debt.home)).or_default().push(*id);
+        let at = if case.owed.running_again.contains(id) { &GuestLocation::Home } else { &debt.at };
+        guests_by_place.entry(describe_place(at, &debt.home)).or_default().push(*id);
     }
     let places: Vec<String> =
         guests_by_place.iter().map(|(place, guests)| format!("{} {place}", format_list(guests))).collect();

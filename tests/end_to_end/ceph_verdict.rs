@@ -70,6 +70,12 @@ impl CephVerdictFixture {
         run_ceph_admin(&self.ceph, words)
     }
 
+    fn create_pool(&self, name: &str, kind: &[&str]) {
+        self.ceph_admin(&[&["osd", "pool", "create", name, "8", "8"], kind].concat());
+        // Ceph warns of a pool without an application: 18 at once, and 20 after some minutes.
+        self.ceph_admin(&["osd", "pool", "application", "enable", name, "rados"]);
+    }
+
     fn host_flags(&self) -> Value {
         self.ceph_admin(&["osd", "dump"])["crush_node_flags"].clone()
     }
@@ -101,7 +107,7 @@ impl CephVerdictFixture {
     async fn check_pools_with_low_redundancy(&self) {
         let copies = |pool: &str, have| Wait::Ceph(CephWait::NoSpareCopy { pool: pool.to_owned(), have });
         let short = |pool: &str| Wait::Ceph(CephWait::TooFewCopies { pool: pool.to_owned(), have: 1, need: 2 });
-        self.ceph_admin(&["osd", "pool", "create", "two", "8", "8", "replicated"]);
+        self.create_pool("two", &["replicated"]);
         self.ceph_admin(&["osd", "pool", "set", "two", "size", "2"]);
         let blocked = |v: &Verdict| {
             reasons_of_check(v, CheckName::OkToStop)
@@ -113,7 +119,7 @@ impl CephVerdictFixture {
 
         self.ceph_admin(&["osd", "pool", "set", "two", "min_size", "1"]);
         self.ceph_admin(&["osd", "erasure-code-profile", "set", "hosts", "k=2", "m=1", "crush-failure-domain=host"]);
-        self.ceph_admin(&["osd", "pool", "create", "over-hosts", "8", "8", "erasure", "hosts"]);
+        self.create_pool("over-hosts", &["erasure", "hosts"]);
         let erasure = copies("over-hosts", 2);
         let warned = |v: &Verdict| v.is_clear() && reasons_of_check(v, CheckName::Redundancy).contains(&erasure);
         let verdict = self.wait_for_verdict("pve2", "yes by Ceph, with a warning by us", warned).await;
@@ -125,7 +131,7 @@ impl CephVerdictFixture {
         // With failure domain `osd`, two of three shards may be on one host. Ceph refuses too only if some happen to
         // be.
         self.ceph_admin(&["osd", "erasure-code-profile", "set", "osds", "k=2", "m=1", "crush-failure-domain=osd"]);
-        self.ceph_admin(&["osd", "pool", "create", "over-osds", "8", "8", "erasure", "osds"]);
+        self.create_pool("over-osds", &["erasure", "osds"]);
         let short = short("over-osds");
         let predicate = |v: &Verdict| reasons_of_check(v, CheckName::Redundancy).contains(&short);
         assert!(!self.wait_for_verdict("pve2", "shards over OSDs", predicate).await.is_clear());

@@ -113,7 +113,7 @@ fn the_demo_runs_without_authorities_and_past_a_proxy() {
     let ended = demo.output().expect("it starts");
     let out = String::from_utf8_lossy(&ended.stdout);
     let err = String::from_utf8_lossy(&ended.stderr);
-    assert!(ended.status.success() && out.contains("Nothing is left to undo"), "{out}{err}");
+    assert!(ended.status.success() && out.contains("No changes are left to undo"), "{out}{err}");
 }
 
 #[test]

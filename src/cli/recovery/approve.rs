@@ -129,7 +129,7 @@ fn describe_what_needs_people(plan: &RecoveryPlan) -> Message {
 pub(super) fn format_plan_without_needless_commands(plan: &RecoveryPlan) -> Message {
     let is_offered = |line: &GuestRestoreView| line.execution == Some(GuestExecutionView::Offered);
     if !plan.lines.iter().any(is_offered) {
-        return message!("{plan}");
+        return message!("{plan}{}", repeat_first_commands(plan));
     }
     let mut short = plan.clone();
     let node = &plan.node;
@@ -143,6 +143,16 @@ pub(super) fn format_plan_without_needless_commands(plan: &RecoveryPlan) -> Mess
     let next = plan.first.iter().filter(|step| step.action == confirmation).flat_map(|step| &step.commands);
     let next: Message = next.map(|command| message!("When you have seen that {node} is off: {command}\n")).collect();
     message!("{short}\n{by_hand}{next}")
+}
+
+/// The guests' commands push the first ones off the screen.
+fn repeat_first_commands(plan: &RecoveryPlan) -> Message {
+    let own_commands = plan.first.iter().filter(|step| step.action.is_some()).flat_map(|step| &step.commands);
+    let lines: Message = own_commands.map(|command| message!("  {command}\n")).collect();
+    if lines.is_empty() {
+        return Message::new();
+    }
+    message!("\nBegin with these, as \"First\" above explains:\n{lines}")
 }
 
 async fn follow_recovery(

@@ -69,6 +69,27 @@ async fn the_status_begins_with_a_node_that_went_off_and_its_guests() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn show_follows_a_guest_that_does_not_move_through_the_power_off_and_the_boot() {
+    let lab = Homelab::with_service(Equipment::Plain).await;
+    let wait_for_show = async |words: &str| {
+        let show = async || lab.site.run_cli("alice", &["show", "pve3"]).await.out;
+        lab.site.wait_until(words, STATE_TIMEOUT, show, |out| out.contains(words)).await
+    };
+    lab.break_migrations();
+    lab.run_ok("drain pve3 --yes").await;
+    wait_for_show("instead: pitlane drain pve3 --shut-down 301").await;
+    lab.run_and_agree("drain pve3 --shut-down 301").await.assert_ends(0, &["Safe to power off"]);
+
+    lab.world().technician_opens_node(&"pve3".into());
+    let off = wait_for_show("pve3 is offline.").await;
+    assert!(off.contains("301 shut down") && !off.contains("Do not power"), "{off}");
+
+    lab.world().technician_closes_node(&"pve3".into());
+    let booted = wait_for_show("If \"Start at boot\" has started guest 301").await;
+    assert!(booted.contains("301 on pve3") && booted.contains("pitlane done pve3"), "{booted}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_missing_backup_is_reported_by_the_plan_and_later_by_the_service() {
     let mut lab = Homelab::new(Equipment::Plain).await;
     lab.world().backups.custom_backups.insert(GuestId(301), Vec::new());

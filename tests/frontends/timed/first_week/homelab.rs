@@ -175,8 +175,9 @@ impl Homelab {
         self.world().nodes.values_mut().for_each(|node| node.nic = FAST_NETWORK);
     }
 
-    /// Every migration of guest 301 fails.
+    /// Every migration of guest 301 fails, so an operator may have it shut down.
     pub(super) fn break_migrations(&self) {
+        self.world().safety.may_shut_down.insert(GuestId(301));
         for _ in 0..100 {
             self.world().inject_migration_fault(GuestId(301), MigrationFault::Aborted("broken pipe".to_owned()));
         }
