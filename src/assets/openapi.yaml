@@ -621,6 +621,7 @@ components:
         condition: {enum: [failed, out, disk-change, not-seen, waits, watched, in-service]}
         case: {type: [integer, "null"]}
         actor: {enum: [operator, technician, pitlane, nobody]}
+        unreachable_guests: {type: array, description: The guests on a node that is offline and does not count as failed yet, items: {type: integer}}
         needs:
           type: array
           description: What operators have to do, most urgent first
@@ -909,6 +910,7 @@ components:
         ha: {type: object, description: Guest → nodes that HA may choose, additionalProperties: {type: array, items: {type: string}}}
         ha_expected: {type: object, description: Guest → when HA is expected to move it, additionalProperties: {$ref: "#/components/schemas/Expected"}}
         stops: {type: object, description: Guest → why it is shut down, additionalProperties: {type: string}}
+        starts_at_boot: {type: array, description: Those of `stops` that Proxmox would start when the node boots, items: {type: integer}}
         stays: {type: object, description: Guest → why it stays, additionalProperties: {type: string}}
         in_place: {type: array, items: {type: integer}}
         disks: {type: array, description: "The disks to replace, with bay and serial number", items: {type: string}}
@@ -1363,6 +1365,7 @@ components:
         trial: {anyOf: [{$ref: "#/components/schemas/TrialPlan"}, {type: "null"}]}
         trials: {type: array, items: {$ref: "#/components/schemas/Trial"}}
         tests: {$ref: "#/components/schemas/RestoreTestSchedule"}
+        offline_nodes: {type: array, description: "The nodes that are offline, except spare ones", items: {type: string}}
         lacks_restore_key: {type: boolean, description: "`hand.restore_key` is not configured"}
     GuestCard:
       type: object

@@ -148,7 +148,7 @@ async fn no_command_goes_on_with_the_drain_of_a_rolling_update() {
 
     let actions = lab.count_actions();
     let drain = lab.run("drain pve3 --yes").await;
-    assert!(drain.code == 3 && drain.err.contains("only with the service"), "{drain:?}");
+    assert!(drain.code == 3 && drain.err.contains("does not go on. To start the service"), "{drain:?}");
     assert_eq!(lab.count_actions(), actions);
     lab.run_ok("cancel pve3 --yes").await;
     lab.assert_nothing_is_left().await;
