@@ -233,7 +233,7 @@ impl DemoActors {
     }
 
     async fn get_json<T: FromJson>(&self, path: &str) -> anyhow::Result<T> {
-        let request = self.http.build_request(Method::GET, &format!("{}{path}", self.url)).bearer_auth(OPERATOR_TOKEN);
+        let request = self.http.build_request(Method::GET, format!("{}{path}", self.url)).bearer_auth(OPERATOR_TOKEN);
         let answer = self.http.send(request).await.context("asking pitlane")?;
         ensure!(answer.status().is_success(), "pitlane answers {} to {path}", answer.status());
         T::from_json(answer.body()).map_err(|why| anyhow::anyhow!("the answer to {path}: {why}"))
