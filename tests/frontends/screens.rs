@@ -12,6 +12,8 @@ pub const SCREEN_COLUMNS: &str = "100";
 /// Dates, times of day, durations, plan hashes and pitlane's version.
 static CHANGING_PARTS: LazyLock<Regex> = LazyLock::new(|| {
     let patterns = [
+        // A move that HA makes between two polls has no duration.
+        r" within (\d+[hms])+|, as it was",
         r"\d{4}-\d\d-\d\d",
         r"\d\d:\d\d(:\d\d)?",
         r"\b(\d+[dhms])+\b",
