@@ -607,6 +607,7 @@ components:
                 properties:
                   node: {type: string}
                   guests: {type: array, items: {type: integer}, description: The guests that ran on it}
+                  guest_names: {type: array, items: {type: string}, description: Their last known names}
                   is_confirmed_off: {type: boolean}
                   answers: {type: boolean}
             votes_left: {type: integer}

@@ -82,7 +82,14 @@ pub(crate) fn format_wait(wait: &Wait) -> Message {
 
 /// Whether guests have come to a node that is handed over.
 pub(crate) fn has_guests_again(case: &Case) -> bool {
-    matches!(case.wait, Some(Wait::Drain(DrainWait::GuestsStartedOnNode { .. } | DrainWait::UndoneByHand { .. })))
+    matches!(
+        case.wait,
+        Some(Wait::Drain(
+            DrainWait::GuestsStartedOnNode { .. }
+                | DrainWait::GuestsStartedAtBoot { .. }
+                | DrainWait::UndoneByHand { .. }
+        ))
+    )
 }
 
 pub(crate) fn describe_phase(view: &CaseView) -> String {
@@ -238,14 +245,6 @@ pub(crate) fn format_remedy(case: &Case, wait: &Wait) -> Message {
             case.id,
             hash.short_form()
         ),
-        Wait::Drain(DrainWait::GuestsStartedOnNode { guests })
-            if guests.iter().all(|guest| case.owed.running_again.contains(guest)) =>
-        {
-            message!(
-                "If \"Start at boot\" has started {}, that matters only before another power-off.\n",
-                format_guest_ids(guests)
-            )
-        }
         Wait::Drain(DrainWait::MoveFails { guest, .. }) => {
             message!("What helps: {}\n", wait.remedy_for_case(case.id)) + offer_shutdown(case, *guest)
         }

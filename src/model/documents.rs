@@ -47,6 +47,7 @@ macro_rules! with_json_documents {
             $crate::status_page::ObservedDays,
             $crate::status_page::OperatorShift,
             $crate::recovery::Outage,
+            $crate::need::PagedNeed,
             $crate::recovery::PastRestoreTest,
             $crate::status_page::maintenance::PublicMaintenance,
             $crate::recovery::RestoreTest,

@@ -30,6 +30,7 @@ pub mod locks;
 pub mod machines;
 pub mod message;
 pub mod monitor;
+pub mod need;
 pub mod node_state;
 pub mod notice;
 pub mod observation;

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::console_page::ConsolePage;
 use super::ids::{CaseId, GuestId, NodeName};
+use super::need::PageCause;
 use super::seen::PortError;
 use super::time::{Time, time_after};
 
@@ -63,6 +64,19 @@ pub enum NoticeUrgency {
     Tell,
 }
 
+/// The urgency of a notice that is being written. Whoever pages has to name the cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoticeKind {
+    Page(PageCause),
+    Tell,
+}
+
+impl NoticeKind {
+    pub fn urgency(self) -> NoticeUrgency {
+        if self == Self::Tell { NoticeUrgency::Tell } else { NoticeUrgency::Page }
+    }
+}
+
 impl NoticeUrgency {
     pub fn name(self) -> &'static str {
         match self {
@@ -90,7 +104,7 @@ pub struct Notice {
     /// Earlier notices that this one resolves.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ends: Vec<NoticeId>,
-    /// The page on which the reader acts, if it is not the default of [`Notice::linked_page`].
+    /// The page on which the reader acts, if it is not the default of [`linked_page`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub links_to: Option<ConsolePage>,
     /// Set if the notice starts a downtime in a monitoring system or, with `ends`, ends one.
@@ -106,17 +120,18 @@ pub struct NoticeDowntime {
     pub until: Time,
 }
 
-impl Notice {
-    /// The page to which the notice links. By default that is its case, or else its node, or else the overview.
-    pub fn linked_page(&self) -> ConsolePage {
-        let own = self.links_to.clone().or(self.case.map(ConsolePage::Case));
-        own.or_else(|| self.node.clone().map(ConsolePage::Node)).unwrap_or(ConsolePage::Overview)
-    }
+/// The page to which a notice links. By default that is its case, or else its node, or else the overview.
+pub fn linked_page(chosen: Option<&ConsolePage>, case: Option<CaseId>, node: Option<&NodeName>) -> ConsolePage {
+    let own = chosen.cloned().or(case.map(ConsolePage::Case));
+    own.or_else(|| node.cloned().map(ConsolePage::Node)).unwrap_or(ConsolePage::Overview)
+}
 
+impl Notice {
     /// The notice's link, if the address of the cluster's pages is known. It is built when the notice is sent, so a
     /// notice that waits in the outbox follows a change of that address.
     pub fn link(&self, pages_url: Option<&str>) -> Option<String> {
-        pages_url.map(|url| format!("{url}{}", self.linked_page().path()))
+        let page = linked_page(self.links_to.as_ref(), self.case, self.node.as_ref());
+        pages_url.map(|url| format!("{url}{}", page.path()))
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::assessment::{ClusterAssessment, Concern, LostQuorum};
+use super::assessment::{ClusterAssessment, LostQuorum};
 use super::case::Case;
 use super::case::time_box::TimeBox;
 use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook, RoundOwnerHints};
@@ -12,7 +12,9 @@ use super::fault::{Fault, FaultKey, UnmappedAlert};
 use super::helper_job::WorkCall;
 use super::ids::{CaseId, GuestId, NodeName, RequestId};
 use super::journal::JournalEntry;
+use super::need::PagedNeed;
 use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
+use super::observed::ClusterSnapshot;
 use super::patches::ClusterPatchState;
 use super::pause::OperatorPause;
 use super::plan::Plan;
@@ -55,6 +57,9 @@ pub struct StoredState {
     /// faults are retained.
     #[serde(default)]
     pub told: BTreeSet<NoticeId>,
+    /// What operators were paged for. A need may have ended since the last turn; see [`PagedNeed::lasts`].
+    #[serde(skip)]
+    pub needs: Vec<PagedNeed>,
     /// The channels to which notices cannot be delivered.
     #[serde(default)]
     pub silent: BTreeMap<ChannelName, FailingChannel>,
@@ -122,13 +127,12 @@ impl StoredState {
         self.outages.iter().any(|outage| !outage.response.is_closed() && outage.find_restore(guest).is_some())
     }
 
-    /// The headline of each node's newest visible outage.
-    pub fn outage_headlines(&self) -> BTreeMap<NodeName, String> {
-        self.outages
-            .iter()
-            .filter(|outage| outage.is_reported_or_in_recovery())
-            .map(|outage| (outage.node.clone(), self.outage_headline(outage)))
-            .collect()
+    /// The headline of each node's newest visible outage. Only a node that `cluster` lists as online is said to be back.
+    pub fn outage_headlines(&self, cluster: Option<&ClusterSnapshot>) -> BTreeMap<NodeName, String> {
+        let is_true =
+            |outage: &Outage| outage.is_cause_present() || cluster.is_some_and(|seen| seen.is_online(&outage.node));
+        let shown = self.outages.iter().filter(|outage| outage.is_reported_or_in_recovery() && is_true(outage));
+        shown.map(|outage| (outage.node.clone(), self.outage_headline(outage))).collect()
     }
 
     /// The most urgent fact about the outage's node.
@@ -205,6 +209,9 @@ pub struct TurnDecision {
     /// Notices to store with the journal entries, once per ID, and to deliver afterwards.
     #[serde(default)]
     pub notices: Vec<Notice>,
+    /// The needs of the pages that this turn has raised, also of those that were sent before. They become `records`.
+    #[serde(skip)]
+    pub needs: Vec<PagedNeed>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub records: Vec<RecordWrite>,
     /// The steps, in the order of execution.
@@ -242,11 +249,9 @@ pub struct DisplayState {
     /// It is about the state that the turn has stored, so the loop has it made after the commit.
     #[serde(skip)]
     pub assessment: ClusterAssessment,
-    /// What the assessment takes from the turn itself: lost quorum, and the pages whose cause lasts.
+    /// What the assessment takes from the turn itself.
     #[serde(skip)]
     pub lost_quorum: Option<LostQuorum>,
-    #[serde(skip)]
-    pub open_pages: Vec<Concern>,
     pub faults: Vec<Fault>,
     /// The faults that closed cases have handled. A fault is listed for as long as it remains stored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

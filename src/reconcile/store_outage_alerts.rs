@@ -10,7 +10,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane_model::ids::ClusterName;
-use pitlane_model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::{ChannelName, Notice, NoticeId, NoticeKind};
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::Clock;
@@ -155,7 +156,8 @@ pub async fn page_operators_about_unserved_cluster(
 
 fn build_urgent_notice(id: NoticeId, clock: &dyn Clock, title: &str, body: String, to: Vec<ChannelName>) -> Notice {
     let at = clock.now();
-    let urgency = NoticeUrgency::Page;
+    // The need cannot be stored. The assessment shows the failed turn instead.
+    let urgency = NoticeKind::Page(PageCause::StoreUnusable).urgency();
     let title = title.to_owned();
     Notice {
         id,

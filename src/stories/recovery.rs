@@ -220,7 +220,9 @@ impl StoryRunner {
                 let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
                 let situation = snapshot.node_situations().into_iter().find(|one| one.node.as_str() == *node);
                 let situation = situation.ok_or_else(|| format!("there is no node {node}"))?;
-                let mut lines = Vec::from_iter(snapshot.state.outage_headlines().remove(&situation.node));
+                let mut lines = Vec::from_iter(
+                    snapshot.state.outage_headlines(snapshot.observed.pve.first.last_value()).remove(&situation.node),
+                );
                 lines.extend(situation.needs.iter().map(ToString::to_string));
                 self.remarks.push((now, format!("(next to act: {}. {})", situation.actor, lines.join(". "))));
                 return Ok(());

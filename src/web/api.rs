@@ -106,7 +106,7 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
             .unfinished_rounds()
             .next()
             .map(|round| super::rounds::api::build_round_view(web_state, round).line_with_halts()),
-        outages: snapshot.state.outage_headlines(),
+        outages: snapshot.state.outage_headlines(snapshot.observed.pve.first.last_value()),
         restore_tests: snapshot.state.test_ledger.describe_copies(&snapshot.observed),
         red_cards: snapshot.state.card_counts.count_of(CardColour::Red),
         red_cause: snapshot.state.card_counts.readiness.as_ref().and_then(|counts| counts.red_cause),

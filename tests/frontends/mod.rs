@@ -15,6 +15,7 @@ mod metrics_page;
 mod node_state;
 mod offline_recovery;
 mod own_check_example;
+mod paging_table;
 mod planner;
 mod played_demo;
 mod printed_commands;

@@ -127,8 +127,10 @@ pub(crate) fn open_work_records_query() -> SqlQuery {
     )
 }
 
-pub(crate) fn records_of_kinds_query([first, second, third, fourth, fifth, sixth, seventh]: [&str; 7]) -> SqlQuery {
-    select!("AND kind IN (?2, ?3, ?4, ?5, ?6, ?7, ?8)", first, second, third, fourth, fifth, sixth, seventh)
+pub(crate) fn records_of_kinds_query(
+    [first, second, third, fourth, fifth, sixth, seventh, eighth]: [&str; 8],
+) -> SqlQuery {
+    select!("AND kind IN (?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)", first, second, third, fourth, fifth, sixth, seventh, eighth)
 }
 
 pub(crate) fn pending_records_query(kind: &str) -> SqlQuery {

@@ -7,6 +7,7 @@ use pitlane_model::case::{self, Case, Phase};
 use pitlane_model::customers::{CustomerLetter, RoundOwnerHints};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
+use pitlane_model::need::PagedNeed;
 use pitlane_model::patches::ClusterPatchState;
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::record::{Record as _, RecordFilter};
@@ -85,6 +86,7 @@ pub(super) fn load_state(
         records::pending_records_query(Round::KIND),
         records::records_of_kinds_query([
             Outage::KIND,
+            PagedNeed::KIND,
             GuestTakeover::KIND,
             RestoreTest::KIND,
             RestoreTestLedger::KIND,
@@ -111,6 +113,7 @@ pub(super) fn load_state(
         ledger: steps::parse_attempts(steps)?,
         next_case: meta.next_case_number()?,
         told: notices::parse_notice_ids(known)?,
+        needs: records::parse_records(recovery)?,
         silent: notices::parse_failing_deliveries(failing)?,
         rates: MigrationRates::default(),
         maintenances: records::parse_records(records)?,

@@ -161,7 +161,7 @@ groups:
           manual: docs/how-to/troubleshooting.md
           action: "pitlane config check --send tries every channel and says what is wrong with it."
 
-      # pitlane itself pages when a recovery status turns red. This rule is for those that stay red.
+      # pitlane itself notifies when a recovery status turns red. This rule is for those that stay red.
       - alert: PitlaneRedCards
         expr: max_over_time(pitlane_recovery_cards{colour="red"}[15m]) > 0
         for: 1d

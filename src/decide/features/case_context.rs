@@ -93,6 +93,10 @@ impl<'a> CaseContext<'a> {
         }
     }
 
+    pub(crate) fn has_outage_with_guests_down(&self) -> bool {
+        self.down_guests.as_ref().is_some_and(|down| !down.is_empty())
+    }
+
     /// Fails with the gate's reason if it has refused the step in this turn.
     pub(crate) fn ensure_not_refused(&self, key: &StepKey) -> Result<(), Wait> {
         let refused = self.refusals.iter().find(|(refused, _)| refused == key);

@@ -18,7 +18,7 @@ use crate::features::cases::{
     set_or_escalate_wait, withdraw_approval_from_trial,
 };
 use crate::features::customers::inform_customers;
-use crate::features::notices::{add_fault_notices, add_quorum_notices, add_self_health_notices};
+use crate::features::notices::{add_fault_notices, add_quorum_notices, add_self_health_notices, save_needs};
 use crate::features::recovery::{OutageTracker, advance_restore_tests, is_test_waiting_for_backups};
 use crate::features::rounds::{
     RoundSet, advance_schedules, announce_round, run_helper_phase, save_schedule_ledger, update_round_from_case,
@@ -185,6 +185,7 @@ impl<'a> ClusterTurn<'a> {
         add_fault_notices(view, &mut decision);
         let quorum_pace = add_quorum_notices(view, &mut decision);
         add_self_health_notices(view, &mut decision);
+        save_needs(view, &mut decision);
         decision.places = wanted_budget_slots(&decision, view);
         decision.pace = test_pace.into_iter().chain(quorum_pace).fold(next_turn_interval(&decision, view), Period::min);
         if round_is_busy || guests_are_down {

@@ -7,9 +7,7 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::wait::{Wait, WorkWait};
 
 use crate::features::case_context::CaseContext;
-use crate::features::cases::{
-    confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now, find_open_page, proof_check_results,
-};
+use crate::features::cases::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now, proof_check_results};
 use crate::rules::part_places::find_part_place;
 use crate::rules::time_box::compute_time_box;
 use crate::view::DecisionView;
@@ -28,7 +26,6 @@ pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, 
     let mut safe = BTreeMap::new();
     for context in contexts {
         let case = &context.case;
-        decision.display.open_pages.extend(find_open_page(context));
         if let Some(time_box) = compute_time_box(case, view).filter(|_| case.is_open()) {
             decision.display.time_boxes.insert(case.id, time_box);
         }

@@ -34,6 +34,9 @@ pub struct MissingNode {
     pub node: NodeName,
     /// The guests that ran on it.
     pub guests: Vec<GuestId>,
+    /// Their last known names, in the same order. Proxmox lists none for a missing node.
+    #[serde(default)]
+    pub guest_names: Vec<String>,
     /// A person has seen it off, and that confirmation still counts.
     pub is_confirmed_off: bool,
     /// It answers when it is asked itself, so it is only cut off from the others.

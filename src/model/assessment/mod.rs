@@ -66,7 +66,7 @@ pub enum ConcernKind {
     /// A case goes on only when an operator acts.
     Blocked,
     GuestDown,
-    /// A case does not wait for an operator, but one was paged about it, and the cause lasts.
+    /// An operator was paged about a case or an outage, and no worse concern stands for that need.
     Overdue,
     /// The running rolling update needs a person.
     UpdateStuck,
@@ -75,7 +75,7 @@ pub enum ConcernKind {
     NodeInRepair,
     /// A rolling update that waits for its date needs a person.
     UpcomingUpdate,
-    /// Operators were paged for an alert that no case deals with.
+    /// Operators were paged for an alert, or for something else that no case deals with.
     Alert,
     ChannelFails,
     /// A node is offline, although pitlane did not drain it.
@@ -179,6 +179,21 @@ impl Concern {
 
     pub fn main_choice(&self) -> Option<&ConcernChoice> {
         self.choices.first()
+    }
+
+    /// Adds the usual choice that opens this page.
+    #[must_use]
+    pub fn linked_to(self, page: ConsolePage) -> Self {
+        let (label, command) = match &page {
+            ConsolePage::Case(id) => ("Open the case", Some(message!("[pitlane show {id}]"))),
+            ConsolePage::RestorePlan(node) => ("Open the recovery plan", Some(message!("[pitlane recovery {node}]"))),
+            ConsolePage::Round(name) => ("Open the rolling update", Some(message!("[pitlane update show {name}]"))),
+            ConsolePage::Recovery => ("Open the recovery status", Some(message!("[pitlane recovery]"))),
+            ConsolePage::Node(_) => ("Look at the node", None),
+            ConsolePage::StatusPageEditor => ("Open the status page", None),
+            ConsolePage::Overview | ConsolePage::Schedules => return self,
+        };
+        self.with_link(label, page, command)
     }
 
     /// Adds a choice that leads to the page, or the command, that shows more.

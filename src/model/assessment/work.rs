@@ -1,6 +1,7 @@
 //! What a case is doing while nobody has to act.
 
 use crate::case::{Case, Phase, Worker};
+use crate::wait::{DrainWait, Wait};
 
 impl Case {
     /// A headline such as `The guests of pve2 are moving`.
@@ -16,6 +17,9 @@ impl Case {
             }
             (Phase::HandedOver { claim: Some(_), .. }, _) => {
                 format!("The work on {node} is done, and pitlane verifies the repair")
+            }
+            _ if let Some(Wait::Drain(DrainWait::GuestsStartedAtBoot { .. })) = self.wait => {
+                format!("{node} is switched on again: report when the work is done")
             }
             (Phase::HandedOver { .. }, true) => format!("A disk of {node} is being replaced"),
             (Phase::HandedOver { .. }, false) => format!("{node} is handed over for the work"),

@@ -16,4 +16,15 @@ impl Case {
             _ => self.wait.as_ref().is_some_and(Wait::needs_operator_action),
         }
     }
+
+    /// Whether the technician has asked something, or the work is stopped until an operator lets it go on.
+    pub(crate) fn is_answer_awaited(&self) -> bool {
+        self.conversation.hold().is_some() || self.conversation.question.is_some()
+    }
+
+    /// Whether a confirmed fault waits for the date of planned work, and nobody has said that it can.
+    pub(crate) fn has_undecided_fault(&self) -> bool {
+        let waits_for_date = matches!(self.phase, Phase::Preparing { .. }) && self.schedule.pending_date().is_some();
+        waits_for_date && !self.schedule.undecided_faults.is_disjoint(&self.faults)
+    }
 }

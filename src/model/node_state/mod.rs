@@ -15,6 +15,7 @@ pub use crate::assessment::NextActor;
 use crate::case::schedule::find_acting_case;
 use crate::case::{Case, Phase};
 use crate::ids::{CaseId, GuestId, NodeName};
+use crate::need::PagedNeed;
 use crate::turn_snapshot::TurnSnapshot;
 
 /// The state of one node, and who has to act on it.
@@ -135,9 +136,9 @@ impl TurnSnapshot {
             needs.push(OperatorNeed::GuestDown { waiting_for_ha: Some(guest) });
             needs.sort_unstable();
         }
-        if self.display.open_pages.iter().any(|page| page.needs_operator() && page.node.as_ref() == Some(node)) {
-            needs.push(OperatorNeed::Paged);
-            needs.sort_unstable();
+        let is_paged = |need: &PagedNeed| need.node.as_ref() == Some(node) && need.actor() == NextActor::Operator;
+        if needs.iter().all(|need| *need > OperatorNeed::Paged) && self.open_needs().any(is_paged) {
+            needs.insert(0, OperatorNeed::Paged);
         }
         if let Some(cluster) = without_quorum {
             needs.insert(0, OperatorNeed::Quorum { is_missing: !cluster.is_online(node) });

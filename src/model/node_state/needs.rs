@@ -85,10 +85,10 @@ pub(super) fn collect_needs(
         Some(Wait::Cluster(ClusterWait::NodeNeverOff { .. })) => needs.contains(&OperatorNeed::Reboot),
         // The pause calls an operator by itself, and holds up nothing that waits for its date.
         Some(Wait::Approval(ApprovalWait::Paused { .. })) if case.schedule.pending_date().is_some() => true,
-        _ => matches!(case.phase, Phase::Stranded { .. }) && !needs.is_empty(),
+        _ => matches!(case.phase, Phase::Stranded { .. } | Phase::Preparing { .. }) && !needs.is_empty(),
     };
     let hold = case.conversation.hold();
-    if hold.is_some() || case.conversation.question.is_some() {
+    if case.is_answer_awaited() {
         needs.push(OperatorNeed::Answer);
     }
     let is_blocked = match &hold {
@@ -104,7 +104,7 @@ pub(super) fn collect_needs(
     if needs.is_empty() && has_guest_that_stays_down(case) {
         needs.push(OperatorNeed::GuestDown { waiting_for_ha: None });
     }
-    if has_undecided_fault(case) {
+    if case.has_undecided_fault() {
         needs.push(OperatorNeed::FaultBeforeDate);
     }
     if !open.is_empty() {
@@ -117,11 +117,6 @@ pub(super) fn collect_needs(
 fn has_guest_that_stays_down(case: &Case) -> bool {
     let only_observes = matches!(case.wait, Some(Wait::Approval(ApprovalWait::ObserveOnly)));
     case.owed.unhealthy.values().any(|guest| guest.told || (only_observes && guest.how == GuestProblem::Down))
-}
-
-fn has_undecided_fault(case: &Case) -> bool {
-    let waits_for_date = matches!(case.phase, Phase::Preparing { .. }) && case.schedule.pending_date().is_some();
-    waits_for_date && !case.schedule.undecided_faults.is_disjoint(&case.faults)
 }
 
 impl StoredState {

@@ -267,17 +267,22 @@ impl Outage {
     }
 
     pub fn headline(&self) -> String {
-        let skipped = self.skipped_guests().count();
-        match self.guests_still_down().count() {
-            0 if skipped > 0 && !self.is_cause_present() => {
-                format!("{}: {} left out", self.describe_cause(), format_count(skipped, "guest"))
-            }
-            0 => format!("{}: only the failback is left", self.describe_cause()),
-            _ if self.is_back_with_guests_running() => {
-                format!("{}: pitlane checks that its guests keep running", self.describe_cause())
-            }
-            down => format!("{}: {} down", self.describe_cause(), format_count(down, "guest")),
-        }
+        let skipped: Vec<_> = self.skipped_guests().map(|restore| restore.recovery_info.id_and_name()).collect();
+        let is_away = |restore: &GuestRestore| {
+            let has_left = restore.progress.result() == Some(RestoreResult::Elsewhere) && !restore.is_visitor;
+            has_left && !self.failback.moved_back.contains(&restore.recovery_info.guest)
+        };
+
+        let rest = match (self.guests_still_down().count(), skipped.as_slice()) {
+            (0, [guest]) => format!("{guest} is left out"),
+            (0, [_, ..]) => format!("{} are left out", format_count(skipped.len(), "guest")),
+            (0, []) if self.is_cause_present() => "its guests are back, and the repair is next".to_owned(),
+            (0, []) if self.lines.iter().any(is_away) => "only the failback is left".to_owned(),
+            (0, []) => "only closing its recovery is left".to_owned(),
+            _ if self.is_back_with_guests_running() => "pitlane checks that its guests keep running".to_owned(),
+            (down, _) => format!("{} down", format_count(down, "guest")),
+        };
+        format!("{}: {rest}", self.describe_cause())
     }
 }
 

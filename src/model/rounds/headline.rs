@@ -42,7 +42,7 @@ impl Round {
     /// or its node is stuck.
     pub fn halt_headline(&self, open_cases: &[Case]) -> Option<Message> {
         if let Some(case) = self.stuck_case(open_cases) {
-            return Some(describe_stuck_case(case));
+            return Some(case.describe_stuck_update());
         }
         let halts = self.status.halts();
         if halts.is_empty() || self.status.is_stopping() {
@@ -61,24 +61,27 @@ impl Round {
     }
 }
 
-fn describe_stuck_case(case: &Case) -> Message {
-    let node = &case.node;
-    match &case.wait {
-        Some(Wait::Alarm(AlarmWait::SecondFailure { what, .. })) => {
-            message!("{what:stored} while {node} is out for its update")
+impl Case {
+    /// Why the update of this case's node stands still.
+    pub fn describe_stuck_update(&self) -> Message {
+        let node = &self.node;
+        match &self.wait {
+            Some(Wait::Alarm(AlarmWait::SecondFailure { what, .. })) => {
+                message!("{what:stored} while {node} is out for its update")
+            }
+            Some(Wait::Work(WorkWait::WorkFailed { why, .. } | WorkWait::UpdateInPlaceFailed { why, .. })) => {
+                let cause = self.work.as_ref().and_then(|work| find_cause_in_output(&work.result.lines));
+                message!("the update of {node} failed: {:stored}", cause.unwrap_or_else(|| join_into_one_line(why)))
+            }
+            Some(Wait::Work(wait @ WorkWait::WentDownInWork { .. })) => message!("{wait}"),
+            Some(Wait::Work(WorkWait::NotBackAfterReboot { is_off: true, .. })) => {
+                message!("the power is off: {node} has not come back")
+            }
+            Some(Wait::Work(WorkWait::NotBackAfterReboot { .. })) => message!("{node} has not come back"),
+            Some(Wait::Work(WorkWait::RebootIgnored { .. })) => message!("{node} has not rebooted"),
+            Some(Wait::Work(WorkWait::WorkHangs { .. })) => message!("the update of {node} takes too long"),
+            _ => message!("the update of {node} needs a person"),
         }
-        Some(Wait::Work(WorkWait::WorkFailed { why, .. } | WorkWait::UpdateInPlaceFailed { why, .. })) => {
-            let cause = case.work.as_ref().and_then(|work| find_cause_in_output(&work.result.lines));
-            message!("the update of {node} failed: {:stored}", cause.unwrap_or_else(|| join_into_one_line(why)))
-        }
-        Some(Wait::Work(wait @ WorkWait::WentDownInWork { .. })) => message!("{wait}"),
-        Some(Wait::Work(WorkWait::NotBackAfterReboot { is_off: true, .. })) => {
-            message!("the power is off: {node} has not come back")
-        }
-        Some(Wait::Work(WorkWait::NotBackAfterReboot { .. })) => message!("{node} has not come back"),
-        Some(Wait::Work(WorkWait::RebootIgnored { .. })) => message!("{node} has not rebooted"),
-        Some(Wait::Work(WorkWait::WorkHangs { .. })) => message!("the update of {node} takes too long"),
-        _ => message!("the update of {node} needs a person"),
     }
 }
 

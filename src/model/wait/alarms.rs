@@ -118,7 +118,7 @@ impl Reason for AlarmWait {
             }
             Self::CorrelatedAlarms { .. } => {
                 message!(
-                    "check cooling, power and the alert rule, or the policy's correlate; to drain all the same: [pitlane drain NODE]"
+                    "check cooling, power and the alert rule, or the policy's correlate; to drain all the same: [pitlane drain NODE --when-clear]"
                 )
             }
             Self::SecondFailure { .. } => message!(

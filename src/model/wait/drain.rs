@@ -49,6 +49,10 @@ pub enum DrainWait {
     GuestsStartedOnNode {
         guests: Vec<GuestId>,
     },
+    /// The node was switched on before the work was reported as done, and has started the guests that stayed on it.
+    GuestsStartedAtBoot {
+        guests: Vec<GuestId>,
+    },
     /// After the hand-over, somebody moved all guests back and cleared all flags.
     UndoneByHand {
         node: NodeName,
@@ -110,6 +114,9 @@ impl ToMessage for DrainWait {
                 "{} began to run on the node after the hand-over; the machine must not be switched off",
                 name_guests(guests)
             ),
+            Self::GuestsStartedAtBoot { guests } => {
+                message!("{} started with the node; the machine must not be switched off again", name_guests(guests))
+            }
             Self::UndoneByHand { node } => message!(
                 "the drain was undone by hand: all guests are back on {node}, so the machine must not be switched off"
             ),
@@ -149,6 +156,9 @@ impl Reason for DrainWait {
             Self::GuestsStartedOnNode { .. } => {
                 message!("move them away or shut them down; pitlane moves only what was planned")
             }
+            Self::GuestsStartedAtBoot { .. } => {
+                message!("if the work is done: [pitlane done {case}]; else shut them down before the next power-off")
+            }
             Self::UndoneByHand { .. } => {
                 message!("when nobody works on the server, close the case: [pitlane done {case}]")
             }
@@ -180,6 +190,7 @@ impl Reason for DrainWait {
             | Self::GuestsNotHome { .. }
             | Self::GuestMoving { .. }
             | Self::GuestMissing { .. } => ResolvedBy::Itself,
+            Self::GuestsStartedAtBoot { .. } => ResolvedBy::Technician,
             Self::NoSpareCapacity { .. }
             | Self::ReturnsFailed { .. }
             | Self::NoPlan { .. }
@@ -203,6 +214,7 @@ impl Reason for DrainWait {
             Self::GuestsStillOnNode { guests }
             | Self::FirstMoves { guests }
             | Self::GuestsStartedOnNode { guests }
+            | Self::GuestsStartedAtBoot { guests }
             | Self::StrandedGuests { guests }
             | Self::ReturnsFailed { guests }
             | Self::GuestsNotHome { guests } => Some(format!("{guests:?}")),

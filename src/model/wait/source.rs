@@ -76,17 +76,8 @@ impl ReadingSource {
                     "check hand.work_key, and that pitlane-work is installed on the node (docs/reference/permissions.md#the-keys-for-updates-and-restores)"
                 )
             }
-            Self::Cluster
-            | Self::SecondMember
-            | Self::Ha
-            | Self::HaRules
-            | Self::Votes
-            | Self::Privileges
-            | Self::Node
-            | Self::Guest
-            | Self::Inventory
-            | Self::Storages
-            | Self::Places => message!("check that the nodes answer and that the token is valid"),
+            // The others are read through Proxmox's API.
+            _ => message!("check that the nodes answer and that the token is valid"),
         }
     }
 

@@ -279,6 +279,10 @@ impl SimCluster {
 
     /// A person starts a guest. If Proxmox refuses, the guest stays stopped and a failed task gives the reason.
     pub fn human_starts_guest(&mut self, guest: GuestId) {
+        // Proxmox turns the start of an HA guest into a request to HA.
+        if let Some(resource) = self.ha.resources.get_mut(&guest).filter(|resource| resource.requested == "stopped") {
+            "started".clone_into(&mut resource.requested);
+        }
         self.try_start_guest(SimActor::Human, guest);
     }
 

@@ -119,10 +119,15 @@ pub(crate) fn render_pit_lane(base_path: &str, open_cases: &[Case], situations: 
         let has_joined = in_lane.iter().any(|(case, _)| case.node == situation.node);
         situation.failure.as_ref().is_some_and(|failure| !(has_joined && failure.only_repair_remains()))
     };
+    let failed: Vec<&NodeSituation> = situations.iter().filter(has_strip).collect();
+
     html! {
-        div.head { h2 { "In maintenance" } @if !open_cases.is_empty() { small { (format_count(open_cases.len(), "open case")) } } }
-        @for situation in situations.iter().filter(has_strip) { (failed_node::render_failure_strip(base_path, situation, now)) }
-        ol.lane { @for station in &STATIONS { (render_station(base_path, station, &in_lane, now)) } }
+        @if !failed.is_empty() { div.head { h2 { "Failed" } } }
+        @for situation in &failed { (failed_node::render_failure_strip(base_path, situation, now)) }
+        @if failed.is_empty() || !in_lane.is_empty() {
+            div.head { h2 { "In maintenance" } @if !in_lane.is_empty() { small { (format_count(in_lane.len(), "open case")) } } }
+            ol.lane { @for station in &STATIONS { (render_station(base_path, station, &in_lane, now)) } }
+        }
     }
 }
 

@@ -75,7 +75,6 @@ impl<'a> LostQuorumPage<'a> {
     }
 
     fn render_votes(&self) -> Markup {
-        let cluster = self.snapshot.observed.pve.first.last_value();
         html! { section.card data-live="votes" {
             h2 { "Votes" }
             div.chips {
@@ -84,7 +83,7 @@ impl<'a> LostQuorumPage<'a> {
             }
             @for missing in self.lost.missing.iter().filter(|missing| !missing.guests.is_empty()) {
                 p { b { (missing.node) } " ran " (format_count(missing.guests.len(), "guest")) ": "
-                    (format_list(missing.guests.iter().map(|id| words::guest_display_name(*id, cluster)))) "." }
+                    (format_list(missing.guest_names.iter().map(|name| words::truncate_line(name, 64)))) "." }
             }
         } }
     }

@@ -167,7 +167,10 @@ impl WebFixture {
         let cases = &mut Arc::make_mut(&mut next_turn.state).cases;
         cases.iter_mut().filter(|case| case.id == stored.id).for_each(|case| *case = stored.clone());
         cases.retain(Case::is_open);
-        let assessment = pitlane_decide::assess_cluster(&next_turn);
+        self.replace_assessment(pitlane_decide::assess_cluster(&next_turn));
+    }
+
+    pub(crate) fn replace_assessment(&self, assessment: pitlane_model::assessment::ClusterAssessment) {
         self.snapshot_sender.send_modify(|snapshot| Arc::make_mut(snapshot).display.assessment = assessment);
     }
 

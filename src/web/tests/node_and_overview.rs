@@ -4,7 +4,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, header};
 use pitlane_model::alert::AlertEpisode;
-use pitlane_model::assessment::{Concern, ConcernKind, NextActor};
+use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind, NextActor};
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{CaseId, NodeName};
@@ -39,7 +39,7 @@ fn concern_of(node: &str, kind: ConcernKind, headline: &str) -> Concern {
 }
 
 fn set_concerns(fixture: &WebFixture, concerns: Vec<Concern>) {
-    fixture.change_snapshot(|snapshot| snapshot.display.open_pages = concerns);
+    fixture.replace_assessment(ClusterAssessment::from_concerns(concerns, None));
 }
 
 /// Gives the node a firing alert, and a later one that has ended.

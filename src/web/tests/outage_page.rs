@@ -308,7 +308,10 @@ async fn a_guest_that_was_off_is_listed_apart_and_a_skipped_one_is_late() {
     plan.lines[0].was_off = true;
     plan.lines[1].state = GuestRestoreState::Skipped;
     let page = show(plan, Role::Operate, "").await;
-    assert_says(&page, &["1 guest is back. 1 left out", "1 of 2", "Was off, is now on pve4", "promised 9"]);
+    assert_says(
+        &page,
+        &["1 guest is back. Left out: ", " back after all", "1 of 2", "Was off, is now on pve4", "promised 9"],
+    );
 }
 
 #[tokio::test]

@@ -22,6 +22,7 @@ fn without_quorum() -> TurnSnapshot {
     let missing = |node: &str, guest, is_confirmed_off| MissingNode {
         node: node.into(),
         guests: vec![GuestId(guest)],
+        guest_names: vec![format!("vm{guest}")],
         is_confirmed_off,
         answers: false,
     };

@@ -8,7 +8,7 @@ use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::{GuestId, HostName, NodeName};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::verdict::Verdict;
-use pitlane_model::wait::{AccessWait, AlarmWait, BudgetWait, CheckWait, FlagWait, MaintenanceWait, Wait};
+use pitlane_model::wait::{AccessWait, AlarmWait, BackupWait, BudgetWait, CheckWait, FlagWait, MaintenanceWait, Wait};
 use pitlane_ports::LiveQueries as _;
 use pitlane_reconcile::Reconciler;
 
@@ -136,9 +136,15 @@ async fn compare_with_standalone(
         };
         verdict.blocking_reasons().iter().filter(|wait| !of_history(wait)).map(reason_subject).collect()
     };
+    // Only the store tells that a maintenance has interrupted a replication job. Without it the job has simply failed.
+    let reasons = judged.for_manual_drain().verdict.blocking_reasons();
+    let is_interrupted =
+        reasons.iter().any(|wait| matches!(wait, Wait::Backup(BackupWait::ReplicationInterrupted { .. })));
+
     let served = of_the_cluster(&judged.for_manual_drain().verdict);
     let alone = of_the_cluster(&alone.verdict);
-    run.findings.record_check(SequenceProperty::StandaloneAgreesWithCheck, served == alone, || {
+    let agrees = served == alone || (is_interrupted && !alone.is_empty());
+    run.findings.record_check(SequenceProperty::StandaloneAgreesWithCheck, agrees, || {
         format!("{node}: the service says {served:?}, --standalone {alone:?}")
     });
     Ok(())

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use pitlane_model::assessment::NextActor;
+use pitlane_model::assessment::{ClusterAssessment, Concern, NextActor};
 use pitlane_model::ids::GuestId;
 use pitlane_model::notice::{Notice, NoticeId, NoticeUrgency};
 use pitlane_model::time::{Time, age_at};
@@ -39,7 +39,6 @@ impl AssessmentWatch {
             return;
         }
         let assessment = turn.assessment_at(now);
-        let is_calm = assessment.is_calm();
         self.update_open_pages(teller, &turn);
         let names_person = assessment
             .concerns
@@ -51,7 +50,7 @@ impl AssessmentWatch {
             });
         }
         let world = teller.ports.lock_cluster();
-        self.judge_guests(&world, is_calm, findings);
+        self.judge_guests(&world, &assessment, findings);
         let has_quorum = world.nodes.keys().any(|node| world.has_quorum(node));
         self.without_quorum_since = (!has_quorum).then(|| self.without_quorum_since.unwrap_or(now));
         if self.without_quorum_since.is_some_and(|since| age_at(now, since) >= FAILURE_SHOWS_WITHIN) {
@@ -61,9 +60,12 @@ impl AssessmentWatch {
         }
     }
 
-    fn judge_guests(&mut self, world: &SimCluster, is_calm: bool, findings: &mut SequenceFindings) {
+    fn judge_guests(&mut self, world: &SimCluster, assessment: &ClusterAssessment, findings: &mut SequenceFindings) {
         let earlier = std::mem::take(&mut self.unnoticed_since);
         for id in guests_down(world) {
+            // A guest that was shut down on request needs nobody, but has to be named.
+            let is_named = |concern: &Concern| concern.guests_down > 0 && concern.detail.contains(&id.to_string());
+            let is_calm = assessment.is_calm() && !assessment.concerns.iter().any(is_named);
             let since = earlier.get(&id).copied().unwrap_or(world.now);
             let limit = if is_on_dead_node(world, id) { FAILURE_SHOWS_WITHIN } else { NOTICE_WITHIN };
             findings.record_check(
@@ -101,7 +103,7 @@ fn is_on_dead_node(world: &SimCluster, id: GuestId) -> bool {
 }
 
 /// The state of what the page is about. The page stands for as long as that stays the same. `None` if the cause is
-/// gone, or if the page reports a risk or a finished event, which has no state.
+/// gone.
 fn describe_cause(page: &Notice, teller: &StoryRunner, turn: &TurnSnapshot) -> Option<String> {
     let id = page.id.0.as_str();
     let alarms: Vec<_> =
@@ -109,7 +111,7 @@ fn describe_cause(page: &Notice, teller: &StoryRunner, turn: &TurnSnapshot) -> O
     let world = teller.ports.lock_cluster();
     let down = guests_down(&world);
     match id.split('/').next()? {
-        _ if id.contains("/stays-away-") || id.contains("/guest-stopped/") => None,
+        _ if id.contains("/guest-stopped/") => (!down.is_empty()).then(|| format!("{down:?} down")),
         "quorum" | "blind" => turn.cluster_read_error().map(|_| "unreadable".to_owned()),
         "fault" | "storm" => (!alarms.is_empty()).then(|| format!("{alarms:?}")),
         "outage" => (!down.is_empty()).then(|| format!("{down:?} down")),

@@ -11,7 +11,8 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::time::age_at;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::{
-    AlarmWait, ApprovalWait, BudgetWait, CheckWait, CustomerWait, MaintenanceWait, RepairWait, RoundWait, Wait,
+    AlarmWait, ApprovalWait, BudgetWait, CheckWait, CustomerWait, DrainWait, MaintenanceWait, RepairWait, RoundWait,
+    Wait,
 };
 
 use super::SequenceProperty;
@@ -105,7 +106,11 @@ fn names_who_must_act(case: &Case, snapshot: &TurnSnapshot) -> bool {
     };
     match &case.wait {
         _ if case.needs_a_person() => true,
-        Some(Wait::Repair(RepairWait::Technician) | Wait::Approval(ApprovalWait::ObserveOnly)) => true,
+        Some(
+            Wait::Repair(RepairWait::Technician)
+            | Wait::Drain(DrainWait::GuestsStartedAtBoot { .. })
+            | Wait::Approval(ApprovalWait::ObserveOnly),
+        ) => true,
         Some(Wait::Check(CheckWait::Verdict { reasons } | CheckWait::NotInPlaceNow { reasons })) => {
             reasons.iter().any(refers_to_marked_nodes)
         }

@@ -88,6 +88,10 @@ pub(super) async fn start_reported_guests(run: &mut SequenceRun<'_>) -> Result<(
         if guest.hardware.cicustom.is_some() {
             run.queue_line(&format!("give {id} cicustom on {nodes}"))?;
         }
+        // So does a start that fails for a device or a bridge.
+        if run.world().guest_start_refusal_message(id, &guest.node).is_some() {
+            run.queue_line(&format!("give {id} needs everywhere"))?;
+        }
         if run.world().ha.services.get(&id).is_some_and(|service| service.state == SimHaServiceState::Error) {
             clear_ha_error(run, id).await?;
         } else {
@@ -222,6 +226,12 @@ pub(super) fn answer_stuck_cases(run: &mut SequenceRun) -> Result<(), String> {
             && blockers.iter().any(|(_, why)| why.contains("has no storage spare"))
         {
             run.queue_line(&format!("shared-storage spare on {}", case.node))?;
+        }
+        if let Some(Wait::Target(TargetWait::NoTarget { blockers, .. })) = &case.wait
+            && matches!(case.phase, Phase::GivingBack { .. })
+            && blockers.iter().any(|(_, why)| why.contains("does not carry VLAN"))
+        {
+            run.queue_line(&format!("interface {} vmbr1 vlans 2-4094", case.node))?;
         }
         // The guest that failed may never run at home, so the operator lets another one go first.
         if let Some(Wait::Guest(GuestWait::ArrivalFailed { .. })) = &case.wait

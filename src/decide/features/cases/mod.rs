@@ -27,7 +27,7 @@ pub(crate) use in_place::{escalate_to_drain, escalate_to_drain_if_required, init
 pub(crate) use inventory::accept_parts_difference;
 pub(super) use inventory::record_parts_baseline;
 pub(super) use node_comparison::try_accept_difference;
-pub(crate) use notices::{add_case_notices, find_open_page};
+pub(crate) use notices::add_case_notices;
 pub(super) use phases::handed_over::unexpected_guests_wait;
 pub(crate) use phases::handed_over::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now};
 pub(super) use phases::presence::check_still_member;

@@ -3,7 +3,8 @@
 use pitlane_model::ids::Person;
 use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::message::{Message, message};
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{VendorCase, VendorEntry};
 use pitlane_model::state::TurnDecision;
@@ -54,7 +55,7 @@ pub(crate) fn add_vendor_notices(entry: &VendorEntry, context: &CaseContext, dec
     if is_time_unknown(context.view) {
         return;
     }
-    let urgency = if context.down_guests.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
+    let urgency = if context.has_outage_with_guests_down() { Page(PageCause::VendorLate) } else { Tell };
     let number = entry.number.as_deref().unwrap_or_default();
     let next = entry.next.as_deref().unwrap_or("the vendor");
     for (subject, at, title) in [

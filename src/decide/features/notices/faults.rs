@@ -7,18 +7,17 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::NoticeEvent;
 use pitlane_model::monitor::labels::{AlertOrigin, BMC_REFUSAL_LABEL, is_about_silent_bmc};
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::notice::{NoticeId, NoticeRecipients};
-use pitlane_model::recovery::Outage;
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
+use pitlane_model::notice::NoticeRecipients;
 use pitlane_model::rules::FaultResponse;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 
-use super::alert_pages::add_open_alert_page;
 use super::text::notice_text;
-use super::{NoticeDraft, NoticeOutcome, add_journal_entry, add_notice};
+use super::{NoticeDraft, add_journaled_notice, add_notice};
 use crate::rules::part_places::find_part_place;
 use crate::view::{AlarmStorm, DecisionView, Reading, fault_confirmation, latest_period_start};
 
@@ -42,51 +41,41 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
         if policy.class == NODE_DOWN && (is_rebooting_in_round(node, view) || is_with_the_technician(node, view)) {
             continue;
         }
-        let action = policy.respond.action;
+        // The node's outage pages, and names the guests.
+        let has_outage = view.state.outages.iter().any(|outage| &outage.node == node && outage.is_node_offline());
+        let action = match policy.respond.action {
+            FaultResponse::Page if policy.class == NODE_DOWN && has_outage => FaultResponse::Record,
+            action => action,
+        };
         // A fault that opens a case is reported by that case.
         if action.needs_case() || fault_confirmation(fault, policy, view.now).is_none() {
             continue;
         }
-        // The storm's page stands for all its faults.
-        if action == FaultResponse::Page && view.storms.iter().any(|storm| storm.faults.contains(&fault.key)) {
+        // A storm's page stands for all its faults.
+        let is_in_storm = view.storms.iter().any(|storm| storm.faults.contains(&fault.key));
+        if action == FaultResponse::Page && (is_in_storm || !fault.is_firing()) {
             continue;
         }
         let FaultKey { node, class, component } = &fault.key;
         let part = find_part_place(&fault.key, None, view.seen).describe_part(component);
         let since = latest_period_start(fault, policy, view.now);
         let text = notice_text(
-            if action == FaultResponse::Page { Page } else { Tell },
-            "",
+            if action == FaultResponse::Page { Page(PageCause::Alert) } else { Tell },
+            &format!("fault/{node}/{class}/{component}/{since}"),
             format!("{node}: {class} {part}").trim_end().to_owned(),
             "moves nothing: the policy pages the on-call person for this.",
             format!("look at {node}; it fires since {since}"),
         );
-        // A reported outage has a concern of its own.
-        let is_reported =
-            |outage: &Outage| &outage.node == node && outage.is_node_offline() && outage.is_reported_or_in_recovery();
-        if fault.is_firing() && !(policy.class == NODE_DOWN && view.state.outages.iter().any(is_reported)) {
-            add_open_alert_page(&text, Some(node), decision);
-        }
-        let id = NoticeId(format!("fault/{node}/{class}/{component}/{since}"));
-        let recipients = match action {
-            // A fault that is only recorded gets a notice without recipients. The stored id of that notice prevents a
-            // second record.
-            FaultResponse::Record => NoticeRecipients { page: Some(Vec::new()), tell: Some(Vec::new()) },
-            _ => policy.notify.clone(),
-        };
-        let mode = view.rules.effective_mode(policy);
-        let draft = NoticeDraft { id, text, node: Some(node.clone()), case: None, recipients, mode, over: false };
+        let draft = NoticeDraft::new(text, view).under_policy(Some(policy), view);
+        let draft = NoticeDraft { node: Some(node.clone()), ..draft };
         let fault = fault.key.clone();
-        match add_notice(draft, false, view, decision) {
-            NoticeOutcome::SentBefore | NoticeOutcome::Observed => {}
-            _ if action == FaultResponse::Record => {
-                add_journal_entry(view, decision, NoticeEvent::FaultRecorded { fault })
-            }
-            added => add_journal_entry(
-                view,
-                decision,
-                NoticeEvent::Paged { fault, nobody: added == NoticeOutcome::NoRecipient },
-            ),
+        if action == FaultResponse::Record {
+            // The notice reaches nobody. Its stored id prevents a second record.
+            let recipients = NoticeRecipients { page: Some(Vec::new()), tell: Some(Vec::new()) };
+            let event = |_| NoticeEvent::FaultRecorded { fault };
+            add_journaled_notice(NoticeDraft { recipients, ..draft }, event, view, decision);
+        } else {
+            add_journaled_notice(draft, |nobody| NoticeEvent::Paged { fault, nobody }, view, decision);
         }
     }
 }
@@ -107,21 +96,13 @@ fn add_refused_bmc_notice(refused: &AlertEpisode, view: &DecisionView, decision:
     let policy = fault.and_then(|fault| view.rules.find_policy(&fault.policy));
     let text = notice_text(
         Tell,
-        "",
+        &format!("bmc-refused/{node}/{}", refused.starts_at),
         format!("{node}: The BMC of {node} is not read: {}", join_into_one_line(why)),
         "takes no readings from this BMC.",
         format!("check bmc.nodes.{node} with pitlane doctor"),
     );
-    let draft = NoticeDraft {
-        id: NoticeId(format!("bmc-refused/{node}/{}", refused.starts_at)),
-        text,
-        node: Some(node),
-        case: None,
-        recipients: policy.map(|policy| policy.notify.clone()).unwrap_or_default(),
-        mode: policy.map_or(view.rules.mode, |policy| view.rules.effective_mode(policy)),
-        over: false,
-    };
-    add_notice(draft, false, view, decision);
+    let draft = NoticeDraft::new(text, view).under_policy(policy, view);
+    add_notice(NoticeDraft { node: Some(node), ..draft }, false, view, decision);
 }
 
 fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, decision: &mut TurnDecision) {
@@ -129,33 +110,16 @@ fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, decision: &mut Turn
     let policy = view.rules.find_policy(&storm.policy);
     let place = domain.as_deref().unwrap_or("the cluster");
     let text = notice_text(
-        Page,
-        "",
+        Page(PageCause::Alert),
+        &format!("storm/{class}/{place}/{since}"),
         format!("{class} on {} nodes of {place} at once: {}", nodes.len(), format_list(nodes)),
         "drains none of them: this is probably a cooling or power problem. Nodes that are already out still return \
          to service.",
-        "check cooling, power and the alert rule; pitlane drain NODE takes one out all the same".to_owned(),
+        "check cooling, power and the alert rule; pitlane drain NODE --when-clear takes one out all the same"
+            .to_owned(),
     );
-    add_open_alert_page(&text, None, decision);
-    let draft = NoticeDraft {
-        id: NoticeId(format!("storm/{class}/{place}/{since}")),
-        text,
-        node: None,
-        case: None,
-        recipients: policy.map(|policy| policy.notify.clone()).unwrap_or_default(),
-        mode: policy.map_or(view.rules.mode, |policy| view.rules.effective_mode(policy)),
-        over: false,
-    };
-    let added = add_notice(draft, false, view, decision);
-    if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
-        let class = class.clone();
-        let nodes = nodes.clone();
-        add_journal_entry(
-            view,
-            decision,
-            NoticeEvent::CorrelatedAlarms { class, nodes, nobody: added == NoticeOutcome::NoRecipient },
-        );
-    }
+    let event = |nobody| NoticeEvent::CorrelatedAlarms { class: class.clone(), nodes: nodes.clone(), nobody };
+    add_journaled_notice(NoticeDraft::new(text, view).under_policy(policy, view), event, view, decision);
 }
 
 /// Whether a round is rebooting the node, so that its being down pages nobody. If it stays down, its case calls a

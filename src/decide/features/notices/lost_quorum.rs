@@ -2,13 +2,14 @@
 
 use pitlane_model::assessment::LostQuorum;
 use pitlane_model::journal::NoticeEvent;
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeId;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::{Period, age_at};
 
 use super::text::{NoticeText, notice_text};
-use super::{NoticeDraft, NoticeOutcome, add_journal_entry, add_notice};
+use super::{NoticeDraft, add_journaled_notice, add_notice};
 use crate::view::DecisionView;
 
 /// The pause before the second turn without quorum. One turn pages nobody: it may have asked the only member that is
@@ -45,11 +46,6 @@ fn is_confirmed(lost: &LostQuorum, view: &DecisionView) -> bool {
     !age.is_zero() && (is_explained || age >= UNEXPLAINED_MAX.0)
 }
 
-/// Whether operators were paged for lost quorum, and it has not been seen back.
-pub(crate) fn has_open_quorum_page(state: &StoredState) -> bool {
-    find_open_page(state).is_some()
-}
-
 /// The ID, without its last segment, of the page that was not taken back. It outlasts a restart of the process.
 fn find_open_page(state: &StoredState) -> Option<&str> {
     let told = &state.told;
@@ -63,8 +59,8 @@ fn page_operator(lost: &LostQuorum, view: &DecisionView, decision: &mut TurnDeci
     let command = concern.main_choice().and_then(|choice| choice.command.as_ref());
     let steps = command.map(|command| format!(" The steps: {command}")).unwrap_or_default();
     let text = notice_text(
-        Page,
-        "",
+        Page(PageCause::LostQuorum),
+        &format!("{ID_PREFIX}{}/{LOST}", lost.since),
         concern.headline.clone(),
         "changes nothing until quorum is back.",
         format!(
@@ -73,28 +69,19 @@ fn page_operator(lost: &LostQuorum, view: &DecisionView, decision: &mut TurnDeci
         ),
     );
     let text = NoticeText { facts: vec![concern.detail.to_string()], ..text };
-    let id = format!("{ID_PREFIX}{}/{LOST}", lost.since);
-    let added = add_notice(draft_notice(id, text, view), false, view, decision);
-    if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
-        let missing = lost.missing.iter().map(|missing| missing.node.clone()).collect();
-        let nobody = added == NoticeOutcome::NoRecipient;
-        add_journal_entry(view, decision, NoticeEvent::QuorumLost { missing, nobody });
-    }
+    let missing = lost.missing.iter().map(|missing| missing.node.clone()).collect();
+    let event = |nobody| NoticeEvent::QuorumLost { missing, nobody };
+    add_journaled_notice(NoticeDraft::new(text, view), event, view, decision);
 }
 
 fn take_page_back(stem: &str, view: &DecisionView, decision: &mut TurnDecision) {
     let text = notice_text(
         Tell,
-        "",
+        &format!("{stem}{BACK}"),
         "The cluster has quorum again".to_owned(),
         "goes on, and reports a node that stays down separately.",
         "check that the guests run; pitlane status lists what is left".to_owned(),
     );
-    let draft = NoticeDraft { over: true, ..draft_notice(format!("{stem}{BACK}"), text, view) };
+    let draft = NoticeDraft { over: true, ..NoticeDraft::new(text, view) };
     add_notice(draft, false, view, decision);
-}
-
-fn draft_notice(id: String, text: NoticeText, view: &DecisionView) -> NoticeDraft {
-    let recipients = NoticeRecipients::default();
-    NoticeDraft { id: NoticeId(id), text, node: None, case: None, recipients, mode: view.rules.mode, over: false }
 }

@@ -3,21 +3,21 @@
 //!
 //! Each event causes one notice. An event that repeats within a case is sent again, up to [`REPEATS_MAX`] times in all.
 
-mod alert_pages;
 mod faults;
 mod lost_quorum;
+mod needs;
 mod self_health;
 mod text;
 mod token_expiry;
 
-pub(super) use alert_pages::concern_of_page;
 pub(crate) use faults::add_fault_notices;
-pub(crate) use lost_quorum::{add_quorum_notices, has_open_quorum_page};
+pub(crate) use lost_quorum::add_quorum_notices;
+pub(crate) use needs::{raise_need, save_needs};
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::{JournalEntry, JournalEvent, NoticeEvent};
 use pitlane_model::notice::NoticeUrgency::Page;
 use pitlane_model::notice::{Notice, NoticeId, NoticeRecipients};
-use pitlane_model::rules::AutomationMode;
+use pitlane_model::rules::{AutomationMode, Policy};
 use pitlane_model::state::TurnDecision;
 pub(crate) use self_health::add_self_health_notices;
 pub(super) use text::{NoticeText, format_line, format_warnings, notice_text, short_hash};
@@ -27,13 +27,8 @@ use crate::view::DecisionView;
 /// The most notices of the same kind in one case.
 const REPEATS_MAX: usize = 5;
 
-/// The maximum length of a notice's title. An alert's label may be 5,000 characters long, which is too much for a
-/// subject line.
-const TITLE_MAX: usize = 160;
-
 /// A notice without its recipients.
 pub(crate) struct NoticeDraft {
-    pub id: NoticeId,
     pub text: NoticeText,
     pub node: Option<NodeName>,
     pub case: Option<CaseId>,
@@ -43,15 +38,32 @@ pub(crate) struct NoticeDraft {
     pub over: bool,
 }
 
+impl NoticeDraft {
+    /// A notice about the cluster, for the configured channels.
+    pub(crate) fn new(text: NoticeText, view: &DecisionView) -> Self {
+        let recipients = NoticeRecipients::default();
+        Self { text, node: None, case: None, recipients, mode: view.rules.mode, over: false }
+    }
+
+    /// Takes the channels and the mode of the policy, if there is one.
+    pub(crate) fn under_policy(self, policy: Option<&Policy>, view: &DecisionView) -> Self {
+        let Some(policy) = policy else { return self };
+        Self { recipients: policy.notify.clone(), mode: view.rules.effective_mode(policy), ..self }
+    }
+}
+
 /// Addresses the notice and adds it to the decision, unless it was sent before. With `may_repeat`, a repeated event is
-/// sent again with a number in its id.
+/// sent again with a number in its id. A page raises its need in either case.
 pub(crate) fn add_notice(
     draft: NoticeDraft,
     may_repeat: bool,
     view: &DecisionView,
     decision: &mut TurnDecision,
 ) -> NoticeOutcome {
-    let NoticeDraft { id, text, node, case, recipients, mode, over } = draft;
+    raise_need(&draft, view, decision);
+
+    let NoticeDraft { text, node, case, recipients, mode, over } = draft;
+    let id = NoticeId(text.subject.clone());
     let mut ends = if over { related_notice_ids(&id, view, decision) } else { Vec::new() };
     // `told` has the IDs of the notices of earlier turns.
     let is_sent = |id: &NoticeId| view.state.told.contains(id) || decision.notices.iter().any(|n| &n.id == id);
@@ -59,8 +71,9 @@ pub(crate) fn add_notice(
     let Some(id) = std::iter::once(id.clone()).chain(numbered.filter(|_| may_repeat)).find(|id| !is_sent(id)) else {
         return NoticeOutcome::SentBefore;
     };
-    let title: String = text.title.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TITLE_MAX).collect();
-    let mut to = view.rules.notify.channels_for(text.urgency, Some(&recipients));
+    let title = text.one_line_title();
+    let urgency = text.kind.urgency();
+    let mut to = view.rules.notify.channels_for(urgency, Some(&recipients));
     if over {
         // Mark this notice itself as ended too; otherwise the paging service would open a new incident for it.
         ends.push(id.clone());
@@ -74,14 +87,13 @@ pub(crate) fn add_notice(
     if mode == AutomationMode::Observe && added == NoticeOutcome::Sent {
         added = NoticeOutcome::Observed;
         to.clear();
-        let urgency = text.urgency;
         decision.notes.push(JournalEntry {
             at: view.now,
             case,
             what: NoticeEvent::WouldNotify { urgency, title: title.clone() }.into(),
         });
     }
-    let NoticeText { urgency, does, todo, facts, links_to, .. } = text;
+    let NoticeText { does, todo, facts, links_to, .. } = text;
     let facts = if facts.is_empty() { String::new() } else { facts.join("\n") + "\n\n" };
     let body = format!("{title}\n\n{facts}What pitlane does: {does}\n\nWhat to do: {todo}\n");
     decision.notices.push(Notice {
@@ -98,6 +110,19 @@ pub(crate) fn add_notice(
         downtime: None,
     });
     added
+}
+
+/// Adds a notice once, and journals that it was sent. `event` is told whether no channel is configured for it.
+fn add_journaled_notice(
+    draft: NoticeDraft,
+    event: impl FnOnce(bool) -> NoticeEvent,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    let added = add_notice(draft, false, view, decision);
+    if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
+        add_journal_entry(view, decision, event(added == NoticeOutcome::NoRecipient));
+    }
 }
 
 /// What [`add_notice`] did with a draft.

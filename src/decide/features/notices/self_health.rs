@@ -3,15 +3,16 @@
 use std::time::Duration;
 
 use pitlane_model::journal::NoticeEvent;
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::notice::{ChannelName, NoticeId, NoticeRecipients};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
+use pitlane_model::notice::{ChannelName, NoticeRecipients};
 use pitlane_model::observation::StoreBackupFailure;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Period, age_at};
 
-use super::text::{NoticeText, notice_text};
+use super::text::notice_text;
 use super::token_expiry::add_token_expiry_notice;
-use super::{NoticeDraft, NoticeOutcome, add_journal_entry, add_notice};
+use super::{NoticeDraft, NoticeOutcome, add_journal_entry, add_journaled_notice, add_notice};
 use crate::view::DecisionView;
 
 /// Being unable to observe the cluster for this long is an incident in itself.
@@ -22,15 +23,6 @@ const CLUSTER_UNSEEN_WITH_NODE_OUT_MAX: Duration = Duration::from_secs(180);
 /// Adds notices about pitlane's own problems: an unobservable cluster, its clock, its store backup and failing
 /// channels.
 pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDecision) {
-    let draft = |id: String, text: NoticeText, recipients: NoticeRecipients| NoticeDraft {
-        id: NoticeId(id),
-        text,
-        node: None,
-        case: None,
-        recipients,
-        mode: view.rules.mode,
-        over: false,
-    };
     let is_node_out = view.state.cases.iter().any(|case| case.is_holding_node());
     let unseen_max = if is_node_out { CLUSTER_UNSEEN_WITH_NODE_OUT_MAX } else { CLUSTER_UNSEEN_MAX };
     // Lost quorum has a page of its own.
@@ -40,39 +32,27 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
     {
         let span = Period(unseen_max);
         let text = notice_text(
-            Page,
-            "",
+            Page(PageCause::Unreadable),
+            &format!("blind/{since}"),
             format!("pitlane has not reached the cluster for {span}"),
             "changes nothing while it cannot read the cluster.",
             "check that the nodes answer and have quorum, and that the token is valid; pitlane status says more"
                 .to_owned(),
         );
-        let added =
-            add_notice(draft(format!("blind/{since}"), text, NoticeRecipients::default()), false, view, decision);
-        if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
-            add_journal_entry(
-                view,
-                decision,
-                NoticeEvent::ClusterUnseen { span, nobody: added == NoticeOutcome::NoRecipient },
-            );
-        }
+        let event = |nobody| NoticeEvent::ClusterUnseen { span, nobody };
+        add_journaled_notice(NoticeDraft::new(text, view), event, view, decision);
     }
     if let Some(secs) = view.seen.jumped {
         let by = Period::secs(secs.unsigned_abs());
         add_journal_entry(view, decision, NoticeEvent::ClockJumped { secs });
         let text = notice_text(
             Tell,
-            "",
+            &format!("clock/{}/{secs}", view.now),
             format!("pitlane's own clock jumped {} by {by}", if secs < 0 { "back" } else { "forward" }),
             "restarts all observation periods; reported durations may be wrong by as much.",
             "check that the host's clock is synchronised (timedatectl, chronyc tracking)".to_owned(),
         );
-        add_notice(
-            draft(format!("clock/{}/{secs}", view.now), text, NoticeRecipients::default()),
-            false,
-            view,
-            decision,
-        );
+        add_notice(NoticeDraft::new(text, view), false, view, decision);
     }
     match (view.seen.machine_clock_changed, view.seen.clock.machine_ahead) {
         (false, _) => {}
@@ -81,48 +61,41 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             add_journal_entry(view, decision, NoticeEvent::MachineClockWrong { secs });
             let text = notice_text(
                 Tell,
-                "",
+                &format!("clock/{}/{secs}", view.now),
                 format!("the clock of pitlane's host is {}", pitlane_model::journal::describe_clock_offset(secs)),
                 "uses the nodes' time. Maintenance that has a date or a calendar does not begin until the clocks \
                  agree.",
                 "set the clock, here or on the nodes (timedatectl, chronyc tracking)".to_owned(),
             );
-            add_notice(
-                draft(format!("clock/{}/{secs}", view.now), text, NoticeRecipients::default()),
-                false,
-                view,
-                decision,
-            );
+            add_notice(NoticeDraft::new(text, view), false, view, decision);
         }
     }
     add_token_expiry_notice(view, decision);
     for entry in &view.rules.unused_entries {
         let text = notice_text(
-            Page,
-            "",
-            "a mistake in pitlane's configuration has switched off an entry".to_owned(),
+            Page(PageCause::ConfigurationMistake),
+            &format!("configuration/{entry}"),
+            "A mistake in pitlane's configuration has switched off an entry".to_owned(),
             &format!("goes on without it: {entry}."),
             "correct it; pitlane config check lists all mistakes, and pitlane reload applies the file".to_owned(),
         );
-        let id = format!("configuration/{entry}");
         // The entry may be the paging channel itself.
         let notify = &view.rules.notify;
         let others = notify.tell.iter().filter(|name| !notify.page.contains(name));
         let everybody =
             NoticeRecipients { page: Some(notify.page.iter().chain(others).cloned().collect()), tell: None };
-        add_notice(draft(id, text, everybody), false, view, decision);
+        add_notice(NoticeDraft { recipients: everybody, ..NoticeDraft::new(text, view) }, false, view, decision);
     }
     if let Some(StoreBackupFailure { since, why }) = &view.seen.backup_fails {
         let text = notice_text(
             Tell,
-            "",
+            &format!("backup/{since}"),
             "pitlane's own store is not backed up".to_owned(),
             &format!("goes on, and tries again every ten minutes. The last answer: {why}."),
             "see that store.backup.dir can be written and has room; pitlane store backup FILE copies it by hand"
                 .to_owned(),
         );
-        let added =
-            add_notice(draft(format!("backup/{since}"), text, NoticeRecipients::default()), false, view, decision);
+        let added = add_notice(NoticeDraft::new(text, view), false, view, decision);
         if added != NoticeOutcome::SentBefore {
             add_journal_entry(view, decision, NoticeEvent::StoreBackupFails { error: why.clone() });
         }
@@ -131,15 +104,15 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
     for (channel, silent) in &view.state.silent {
         let others: Vec<ChannelName> = view.rules.notify.page.iter().filter(|name| *name != channel).cloned().collect();
         let text = notice_text(
-            Page,
-            "",
-            format!("notifications do not reach {channel}"),
+            Page(PageCause::ChannelFails),
+            &format!("channel/{channel}/{}", silent.first),
+            format!("Notifications do not reach {channel}"),
             &format!("retries every five minutes. The last answer: {}.", silent.trouble),
             "fix the channel; pitlane config check --send tries it".to_owned(),
         );
         let recipients = NoticeRecipients { page: Some(others), tell: None };
-        let added =
-            add_notice(draft(format!("channel/{channel}/{}", silent.first), text, recipients), false, view, decision);
+        let draft = NoticeDraft::new(text, view);
+        let added = add_notice(NoticeDraft { recipients, ..draft }, false, view, decision);
         if added != NoticeOutcome::SentBefore {
             let error = silent.trouble.to_string();
             add_journal_entry(view, decision, NoticeEvent::ChannelFails { channel: channel.clone(), error });

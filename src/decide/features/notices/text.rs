@@ -1,15 +1,19 @@
 //! The words of a notice, and its urgency.
 
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::notice::NoticeUrgency;
+use pitlane_model::notice::NoticeKind;
 use pitlane_model::text::hex;
 use pitlane_model::text::sanitize::join_into_one_line;
 use sha2::{Digest as _, Sha256};
 
-/// What a notice says, before it has an id and recipients.
+/// The maximum length of a notice's title. An alert's label may be 5,000 characters long, which is too much for a
+/// subject line.
+const TITLE_MAX: usize = 160;
+
+/// What a notice says, before it has recipients.
 pub(crate) struct NoticeText {
-    pub urgency: NoticeUrgency,
-    /// What the notice is about, as the last part of a case notice's ID. It is not shown.
+    pub kind: NoticeKind,
+    /// The notice's ID. For a case or a round, only its last part until the notice is drafted.
     pub subject: String,
     pub title: String,
     /// What pitlane does, as a sentence without its subject.
@@ -22,20 +26,24 @@ pub(crate) struct NoticeText {
 }
 
 impl NoticeText {
+    pub(super) fn one_line_title(&self) -> String {
+        self.title.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TITLE_MAX).collect()
+    }
+
     pub(crate) fn linking_to(self, page: ConsolePage) -> Self {
         Self { links_to: Some(page), ..self }
     }
 }
 
 pub(crate) fn notice_text(
-    urgency: NoticeUrgency,
+    kind: NoticeKind,
     subject: &str,
     title: String,
     pitlane_action: &str,
     operator_action: String,
 ) -> NoticeText {
     NoticeText {
-        urgency,
+        kind,
         subject: subject.to_owned(),
         title,
         does: pitlane_action.to_owned(),

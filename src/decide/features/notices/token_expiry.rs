@@ -1,6 +1,6 @@
 //! The notices that the Proxmox API token is about to expire: one some weeks ahead, and one some days ahead.
 
-use pitlane_model::notice::{NoticeId, NoticeRecipients, NoticeUrgency};
+use pitlane_model::notice::NoticeKind;
 use pitlane_model::observed::token_expiry::TokenExpiryStage;
 use pitlane_model::state::TurnDecision;
 
@@ -16,15 +16,12 @@ pub(super) fn add_token_expiry_notice(view: &DecisionView, decision: &mut TurnDe
         None => return,
     };
     let text = notice_text(
-        NoticeUrgency::Tell,
-        "",
+        NoticeKind::Tell,
+        // The id contains the expiry, so that a renewed token is reported again in its time.
+        &format!("token/{}/{stage}", expiry.expires_at),
         expiry.describe_end(view.now),
         "cannot read or change the cluster from then on, even in the middle of a drain.",
         expiry.describe_renewal(),
     );
-    // The id contains the expiry, so that a renewed token is reported again in its time.
-    let id = NoticeId(format!("token/{}/{stage}", expiry.expires_at));
-    let recipients = NoticeRecipients::default();
-    let mode = view.rules.mode;
-    add_notice(NoticeDraft { id, text, node: None, case: None, recipients, mode, over: false }, false, view, decision);
+    add_notice(NoticeDraft::new(text, view), false, view, decision);
 }

@@ -142,7 +142,7 @@ pub fn build_recovery_view(
     RecoveryView {
         offline_nodes: offline.map(|(node, _)| node.clone()).collect(),
         read_at: catalog.cluster.read_at,
-        outages: state.outage_headlines(),
+        outages: state.outage_headlines(observed.pve.first.last_for_display()),
         cards: guest_cards(query.node.as_ref(), &facts),
         plan: query
             .node

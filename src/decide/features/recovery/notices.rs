@@ -3,8 +3,8 @@
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{self, Page, Tell};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestRestore, Outage, PowerOrderState, RestoreMethod};
 use pitlane_model::state::TurnDecision;
@@ -15,6 +15,8 @@ use super::steps::describe_start_at_boot_risk;
 use crate::features::notices::{NoticeDraft, NoticeText, add_notice, notice_text};
 use crate::rules::node_off::{ensure_no_former_node_runs_guest, ensure_node_is_silent};
 use crate::view::{DecisionView, Reading};
+
+pub(super) const OUTAGE_PAGE: NoticeKind = Page(PageCause::Outage);
 
 pub(super) fn add_recovery_notice(
     text: NoticeText,
@@ -33,9 +35,7 @@ pub(super) fn add_closing_notice(text: NoticeText, node: &NodeName, view: &Decis
 
 fn draft_recovery_notice(text: NoticeText, node: Option<&NodeName>, view: &DecisionView) -> NoticeDraft {
     let text = text.linking_to(node.cloned().map_or(ConsolePage::Recovery, ConsolePage::RestorePlan));
-    let id = NoticeId(text.subject.clone());
-    let recipients = NoticeRecipients::default();
-    NoticeDraft { id, text, node: node.cloned(), case: None, recipients, mode: view.rules.mode, over: false }
+    NoticeDraft { node: node.cloned(), ..NoticeDraft::new(text, view) }
 }
 
 pub(crate) fn add_outage_notice(
@@ -47,13 +47,12 @@ pub(crate) fn add_outage_notice(
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
     // Somebody is recovering guests, and has to be paged if it becomes unsafe to go on.
-    let at_work = outage.guests_still_down().next().is_some()
+    let is_recoverable =
+        |restore: &GuestRestore| restore.has_restore_method() || restore.progress.started_at().is_some();
+    let at_work = outage.guests_still_down().any(is_recoverable)
         && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
     let is_approved = !outage.execution.approvals.is_empty();
-    let with_boot_risks = |todo: String| {
-        let risks = outage.lines.iter().filter_map(describe_start_at_boot_risk);
-        risks.fold(todo, |text, risk| format!("{text}; {risk}"))
-    };
+
     let (urgency, subject, does, todo) = match event {
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if outage.response.is_closed() => return,
         // The node was back before its failure was reported, as after a quick reboot, or a failback went wrong. Either
@@ -68,37 +67,33 @@ pub(crate) fn add_outage_notice(
                 Ok(()) => format!("read the task log of {node}, and start them; see {plan}"),
                 Err(wait) => format!("start only those that {plan} allows, because {wait}"),
             };
-            (Page, "seen", does, todo)
+            (OUTAGE_PAGE, "seen", does, todo)
         }
         JournalEvent::Recovery(RecoveryEvent::OutageSeen { .. }) => {
-            (Page, "seen", describe_down_guests(outage, view), format!("follow the plan: {plan}"))
+            (OUTAGE_PAGE, "seen", describe_down_guests(outage, view), format!("follow the plan: {plan}"))
         }
-        JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work && is_approved => (
-            Page,
-            "unproved",
-            "begins no further guest, and withholds the recovery commands. A restore that has begun goes on, but its \
-             guest is not started."
-                .to_owned(),
-            with_boot_risks(format!("make sure that {node} is off; see {plan}")),
-        ),
-        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if at_work && is_approved => (
-            Page,
-            "back",
-            format!("begins no further guest. A guest that is still being restored gets its own disks on {node} back."),
-            format!("paste nothing from an older plan; {plan} shows what is left"),
-        ),
-        JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work => (
-            Page,
-            "unproved",
-            "withholds the recovery commands.".to_owned(),
-            with_boot_risks(format!("paste nothing more; see {plan}")),
-        ),
-        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) => (
-            if at_work { Page } else { Tell },
-            "back",
-            "starts nothing.".to_owned(),
-            format!("paste nothing from an older plan; {plan} shows what is left"),
-        ),
+        JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work => {
+            let (does, todo) = if is_approved {
+                let does = "begins no further guest, and withholds the recovery commands. A restore that has begun goes \
+                            on, but its guest is not started.";
+                (does, format!("make sure that {node} is off; see {plan}"))
+            } else {
+                ("withholds the recovery commands.", format!("paste nothing more; see {plan}"))
+            };
+            let risks = outage.lines.iter().filter_map(describe_start_at_boot_risk);
+            (OUTAGE_PAGE, "unproved", does.to_owned(), risks.fold(todo, |text, risk| format!("{text}; {risk}")))
+        }
+        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) => {
+            let does = if at_work && is_approved {
+                format!(
+                    "begins no further guest. A guest that is still being restored gets its own disks on {node} back."
+                )
+            } else {
+                "starts nothing.".to_owned()
+            };
+            let todo = format!("paste nothing from an older plan; {plan} shows what is left");
+            (if at_work { OUTAGE_PAGE } else { Tell }, "back", does, todo)
+        }
         JournalEvent::Recovery(RecoveryEvent::PowerOrderChanged { order }) => match order.state {
             PowerOrderState::Accepted | PowerOrderState::Sent { .. } => return,
             PowerOrderState::NeedsSecondPerson => (
@@ -114,7 +109,11 @@ pub(crate) fn add_outage_notice(
                 format!("go on with {plan}"),
             ),
             PowerOrderState::Failed { .. } => (
-                if outage.is_cause_present() && outage.guests_still_down().next().is_some() { Page } else { Tell },
+                if outage.is_cause_present() && outage.guests_still_down().next().is_some() {
+                    OUTAGE_PAGE
+                } else {
+                    Tell
+                },
                 "power-failed",
                 "does not try again.".to_owned(),
                 format!("give the order again, or use the server's BMC or button; see {plan}"),
@@ -124,19 +123,15 @@ pub(crate) fn add_outage_notice(
         JournalEvent::Recovery(RecoveryEvent::OutageOver { .. })
             if !outage.posted.is_empty() && has_skipped_guest_down(outage, view) =>
         {
-            (
-                Tell,
-                "over",
-                "does not resolve the incident on the status page while a skipped guest is down.".to_owned(),
-                format!("resolve it yourself if nobody waits for that guest, and read the failback steps: {plan}"),
-            )
+            let does = "does not resolve the incident on the status page while a skipped guest is down.";
+            let todo =
+                format!("resolve it yourself if nobody waits for that guest, and read the failback steps: {plan}");
+            (Tell, "over", does.to_owned(), todo)
         }
-        JournalEvent::Recovery(RecoveryEvent::OutageOver { .. }) => (
-            Tell,
-            "over",
-            "moves none of these guests.".to_owned(),
-            format!("read the failback steps before {node} or its storage returns: {plan}"),
-        ),
+        JournalEvent::Recovery(RecoveryEvent::OutageOver { .. }) => {
+            let todo = format!("read the failback steps before {node} or its storage returns: {plan}");
+            (Tell, "over", "moves none of these guests.".to_owned(), todo)
+        }
         _ => return,
     };
     let title = match (event, ensure_node_is_silent(node, view)) {
@@ -176,8 +171,8 @@ fn describe_down_guests(outage: &Outage, view: &DecisionView) -> String {
     format!("starts nothing{until}. Left to HA: {}. Waiting for you: {}.{customers}", guests(true), guests(false))
 }
 
-/// Warns that replication will overwrite a guest's old disks. It is sent once per outage, because the recovery plan
-/// lists all such replication jobs.
+/// Warns that replication will overwrite a guest's old disks. It is sent once per outage and wakes nobody, because the
+/// outage has paged, and its plan lists all such replication jobs.
 pub(crate) fn notify_replication_reversal(
     outage: &Outage,
     restore: &GuestRestore,
@@ -189,19 +184,9 @@ pub(crate) fn notify_replication_reversal(
     let todo = format!(
         "if you need their last changes, disable the replication jobs before {node} returns: pitlane recovery {node}"
     );
-    add_recovery_notice(
-        notice_text(
-            Page,
-            &format!("old-disks/{}", outage.key()),
-            title,
-            "has no permission to disable a replication job.",
-            todo,
-        ),
-        Some(node),
-        false,
-        view,
-        decision,
-    );
+    let does = "has no permission to disable a replication job.";
+    let text = notice_text(Tell, &format!("old-disks/{}", outage.key()), title, does, todo);
+    add_recovery_notice(text, Some(node), false, view, decision);
 }
 
 /// A skipped guest that has been deleted does not count. Only a complete guest list can show such a deletion.

@@ -3,8 +3,7 @@
 use pitlane_model::case::Case;
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::customers::CustomerOutlook;
-use pitlane_model::notice::NoticeUrgency::Tell;
-use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::notice::NoticeKind::Tell;
 use pitlane_model::record::Record as _;
 use pitlane_model::rounds::Round;
 use pitlane_model::state::TurnDecision;
@@ -27,17 +26,11 @@ pub(super) fn add_customer_notices<'a>(
     let (Some(start), Some(rules), name) = (work.planned_start, &view.rules.customers, round.name()) else { return };
     let mut tell = |topic: &str, title: &str, todo: String| {
         let title = format!("rolling update {name}: {title}");
-        let text = notice_text(Tell, topic, title, "does not interrupt these guests while this is so.", todo);
-        let draft = NoticeDraft {
-            id: NoticeId(format!("round/{}/planned-{}/{topic}", round.key(), start.as_second())),
-            text: NoticeText { facts: describe_round(round, None), ..text }.linking_to(ConsolePage::Round(round.key())),
-            node: None,
-            case: None,
-            recipients: NoticeRecipients::default(),
-            mode: view.rules.mode,
-            over: false,
-        };
-        add_notice(draft, false, view, decision);
+        let id = format!("round/{}/planned-{}/{topic}", round.key(), start.as_second());
+        let text = notice_text(Tell, &id, title, "does not interrupt these guests while this is so.", todo);
+        let text =
+            NoticeText { facts: describe_round(round, None), ..text }.linking_to(ConsolePage::Round(round.key()));
+        add_notice(NoticeDraft::new(text, view), false, view, decision);
     };
     let outlook = match outlook {
         Ok(outlook) => outlook,

@@ -3,8 +3,9 @@
 
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::{JournalEvent, UpdateEvent};
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
+use pitlane_model::notice::{Notice, NoticeUrgency};
 use pitlane_model::record::Record as _;
 use pitlane_model::rounds::{Round, RoundEvent};
 use pitlane_model::state::TurnDecision;
@@ -28,6 +29,13 @@ pub(crate) fn round_notice(round: &Round, event: &JournalEvent, view: &DecisionV
         JournalEvent::Update(UpdateEvent::RoundHalted { round: name, .. }) if round.status.is_stopping() => {
             let todo = format!("pitlane update show {name} tells what it waits for before it stops");
             notice_for_round_event(event).map(|text| NoticeText { todo, ..text })
+        }
+        // A plan changes with every new package. Operators are asked again only after somebody has decided something.
+        JournalEvent::Update(UpdateEvent::RoundWaits {
+            wait: Wait::Round(RoundWait::RoundApproval { .. }), ..
+        }) => {
+            let decided_at = round.last_decision.as_ref().map_or(0, |decision| decision.at.as_millisecond());
+            notice_for_round_event(event).map(|text| NoticeText { subject: format!("approve-{decided_at}"), ..text })
         }
         _ => notice_for_round_event(event),
     }
@@ -75,7 +83,11 @@ fn notice_for_round_event(event: &JournalEvent) -> Option<NoticeText> {
     };
     let title = event.to_string().trim_end_matches('.').to_owned();
     let subject = notification_subject(event)?;
-    let urgency = if matches!(event, JournalEvent::Update(UpdateEvent::NodeDownAgain { .. })) { Page } else { Tell };
+    let urgency = if matches!(event, JournalEvent::Update(UpdateEvent::NodeDownAgain { .. })) {
+        Page(PageCause::UpdateDisturbed)
+    } else {
+        Tell
+    };
     Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
 }
 
@@ -156,15 +168,16 @@ pub(crate) fn add_round_notice(round: &Round, event: &JournalEvent, view: &Decis
     let expected_end = calendar.and_then(|calendar| round.expected_end(calendar, &view.state.cases, view.now));
     let text =
         NoticeText { facts: describe_round(round, expected_end), ..text }.linking_to(ConsolePage::Round(round.key()));
-    let id = NoticeId(format!("round/{}/{}", round.key(), text.subject));
-    let recipients = NoticeRecipients::default();
-    let again = matches!(event, JournalEvent::Update(UpdateEvent::RoundHalted { .. }));
-    add_notice(
-        NoticeDraft { id, text, node: None, case: None, recipients, mode: view.rules.mode, over: false },
-        again,
-        view,
-        decision,
-    );
+    let is_halt = matches!(event, JournalEvent::Update(UpdateEvent::RoundHalted { .. }));
+    // The page about a stuck node stands for the halt that follows from it.
+    let is_about_round = |notice: &Notice| notice.links_to == Some(ConsolePage::Round(round.name().to_owned()));
+    if is_halt && decision.notices.iter().any(|notice| notice.urgency == NoticeUrgency::Page && is_about_round(notice))
+    {
+        return;
+    }
+
+    let subject = format!("round/{}/{}", round.key(), text.subject);
+    add_notice(NoticeDraft::new(NoticeText { subject, ..text }, view), is_halt, view, decision);
 }
 
 #[cfg(test)]

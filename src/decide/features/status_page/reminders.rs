@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::notice::{Notice, NoticeId, NoticeUrgency, NotifyRules};
-use pitlane_model::record::Record;
+use pitlane_model::need::{PageCause, PagedNeed};
+use pitlane_model::notice::{Notice, NoticeId, NoticeKind, NoticeUrgency, NotifyRules};
+use pitlane_model::record::{Record, RecordWrite};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::status_page::{SentReminder, StaticCopyStatus, StatusPageData};
 use pitlane_model::time::{Time, age_at};
@@ -23,7 +24,7 @@ struct ReminderCause {
     /// Whether a reminder should be sent now. If this is false, none is sent, but a reminder that was already sent for
     /// this cause stays open.
     due: bool,
-    urgency: NoticeUrgency,
+    kind: NoticeKind,
     title: String,
     todo: String,
 }
@@ -67,13 +68,31 @@ pub fn decide_reminders(
         );
         out.notices.push(Notice { to: to.cloned().collect(), ends: vec![over.notice.clone()], ..end });
         out.records.push(over.to_removal());
+        out.records.push(RecordWrite {
+            kind: PagedNeed::KIND.to_owned(),
+            key: over.notice.0.clone(),
+            ..over.to_removal()
+        });
     }
     for cause in causes
         .into_iter()
         .filter(|cause| cause.due && !sent_reminders.iter().any(|sent_reminders| sent_reminders.cause == cause.key))
     {
         let id = NoticeId(format!("status-page/{}/{}", cause.key, cause.since.as_second()));
-        out.notices.push(notice(id.clone(), cause.urgency, &cause.title, &cause.todo));
+        out.notices.push(notice(id.clone(), cause.kind.urgency(), &cause.title, &cause.todo));
+        if let NoticeKind::Page(page_cause) = cause.kind {
+            let need = PagedNeed {
+                notice: id.clone(),
+                cause: page_cause,
+                since: now,
+                headline: cause.title.clone(),
+                detail: format!("What to do: {}", cause.todo),
+                node: None,
+                case: None,
+                page: ConsolePage::StatusPageEditor,
+            };
+            out.records.push(need.to_write());
+        }
         out.records.push(SentReminder { cause: cause.key, notice: id, title: cause.title }.to_write());
     }
     out
@@ -96,7 +115,7 @@ fn reminder_causes_for_promised_updates(status_page: &StatusPageData, now: Time)
                 key: format!("{}/{key}", post.id),
                 since: promise.by,
                 due,
-                urgency: NoticeUrgency::Page,
+                kind: NoticeKind::Page(PageCause::StatusPage),
                 title: format!("Status page: the update on \"{title}\" {words} {by}"),
                 todo: format!(
                     "post an update, even without news: `pitlane post --incident {} --say no-news`.{lead}",
@@ -117,12 +136,13 @@ fn reminder_cause_for_static_copy_failure(
 ) -> Option<ReminderCause> {
     let since = copy_status.failing_since?;
     let error = copy_status.error.as_ref()?;
-    let urgency = if status_page.open_incidents().next().is_some() { NoticeUrgency::Page } else { NoticeUrgency::Tell };
+    let has_incident = status_page.open_incidents().next().is_some();
+    let kind = if has_incident { NoticeKind::Page(PageCause::StatusPage) } else { NoticeKind::Tell };
     Some(ReminderCause {
-        key: format!("{COPY_KEY}/{}", urgency.name()),
+        key: format!("{COPY_KEY}/{}", kind.urgency().name()),
         since,
         due: age_at(now, since) >= COPY_GRACE_PERIOD,
-        urgency,
+        kind,
         title: "Status page: its copy cannot be updated".to_owned(),
         todo: format!("check the commands of public.copy; pitlane tries again every minute. The last error: {error}"),
     })

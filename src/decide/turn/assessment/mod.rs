@@ -2,16 +2,16 @@
 
 mod fault_before_date;
 mod nodes;
+mod paged_needs;
 mod rounds;
 
 use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind, LostQuorum, NextActor};
 use pitlane_model::message::{JoinMessages, message};
+use pitlane_model::need::PageCause;
 use pitlane_model::recovery::Outage;
 use pitlane_model::text::words::format_count;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::kill_file_remedy;
-
-use crate::features::notices::has_open_quorum_page;
 
 /// Assesses the cluster after a turn. It needs the stored state with that turn's decision in it.
 pub fn assess_cluster(turn: &TurnSnapshot) -> ClusterAssessment {
@@ -19,7 +19,7 @@ pub fn assess_cluster(turn: &TurnSnapshot) -> ClusterAssessment {
     let mut concerns = Vec::from_iter(lost_quorum.as_ref().map(LostQuorum::to_concern));
     if let Some(why) = turn.cluster_read_error().filter(|_| lost_quorum.is_none()) {
         let mut concern = Concern::for_unreadable_cluster(&message!("{why}"));
-        if has_open_quorum_page(&turn.state) {
+        if turn.open_needs().any(|need| need.cause == PageCause::LostQuorum) {
             concern.detail.push(
                 " The cluster had no quorum when it last answered. Do not run pvecm expected before you have seen \
                  every missing node off.",
@@ -28,16 +28,12 @@ pub fn assess_cluster(turn: &TurnSnapshot) -> ClusterAssessment {
         concerns.push(Concern { since: turn.observed.blind_since, ..concern });
     }
     concerns.extend(assess_pause(turn));
-    concerns.extend(turn.display.open_pages.iter().cloned());
     for situation in turn.node_situations() {
         concerns.extend(nodes::assess_node(&situation, turn));
     }
     concerns.extend(turn.state.outages.iter().filter_map(assess_unreported_outage));
     rounds::add_round_concerns(&turn.state, &mut concerns);
-    for (channel, failing) in &turn.state.silent {
-        let detail = message!("The last answer: {}. pitlane keeps trying.", failing.trouble);
-        concerns.push(Concern::new(ConcernKind::ChannelFails, format!("Notifications do not reach {channel}"), detail));
-    }
+    paged_needs::add_paged_needs(turn, &mut concerns);
     ClusterAssessment::from_concerns(concerns, lost_quorum)
 }
 

@@ -49,7 +49,7 @@ fn assess_need(
     let node = &situation.node;
     let sentence = || format!("{}.", capitalize_first(&need.to_string()));
     Some(match need {
-        // The turn itself has made their concerns.
+        // Lost quorum and paged needs get their concerns in the parent module.
         OperatorNeed::Quorum { .. } | OperatorNeed::Paged => return None,
         OperatorNeed::Reboot => Concern::new(ConcernKind::MayRunTwice, format!("{node} must be rebooted"), sentence()),
         OperatorNeed::Recovery => assess_failure(situation.failure.as_ref()?, situation),
@@ -69,7 +69,7 @@ fn assess_need(
             let concern = Concern::new(ConcernKind::GuestDown, format!("A guest of {node} is down"), sentence());
             let concern = Concern { guests_down: 1, ..concern };
             match case {
-                Some(case) => link_to_case(concern, case),
+                Some(case) => concern.linked_to(ConsolePage::Case(case.id)),
                 None => concern,
             }
         }
@@ -94,10 +94,7 @@ fn assess_failure(failure: &NodeFailure, situation: &NodeSituation) -> Concern {
     let concern = Concern { since: Some(failure.since), guests_down: failure.guests_down, ..concern };
     match situation.case_with_next_step() {
         Some(id) => concern.with_link("Open its case", ConsolePage::Case(id), Some(message!("[pitlane show {id}]"))),
-        None => {
-            let command = message!("[pitlane recovery {node}]");
-            concern.with_link("Open the recovery plan", ConsolePage::RestorePlan(node.clone()), Some(command))
-        }
+        None => concern.linked_to(ConsolePage::RestorePlan(node.clone())),
     }
 }
 
@@ -127,7 +124,7 @@ fn assess_blocked_case(case: &Case) -> Concern {
         None => describe_wait(case),
     };
     let concern = Concern::new(ConcernKind::Blocked, format!("The work on {} cannot go on", case.node), detail);
-    link_to_case(with_guests_off(concern, case), case)
+    with_guests_off(concern, case).linked_to(ConsolePage::Case(case.id))
 }
 
 /// A case for which no operator has to act.
@@ -165,8 +162,4 @@ fn with_guests_off(mut concern: Concern, case: &Case) -> Concern {
         concern.guests_down = off.len();
     }
     concern
-}
-
-fn link_to_case(concern: Concern, case: &Case) -> Concern {
-    concern.with_link("Open the case", ConsolePage::Case(case.id), Some(message!("[pitlane show {}]", case.id)))
 }

@@ -4,7 +4,7 @@ use pitlane_model::api::rounds::RoundBlocker;
 use pitlane_model::assessment::{Concern, ConcernKind};
 use pitlane_model::case::Case;
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::message::{Message, message};
+use pitlane_model::message::Message;
 use pitlane_model::rounds::Round;
 use pitlane_model::state::StoredState;
 use pitlane_model::wait::{Wait, WorkWait};
@@ -44,9 +44,7 @@ fn assess_round(round: &Round, cases: &[Case]) -> Option<Concern> {
         detail.push(cause.capitalized() + ".");
     }
     let kind = if round.is_upcoming() { ConcernKind::UpcomingUpdate } else { ConcernKind::UpdateStuck };
-    let command = message!("[pitlane update show {name}]");
-    let page = ConsolePage::Round(name.to_owned());
-    Some(Concern::new(kind, headline, detail).with_link("Open the rolling update", page, Some(command)))
+    Some(Concern::new(kind, headline, detail).linked_to(ConsolePage::Round(name.to_owned())))
 }
 
 fn is_node_down(case: &Case) -> bool {

@@ -145,6 +145,7 @@ fn accept_answer(
         state.stopped_by = (decision == WorkDecision::Stop).then(|| by.clone());
     }
     state.question.take_if(|question| question.number <= seen);
+    state.last_call = None;
     state.read_by_operator = state.read_by_operator.max(seen);
     state.newest += 1;
     Ok(ConversationEntry::Answer { number: state.newest, text: text.to_owned(), then: decision, seen })

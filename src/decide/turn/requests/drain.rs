@@ -28,6 +28,11 @@ pub(super) fn request_drain<'a>(
         let members = pitlane_model::text::words::format_list(cluster.nodes.keys());
         return Err(message!("{node} is not a member of the cluster; members are {members}"));
     }
+    // Only a form has a revision, and it was shown for a node that ran.
+    let has_failed = view.state.outages.iter().any(|outage| &outage.node == node && outage.is_node_offline());
+    if has_failed && request.revision.is_some() && find_context_of_node(node, contexts).is_none() {
+        return Err(message!("{node} has failed since you opened the page; see [pitlane recovery {node}]"));
+    }
     let shut_down = request.ask.guests_to_shut_down();
     if let Some(why) = cluster.describe_guests_not_on(shut_down, node) {
         return Err(why.into());

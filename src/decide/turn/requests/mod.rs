@@ -22,6 +22,7 @@ use revisions::RequestSubjects;
 
 use crate::features::case_context::CaseContext;
 use crate::features::cases::withdraw_approval_of_old_date;
+use crate::features::notices::add_journal_entry;
 use crate::features::recovery::{OutageTracker, apply_recovery_request};
 use crate::features::rounds::{RoundSet, apply_round_request, is_request_to_proceed_for_round, waive_missing_answers};
 use crate::view::{DecisionView, add_pause, refusal_message_if_expired};
@@ -76,15 +77,12 @@ pub(super) fn apply_request<'a>(
         }
         RequestKind::Pause { reason } => {
             decision.pause = Some(Some(add_pause(pause_in_force, request, reason)));
-            decision.notes.push(global_journal_entry(
-                view,
-                PersonEvent::Paused { by: request.by.clone(), reason: reason.clone() },
-            ));
+            add_journal_entry(view, decision, PersonEvent::Paused { by: request.by.clone(), reason: reason.clone() });
             Ok(None)
         }
         RequestKind::Resume => {
             decision.pause = Some(None);
-            decision.notes.push(global_journal_entry(view, PersonEvent::Resumed { by: request.by.clone() }));
+            add_journal_entry(view, decision, PersonEvent::Resumed { by: request.by.clone() });
             Ok(None)
         }
         RequestKind::Approve { case, .. }
@@ -146,8 +144,4 @@ fn find_context_of_node<'t, 'a>(
 ) -> Option<&'t mut CaseContext<'a>> {
     let id = find_case_of_node(node, contexts)?.id;
     contexts.iter_mut().find(|context| context.case.id == id)
-}
-
-fn global_journal_entry(view: &DecisionView, event: impl Into<JournalEvent>) -> JournalEntry {
-    JournalEntry { at: view.now, case: None, what: event.into() }
 }

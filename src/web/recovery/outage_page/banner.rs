@@ -57,9 +57,11 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup
             (StatusMark::Working, title, render_work_in_progress(page), html! {})
         }
         NextStep::Failback => {
-            let title = match page.plan.guests_that_ran().count() - back {
-                0 => "All guests are back".to_owned(),
-                skipped => format!("{so_far}{skipped} left out"),
+            let left_out: Vec<_> =
+                page.plan.guests_that_ran().filter(|line| line.state == GuestRestoreState::Skipped).collect();
+            let title = match left_out.as_slice() {
+                [] => "All guests are back".to_owned(),
+                lines => format!("{so_far}Left out: {}", list_names(lines.iter().copied())),
             };
             let next = if page.plan.offline { format!("Repair {node} next.") } else { format!("{node} is online.") };
             let text = html! {
@@ -70,11 +72,19 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup
                 @if let Some(case) = page.plan.case { p { "The repair is reported in " a href={ (page.web_state.base_path()) "/cases/" (case) } { "case " (case) } "." } }
                 (render_power_order(page.plan, page.now))
             };
-            let action = if page.plan.home.is_empty() {
-                html! {}
-            } else {
-                link("#failback", "Go to the failback")
+            let main = match page.plan.case {
+                Some(case) if page.plan.offline => {
+                    link(&format!("{}/cases/{case}", page.web_state.base_path()), "Open the case")
+                }
+                _ if page.plan.home.is_empty() || page.plan.offline => html! {},
+                _ if page.plan.away.is_empty() => link("#failback", "See what is left"),
+                _ => link("#failback", "Go to the failback"),
             };
+            let action = html! { (main) @if page.may_operate() && !left_out.is_empty() { div.under { div.row {
+                @for line in left_out {
+                    (page.forms.render_guest_form("retry", line.guest, html! { button.btn.whole { "Bring " (line.name) " back after all" } }))
+                }
+            } } } };
             let mark = if back == page.plan.guests_that_ran().count() { StatusMark::Good } else { StatusMark::Warning };
             (mark, title, text, action)
         }

@@ -3,11 +3,11 @@
 //! This module decides nothing: the journal records what has already happened.
 
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::ids::HostName;
 use pitlane_model::journal::{
     CaseEvent, DiskEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent, RepairEvent, ReturnEvent,
 };
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::owed::undo_commands;
 use pitlane_model::rules::SiteFeatures;
 use pitlane_model::text::words::format_count;
@@ -28,104 +28,50 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
     let show = format!("pitlane show {id}");
     let sheet = if site.technicians { WHERE_THE_SHEET_IS } else { "" };
     let text = match event {
-        JournalEvent::Case(CaseEvent::NodeDied { aboard: on_node, .. }) => notice_text(
-            Page,
-            "died",
-            format!("{node} failed with {} on it", format_count(*on_node, "guest")),
-            &match noout_host(case) {
-                Some(host) => format!(
-                    "starts nothing new and waits for HA to recover the guests. noout is set on {host}, so Ceph does \
-                     not heal."
-                ),
-                None => "starts nothing new and waits for HA to recover the guests. noout is not set, so Ceph heals."
-                    .to_owned(),
-            },
-            match noout_host(case) {
-                Some(_) => format!(
-                    "see that HA recovers its guests, start the others by hand, or bring {node} back; if it stays down, \
-                     pitlane heal {id} lets Ceph heal. {show}"
-                ),
-                None => {
-                    format!("see that HA recovers its guests, start the others by hand, or bring {node} back. {show}")
-                }
-            },
-        ),
-        JournalEvent::Person(PersonEvent::Conversation { entry, .. }) => {
-            return conversation_notice(entry, case);
-        }
+        JournalEvent::Case(CaseEvent::NodeDied { aboard, .. }) => page_for_dead_node(*aboard, case),
+        JournalEvent::Person(PersonEvent::Conversation { entry, .. }) => return conversation_notice(entry, case),
         JournalEvent::Person(PersonEvent::HelpRequested { by, text, repeated, .. }) => notice_text(
-            if *repeated { Tell } else { Page },
+            if *repeated { Tell } else { Page(PageCause::Question) },
             &format!("calls-{}", short_hash(text)),
             format!("{node}: {by} needs an answer: {text}"),
             "waits. Somebody is at the server.",
-            format!("call {by}, or write back on the work order. {show}"),
+            format!("call {by}, or write back with pitlane answer {id} TEXT. {show}"),
         ),
-        JournalEvent::Drain(DrainEvent::GuestUnhealthy {
-            wait: wait @ Wait::Guest(GuestWait::GuestFrozen { guest, .. }),
-        }) => notice_text(
-            Page,
-            &format!("frozen-{guest}"),
-            format!("{node}: {wait}"),
-            "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane resumes it and \
-             continues.",
-            wait.remedy_for_case(id).into(),
-        ),
-        JournalEvent::Drain(DrainEvent::GuestUnhealthy {
-            wait: wait @ Wait::Guest(GuestWait::GuestDown { guest, why, .. }),
-        }) => notice_text(
-            Page,
-            &format!("down-{guest}"),
-            format!("{node}: {wait}"),
-            match why {
-                GuestDownCause::Locked { .. } => "starts it when it is unlocked.",
-                GuestDownCause::Hung(_) => "does not reset it, because that would discard its memory.",
-                GuestDownCause::StartFailed(_) | GuestDownCause::NotStarted => "has tried to start it a few times.",
-            },
-            wait.remedy_for_case(id).into(),
-        ),
-        JournalEvent::Drain(DrainEvent::GuestUnhealthy {
-            wait: wait @ Wait::Guest(GuestWait::ArrivalFailed { guest, .. }),
-        }) => notice_text(
-            Page,
-            &format!("arrival-failed-{guest}"),
-            format!("{node}: {wait}"),
-            "starts that guest if it is off. Guests that were to follow it stay where they run.",
-            wait.remedy_for_case(id).into(),
-        ),
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) => return page_for_unhealthy_guest(wait, case),
         // In a return, the notice that the guest stays follows in a moment, and says what to do.
         JournalEvent::Drain(DrainEvent::BroughtBack { .. }) if matches!(case.phase, Phase::GivingBack { .. }) => {
             return None;
         }
         JournalEvent::Drain(DrainEvent::BroughtBack { guest, from, to, why, .. }) => notice_text(
-            Page,
+            Page(PageCause::MoveGivenUp),
             &format!("brought-back-{guest}"),
             format!("{node}: guest {guest} goes back to {to}, it does not start on {from}: {why}"),
             "starts it there, does not retry automatically, and keeps its changes in place.",
             format!("fix the cause, then pitlane retry {id} {guest}; or pitlane cancel {id}"),
         ),
         JournalEvent::Drain(DrainEvent::MoveGivenUp { guest, tries, error, .. }) => notice_text(
-            Page,
+            Page(PageCause::MoveGivenUp),
             &format!("given-up-{guest}"),
             format!("{node}: guest {guest} did not move in {tries} tries: {error}"),
             "does not retry that guest automatically, and keeps its changes in place.",
             format!("fix the cause, then pitlane retry {id} {guest}; or pitlane cancel {id}"),
         ),
         JournalEvent::Return(ReturnEvent::ReturnStopped { fault }) => notice_text(
-            Page,
+            Page(PageCause::UnplannedDrain),
             "return-stopped",
             format!("{node}: the return to service stops, {fault} fails again"),
             "moves no guest back. The node is handed over for repair again.",
             format!("have {node} repaired again. {show}"),
         ),
         JournalEvent::Repair(RepairEvent::ProofBroken { why, .. }) => notice_text(
-            Page,
+            Page(PageCause::RepairFailed),
             "proof-broken",
             format!("{node}: not repaired, {why}"),
             "keeps the node out and reopens the work order.",
             format!("have {node} repaired again. {show}"),
         ),
         JournalEvent::Repair(RepairEvent::TimeBoxOverrun { time_box }) => notice_text(
-            Page,
+            Page(PageCause::TimeLimit),
             "overrun",
             format!("{node} is out for longer than {time_box}"),
             "keeps its changes in place and continues.",
@@ -133,7 +79,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
         ),
         // `choose`: the policy would abort now, but a technician may have the machine.
         JournalEvent::Repair(RepairEvent::LastSafeAbort { within, ends, choose: true, .. }) => notice_text(
-            Page,
+            Page(PageCause::TimeLimit),
             "late",
             format!("{node}: this is the last chance to cancel within the time limit of {within}"),
             "keeps its changes in place: somebody may be working on the server, so nothing is undone automatically.",
@@ -182,7 +128,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
             },
         ),
         JournalEvent::Return(ReturnEvent::StaysAway { guest, name, why }) => notice_text(
-            Page,
+            Tell,
             &format!("stays-away-{guest}"),
             format!("{node}: guest {guest} ({name}) cannot be moved back"),
             &format!("leaves it where it is and goes on: {why}."),
@@ -193,27 +139,15 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
                 None => "move it by hand when the reason is gone".to_owned(),
             },
         ),
-        JournalEvent::Repair(RepairEvent::Cancelled { by, .. }) => notice_text(
-            Page,
-            "cancelled",
-            format!("{node}: the work is aborted by {by}"),
-            "keeps guests away until nobody works on the server.",
-            format!("when nobody works on the server: pitlane cancel {id} --hands-off"),
-        ),
-        JournalEvent::Repair(RepairEvent::CalledOffHalfway { by, .. }) => notice_text(
-            Page,
-            "cancelled",
-            format!("{node}: aborted by {by} while a work order is open"),
-            "changes nothing and undoes nothing until nobody works on the server.",
-            format!("when nobody works on the server: pitlane cancel {id} --hands-off"),
-        ),
-        JournalEvent::Drain(DrainEvent::DrainBegins { .. }) => notice_text(
-            Tell,
-            "drain-begins",
-            format!("{node} is being drained"),
-            "moves its guests to the other nodes.",
-            format!("nothing; {show}"),
-        ),
+        JournalEvent::Repair(RepairEvent::Cancelled { by, .. } | RepairEvent::CalledOffHalfway { by, .. }) => {
+            notice_text(
+                Page(PageCause::WorkStopped),
+                "cancelled",
+                format!("{node}: the work is aborted by {by}"),
+                "undoes nothing and keeps guests away until nobody works on the server.",
+                format!("when nobody works on the server: pitlane cancel {id} --hands-off"),
+            )
+        }
         JournalEvent::Repair(RepairEvent::HandedOver { .. }) => notice_text(
             Tell,
             "handed-over",
@@ -227,13 +161,6 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
             format!("{node}: a disk is handed over for the work, the node stays in service"),
             "keeps noout set until the disk is back and the health checks pass.",
             format!("before pulling the disk, ask: {show}. When done: pitlane done {id}{sheet}"),
-        ),
-        JournalEvent::Repair(RepairEvent::Proved { soak }) => notice_text(
-            Tell,
-            "proved",
-            format!("{node} is verified: all health checks passed for {soak}"),
-            "returns the node to service.",
-            "nothing".to_owned(),
         ),
         JournalEvent::Case(CaseEvent::Closed { ending, stay, .. }) => notice_text(
             Tell,
@@ -251,10 +178,46 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
     Some(text)
 }
 
-/// The host on which the case holds noout, so that Ceph waits for the node instead of rebalancing. `None` once an
-/// operator has given that up with `pitlane heal`.
-fn noout_host(case: &Case) -> Option<&HostName> {
-    case.owed.noout.as_ref().filter(|_| !case.heal).map(|(host, _)| host)
+fn page_for_dead_node(guest_count: usize, case: &Case) -> NoticeText {
+    let Case { id, node, .. } = case;
+    // `heal`: an operator has given noout up.
+    let (ceph, way_out) = match case.owed.noout.as_ref().filter(|_| !case.heal) {
+        Some((host, _)) => (
+            format!("noout is set on {host}, so Ceph does not heal"),
+            format!("; if it stays down, pitlane heal {id} lets Ceph heal"),
+        ),
+        None => ("noout is not set, so Ceph heals".to_owned(), String::new()),
+    };
+
+    let title = format!("{node} failed with {} on it", format_count(guest_count, "guest"));
+    let does = format!("starts nothing new and waits for HA to recover the guests. {ceph}.");
+    let todo = format!("see that HA recovers its guests, start the others by hand, or bring {node} back{way_out}");
+    notice_text(Page(PageCause::WorkStopped), "died", title, &does, format!("{todo}. pitlane show {id}"))
+}
+
+fn page_for_unhealthy_guest(wait: &Wait, case: &Case) -> Option<NoticeText> {
+    let (cause, subject, does) = match wait {
+        Wait::Guest(GuestWait::GuestFrozen { guest, .. }) => {
+            let does = "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane resumes it and \
+                        continues.";
+            (PageCause::GuestDown, format!("frozen-{guest}"), does)
+        }
+        Wait::Guest(GuestWait::GuestDown { guest, why, .. }) => {
+            let does = match why {
+                GuestDownCause::Locked { .. } => "starts it when it is unlocked.",
+                GuestDownCause::Hung(_) => "does not reset it, because that would discard its memory.",
+                GuestDownCause::StartFailed(_) | GuestDownCause::NotStarted => "has tried to start it a few times.",
+            };
+            (PageCause::GuestDown, format!("down-{guest}"), does)
+        }
+        Wait::Guest(GuestWait::ArrivalFailed { guest, .. }) => {
+            let does = "starts that guest if it is off. Guests that were to follow it stay where they run.";
+            (PageCause::MoveGivenUp, format!("arrival-failed-{guest}"), does)
+        }
+        _ => return None,
+    };
+    let title = format!("{}: {wait}", case.node);
+    Some(notice_text(Page(cause), &subject, title, does, wait.remedy_for_case(case.id).into()))
 }
 
 #[cfg(test)]

@@ -2,7 +2,8 @@
 
 use pitlane_model::case::Case;
 use pitlane_model::conversation::ConversationEntry;
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::text::words::format_count;
 
 use crate::features::notices::{NoticeText, notice_text};
@@ -14,28 +15,18 @@ pub(super) fn conversation_notice(entry: &ConversationEntry, case: &Case) -> Opt
     let node = &case.node;
     let subject = format!("message-{number}");
     let text = if text.is_empty() { format_count(photos.len(), "photo") } else { text.clone() };
-    let decide = format!("answer on the case's page, or pitlane answer {id} TEXT with --stop or --go-on");
-    Some(match report {
-        Some(problem) => notice_text(
-            Page,
-            &subject,
+    let answer = format!("answer on the case's page, or pitlane answer {id} TEXT");
+    let writes = format!("{node}: the technician writes: {text}");
+
+    let (title, does) = match report {
+        Some(problem) => (
             format!("{node}: the technician reports {problem}: {text}"),
             "undoes nothing and moves no guest back until an operator lets the work go on.",
-            decide,
         ),
-        None if case.conversation.hold().is_some() => notice_text(
-            Page,
-            &subject,
-            format!("{node}: the technician writes: {text}"),
-            "keeps the work stopped. The technician waits at the server.",
-            decide,
-        ),
-        None => notice_text(
-            Tell,
-            &subject,
-            format!("{node}: the technician writes: {text}"),
-            "goes on.",
-            format!("answer on the case's page, or pitlane answer {id} TEXT"),
-        ),
-    })
+        None if case.conversation.hold().is_some() => {
+            (writes, "keeps the work stopped. The technician waits at the server.")
+        }
+        None => return Some(notice_text(Tell, &subject, writes, "goes on.", answer)),
+    };
+    Some(notice_text(Page(PageCause::Question), &subject, title, does, format!("{answer} with --stop or --go-on")))
 }

@@ -4,22 +4,20 @@ mod case_texts;
 mod conversation;
 mod downtime;
 mod facts;
-mod open_pages;
 mod planned;
 mod unread_warnings;
 mod updates;
-mod updates_in_place;
 mod wait_texts;
 
 use std::time::Duration;
 
 use case_texts::notice_for_event;
-pub(crate) use open_pages::find_open_page;
 use pitlane_model::case::{Phase, Worker};
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
+use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeId;
-use pitlane_model::notice::NoticeUrgency::Page;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::observed::PowerState;
 use pitlane_model::recovery::Outage;
 use pitlane_model::rules::AutomationMode;
@@ -28,10 +26,10 @@ use pitlane_model::step::{StepOutcome, attempts_of_case};
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{ApprovalWait, CheckWait, DrainWait, Wait};
-use updates_in_place::notice_for_round_case;
+use updates::notice_for_round_case;
 
 use crate::features::case_context::CaseContext;
-use crate::features::notices::{NoticeDraft, NoticeText, add_notice, notice_text};
+use crate::features::notices::{NoticeDraft, NoticeText, add_notice, notice_text, raise_need};
 use crate::view::Reading;
 
 /// A step that has failed this often has been retried for ten minutes, and causes a page.
@@ -51,13 +49,7 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
         {
             continue;
         }
-        let usual = planned::planned_work_notice(&entry.what, case)
-            .or_else(|| notice_for_event(&entry.what, case, context.view.rules.site_features()));
-        let text = match case.worker() {
-            Worker::Technician => usual,
-            Worker::Helper(work) => notice_for_round_case(&entry.what, context, work, usual),
-        };
-        if let Some(text) = unread_warnings::staged_network_notice(&entry.what, context).or(text) {
+        if let Some(text) = find_notice_text(&entry.what, context) {
             // The first reason in a verdict changes every few minutes. So do not repeat the notice that the node may
             // not leave.
             let again = !matches!(
@@ -77,19 +69,39 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
             add_notice(draft, again, context.view, decision);
         }
     }
-    for text in planned::planned_date_notices(context) {
+
+    let lasting =
+        planned::planned_date_notices(context).into_iter().chain(unread_warnings::unchecked_needs_notice(context));
+    for text in lasting.chain(lasting_case_pages(context)) {
         add_notice(draft_case_notice(context, text), false, context.view, decision);
     }
-    if let Some(text) = unread_warnings::unchecked_needs_notice(context) {
-        add_notice(draft_case_notice(context, text), false, context.view, decision);
-    }
-    for text in lasting_case_pages(context) {
-        add_notice(draft_case_notice(context, text), false, context.view, decision);
+
+    // A wait pages when it is journaled, and needs an operator for as long as it lasts.
+    let waits = case.wait.clone().map(|wait| JournalEvent::Case(CaseEvent::Waits { wait }));
+    if let Some(text) = waits.and_then(|event| find_notice_text(&event, context)).filter(|text| text.kind != Tell) {
+        raise_need(&draft_case_notice(context, text), context.view, decision);
     }
 }
 
+fn find_notice_text(event: &JournalEvent, context: &CaseContext) -> Option<NoticeText> {
+    let case = &context.case;
+    let usual = planned::planned_work_notice(event, case)
+        .or_else(|| notice_for_event(event, case, context.view.rules.site_features()));
+    let text = match case.worker() {
+        Worker::Technician => usual,
+        Worker::Helper(work) => notice_for_round_case(event, context, work, usual),
+    };
+    let text = unread_warnings::staged_network_notice(event, context).or(text)?;
+
+    // The node's outage pages, and names the guests.
+    let is_paged_by_outage =
+        context.has_outage_with_guests_down() && context.view.rules.mode != AutomationMode::Observe;
+    let is_repeated = is_paged_by_outage && matches!(event, JournalEvent::Case(CaseEvent::NodeDied { .. }));
+    Some(if is_repeated { NoticeText { kind: Tell, ..text } } else { text })
+}
+
 /// The pages that do not come from the journal, which records a first failure but not that it lasts.
-pub(super) fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
+fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
     let case = &context.case;
     let mut pages = Vec::new();
     for (step, attempt) in attempts_of_case(&context.view.state.ledger, case.id) {
@@ -99,7 +111,7 @@ pub(super) fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
             && let Some(key) = step.step_key_if_in_case(case.id)
         {
             let text = notice_text(
-                Page,
+                Page(PageCause::WorkStuck),
                 &format!("effect/{key}"),
                 format!("{}: {key} keeps failing", case.node),
                 &format!("retries every five minutes. The last answer: {error}."),
@@ -112,7 +124,7 @@ pub(super) fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
         && age_at(context.view.now, *since) >= NOOUT_HELD_MAX
     {
         let text = notice_text(
-            Page,
+            Page(PageCause::WorkStuck),
             "noout-held",
             format!("{}: noout on {host} cannot be cleared", case.node),
             "keeps noout, because OSDs are down or placement groups are not clean.",
@@ -144,19 +156,15 @@ fn with_guests_still_down(text: NoticeText, context: &CaseContext) -> NoticeText
 }
 
 pub(crate) fn draft_case_notice(context: &CaseContext, text: NoticeText) -> NoticeDraft {
-    let policy = context.view.case_policy(&context.case).if_known("the notice goes to the default channels");
-    let mode = policy.map_or(context.view.rules.mode, |policy| context.view.rules.effective_mode(policy));
+    let CaseContext { case, view, .. } = context;
+    let subject = NoticeId::for_case(case.id, &text.subject).0;
+    let text = NoticeText { subject, facts: facts::describe_case(context), ..text };
+    let policy = view.case_policy(case).if_known("the notice goes to the default channels");
+    let draft = NoticeDraft::new(text, view).under_policy(policy, view);
+
     // A case that still owes something must send its notices, even if the mode has changed to `observe`.
-    let mode = if context.case.owed.is_settled() { mode } else { mode.max(AutomationMode::Approve) };
-    NoticeDraft {
-        id: NoticeId::for_case(context.case.id, &text.subject),
-        text: NoticeText { facts: facts::describe_case(context), ..text },
-        node: Some(context.case.node.clone()),
-        case: Some(context.case.id),
-        recipients: policy.map(|policy| policy.notify.clone()).unwrap_or_default(),
-        mode,
-        over: false,
-    }
+    let mode = if case.owed.is_settled() { draft.mode } else { draft.mode.max(AutomationMode::Approve) };
+    NoticeDraft { node: Some(case.node.clone()), case: Some(case.id), mode, ..draft }
 }
 
 #[cfg(test)]

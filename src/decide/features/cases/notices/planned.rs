@@ -2,7 +2,8 @@
 
 use pitlane_model::case::{Case, Handover, Phase};
 use pitlane_model::journal::{CaseEvent, CustomerEvent, JournalEvent};
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::{AccessWait, CheckWait, CustomerWait, ReadingSource, Wait};
 
@@ -17,7 +18,10 @@ const DOES_NOT_BEGIN: &str = "does not begin while this is so.";
 pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<NoticeText> {
     let id = case.id;
     let node = &case.node;
-    let title = || format!("{node}: {event}");
+    let page = |subject: &str, does, todo| {
+        notice_text(Page(PageCause::UnplannedDrain), subject, format!("{node}: {event}"), does, todo)
+    };
+
     Some(match event {
         JournalEvent::Customer(CustomerEvent::FaultBeforeTheDate { fault, emergency }) => {
             let (does, todo) = if *emergency {
@@ -30,20 +34,11 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
                 let begin = case.command_to_begin_at_once();
                 ("waits as before.", format!("if it cannot wait: {begin}{}", keep.unwrap_or_default()))
             };
-            notice_text(Page, &format!("before-the-date/{}/{}", fault.class, fault.component), title(), does, todo)
+            page(&format!("before-the-date/{}/{}", fault.class, fault.component), does, todo)
         }
         JournalEvent::Customer(CustomerEvent::CustomersUnknown { .. }) => {
             let todo = format!("fix the list of customers, or tell them yourself. pitlane show {id} names the guests");
-            notice_text(Page, "customers-unknown", title(), "tries again while the guests leave.", todo)
-        }
-        JournalEvent::Case(CaseEvent::Waits { wait: wait @ Wait::Customer(CustomerWait::HarmNotAnnounced { .. }) }) => {
-            notice_text(
-                Page,
-                wait.name(),
-                format!("{node}: {wait}"),
-                "keeps its changes in place and waits.",
-                wait.remedy_for_case(id).into(),
-            )
+            page("customers-unknown", "tries again while the guests leave.", todo)
         }
         JournalEvent::Case(CaseEvent::Waits { wait }) => {
             match wait {
@@ -102,7 +97,7 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
         case.wait.as_ref().filter(|wait| left.is_zero() && wait.is_open_ended() && !wait.is_omitted_from_journal())
     {
         all.push(notice_text(
-            Page,
+            Page(PageCause::WorkStuck),
             &notice_subject_with_work_date(case, "due"),
             format!("{node}, planned for now: {wait}"),
             DOES_NOT_BEGIN,

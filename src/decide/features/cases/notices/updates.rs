@@ -1,18 +1,77 @@
 //! Notices about a case that belongs to a rolling update.
 
+use pitlane_model::case::Case;
 use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::journal::{CaseEvent, DrainEvent, JournalEvent, RepairEvent};
+use pitlane_model::journal::{CaseEvent, JournalEvent, RepairEvent, WorkEvent};
+use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeId;
-use pitlane_model::notice::NoticeUrgency::Page;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
+use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::wait::{CheckWait, ClusterWait, DrainWait, RoundWait, Wait, WorkWait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::notices::{NoticeText, notice_text};
 
-/// The notice for a case that belongs to a round. `default_notice` is the one that any other case would send.
-pub(crate) fn round_case_notice(
+/// The notice for a journal entry of a round's case, whether or not it drains its node.
+/// `default_notice` is the one that any other case would send. An update in place has texts of its own, because the
+/// reader of a rolling update's page expects an empty node.
+pub(super) fn notice_for_round_case(
+    event: &JournalEvent,
+    context: &CaseContext,
+    work: &NodeWork,
+    default_notice: Option<NoticeText>,
+) -> Option<NoticeText> {
+    let case = &context.case;
+    let node = &context.case.node;
+    let round = &work.round;
+    let title = |what: String| format!("rolling update {round}: {}", what.trim_end_matches('.'));
+    let text = match event {
+        _ if work.in_place.is_none() => return notice_for_drained_update(event, context, work, default_notice),
+        JournalEvent::Case(CaseEvent::Waits {
+            wait: wait @ Wait::Work(WorkWait::UpdateInPlaceFailed { .. } | WorkWait::WorkHangs { .. }),
+        }) => {
+            let does = format!(
+                "updates no other node. {node} was not drained: its guests are still on it, so do not switch it off \
+                 or reboot it."
+            );
+            page_for_stuck_update(wait, case, work, &does, &wait.remedy_for_case(case.id))
+        }
+        JournalEvent::Case(CaseEvent::Waits { wait: wait @ Wait::Check(CheckWait::UpdateInPlaceBlocked { .. }) }) => {
+            notice_text(
+                Tell,
+                wait.name(),
+                format!("rolling update {round} waits: {node} cannot be updated now"),
+                &format!("waits: {wait}."),
+                wait.remedy_for_case(case.id).into(),
+            )
+        }
+        JournalEvent::Work(WorkEvent::InPlaceUpdate {
+            step: InPlaceUpdateEvent::GuestStopped { guest, runs_again, .. },
+            ..
+        }) => notice_text(
+            if *runs_again { Tell } else { Page(PageCause::UpdateDisturbed) },
+            &format!("guest-stopped/{guest}"),
+            title(event.to_string()),
+            "leaves the guest as it is, because its owner may have done that.",
+            format!("see why in the task log and the journal of {node}, and start the guest if it should run"),
+        ),
+        JournalEvent::Work(WorkEvent::InPlaceUpdate { step: InPlaceUpdateEvent::NodeDown, .. }) => notice_text(
+            Page(PageCause::UpdateDisturbed),
+            "node-down",
+            title(event.to_string()),
+            "halts the rolling update, and treats the node like any other that fails.",
+            format!("pitlane recovery {node} shows its guests; when it is back, run dpkg --configure -a on it"),
+        ),
+        // The failed update is reported in the next poll, with the last lines of the installation.
+        JournalEvent::Repair(RepairEvent::ProofBroken { .. }) => return None,
+        _ => return notice_for_drained_update(event, context, work, default_notice),
+    };
+    Some(text.linking_to(ConsolePage::Round(round.clone())))
+}
+
+fn notice_for_drained_update(
     event: &JournalEvent,
     context: &CaseContext,
     work: &NodeWork,
@@ -24,10 +83,6 @@ pub(crate) fn round_case_notice(
     let wait = match event {
         // Whoever was told of trouble on this node must learn that it is over.
         JournalEvent::Case(CaseEvent::Closed { stay: 0, .. }) if !has_sent_notice(context) => return None,
-        // These are routine for every node of a rolling update.
-        JournalEvent::Drain(DrainEvent::DrainBegins { .. }) | JournalEvent::Repair(RepairEvent::Proved { .. }) => {
-            return None;
-        }
         JournalEvent::Repair(RepairEvent::TimeBoxOverrun { .. } | RepairEvent::LastSafeAbort { .. }) => {
             return default_notice.map(|text| NoticeText {
                 todo: format!("pitlane update show {} tells what it waits for", work.round),
@@ -61,14 +116,24 @@ pub(crate) fn round_case_notice(
         | Wait::Cluster(ClusterWait::NodeNotBack) => wait.remedy_for_case(id).into(),
         _ => return default_notice,
     };
-    let output: String = work.result.lines.iter().map(|line| format!("\n> {}", join_into_one_line(line))).collect();
     let does = format!(
-        "keeps {node} out of service. Its guests stay where they are, and the rolling update drains no other \
-         node.{output}"
+        "keeps {node} out of service. Its guests stay where they are, and the rolling update drains no other node."
     );
+    Some(page_for_stuck_update(wait, case, work, &does, &todo))
+}
+
+/// It stands for the notice that the round halts, too.
+fn page_for_stuck_update(wait: &Wait, case: &Case, work: &NodeWork, does: &str, todo: &str) -> NoticeText {
+    let round = &work.round;
+    let has_failed = matches!(wait, Wait::Work(WorkWait::WorkFailed { .. } | WorkWait::UpdateInPlaceFailed { .. }));
+    let cause = if has_failed { case.describe_stuck_update() } else { wait.message() };
+    let title = format!("rolling update {round}: {cause}");
+    let output: String = work.result.lines.iter().map(|line| format!("\n> {}", join_into_one_line(line))).collect();
+    let todo = format!("{todo}. Afterwards, pitlane update show {round} says whether it has to be resumed");
+
     // The round's page has the helper's output, and the buttons that approve, repeat and skip.
-    let text = notice_text(Page, wait.name(), format!("rolling update {}: {wait}", work.round), &does, todo);
-    Some(text.linking_to(ConsolePage::Round(work.round.clone())))
+    notice_text(Page(PageCause::WorkStuck), wait.name(), title, &format!("{does}{output}"), todo)
+        .linking_to(ConsolePage::Round(round.clone()))
 }
 
 fn has_sent_notice(context: &CaseContext) -> bool {

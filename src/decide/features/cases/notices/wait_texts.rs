@@ -1,210 +1,166 @@
 //! Which waits of a case become notices, how urgent they are, and what advice they give.
 
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::wait::{
-    AlarmWait, ApprovalWait, BudgetWait, CephWait, CheckWait, ClusterWait, DrainWait, GuestWait, HaWait,
+    AlarmWait, ApprovalWait, BudgetWait, CephWait, CheckWait, ClusterWait, CustomerWait, DrainWait, GuestWait, HaWait,
     MaintenanceWait, RepairWait, StorageWait, TargetWait, Wait, WorkWait,
 };
 
 use crate::features::notices::{NoticeText, notice_text, short_hash};
 use crate::features::preflight::is_only_window_closed;
 
-/// The notice for a wait that has just been journaled, if it has one.
+const WAITS: &str = "keeps its changes in place and waits.";
+const STARTS_NOTHING: &str = "starts nothing new and keeps its changes in place.";
+const KEEPS_MAINTENANCE: &str = "keeps the HA maintenance, and with it the node out.";
+const UNLOCKS_NOTHING: &str = "unlocks no guest, and waits.";
+
+/// The notice for a wait, if it has one.
 pub(super) fn notice_for_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
-    let id = case.id;
-    let node = &case.node;
-    let show = format!("pitlane show {id}");
-    let is_returning = matches!(case.phase, Phase::GivingBack { .. });
-    let text = match wait {
-        Wait::Alarm(AlarmWait::SecondFailure { what: event, .. }) => notice_text(
-            Page,
-            "second-failure",
-            format!("second failure while {node} is out: {event}"),
-            "starts nothing new and keeps its changes in place.",
-            format!("look at the other failure first; pitlane cancel {id} undoes all changes"),
-        ),
-        Wait::Ceph(CephWait::MonQuorumAtRisk { .. }) => notice_text(
-            Page,
-            "monitors",
-            format!("{node} must not be switched off: {wait}"),
-            "starts nothing new and keeps its changes in place.",
-            format!("stop the work at once, then bring the other monitors back. {show}"),
-        ),
+    page_for_unsafe_work(wait, case).or_else(|| page_for_stuck_work(wait, case)).or_else(|| tell_of_wait(wait, case))
+}
+
+/// Somebody may be about to switch the node off.
+fn page_for_unsafe_work(wait: &Wait, case: &Case) -> Option<NoticeText> {
+    let Case { id, node, .. } = case;
+    let page = |subject, title, does, todo| notice_text(Page(PageCause::UnsafeWork), subject, title, does, todo);
+    let stop_work = |subject, does, next_step: &str| {
+        let todo = format!("stop the work at once, then {next_step}. pitlane show {id}");
+        page(subject, format!("{node} must not be switched off: {wait}"), does, todo)
+    };
+
+    Some(match wait {
+        Wait::Alarm(AlarmWait::SecondFailure { what, .. }) => {
+            let todo = format!("look at the other failure first; pitlane cancel {id} undoes all changes");
+            page("second-failure", format!("second failure while {node} is out: {what}"), STARTS_NOTHING, todo)
+        }
+        Wait::Ceph(CephWait::MonQuorumAtRisk { .. }) => {
+            stop_work("monitors", STARTS_NOTHING, "bring the other monitors back")
+        }
         Wait::Cluster(ClusterWait::QuorumAtRisk { .. }) | Wait::Storage(StorageWait::NodeServesStorage { .. }) => {
-            notice_text(
-                Page,
-                wait.name(),
-                format!("{node} must not be switched off: {wait}"),
-                "keeps its changes in place, and continues when that is fixed.",
-                format!("stop the work at once, then {}. {show}", wait.remedy()),
-            )
+            stop_work(wait.name(), "keeps its changes in place, and continues when that is fixed.", &wait.remedy())
         }
-        Wait::Storage(StorageWait::GuestServesStorage { .. }) if !is_returning => notice_text(
-            Page,
-            wait.name(),
-            format!("the drain of {node} waits: {wait}"),
-            "moves no further guest, and goes on when that is fixed.",
-            format!("{}. {show}", wait.remedy()),
-        ),
-        Wait::Drain(DrainWait::GuestsStartedOnNode { .. }) => notice_text(
-            Page,
-            "came-aboard",
-            format!("{node} must not be switched off: {wait}"),
-            "moves only what was planned, so it leaves them there.",
-            format!("stop the work at once, then move them away or shut them down. {show}"),
-        ),
-        Wait::Drain(DrainWait::UndoneByHand { .. }) => notice_text(
-            Page,
-            wait.name(),
-            format!("{node}: {wait}"),
-            "sets no flag again, and moves no guest.",
-            format!("{}. {show}", wait.remedy_for_case(case.id)),
-        ),
-        Wait::Drain(DrainWait::MoveFails { guest, next, .. }) => notice_text(
-            Page,
-            &format!("move-fails-{guest}"),
-            format!("{node}: {wait}"),
-            match next {
-                Some(_) => "retries automatically, each time after a longer pause, ten times in all.",
-                None => "does not retry that guest automatically.",
-            },
-            wait.remedy_for_case(id).into(),
-        ),
-        // A guest that was moved back has already had its own notice.
-        Wait::Guest(GuestWait::Unmovable { guest, .. })
-            if case.is_holding_node() && !case.owed.tries.get(guest).is_some_and(|tries| tries.given_up) =>
-        {
-            notice_text(
-                Page,
-                &format!("unmovable-{guest}"),
-                format!("{node}: {wait}"),
-                "keeps its changes in place and waits.",
-                wait.remedy_for_case(id).into(),
-            )
+        Wait::Drain(DrainWait::GuestsStartedOnNode { .. }) => {
+            let does = "moves only what was planned, so it leaves them there.";
+            stop_work("came-aboard", does, "move them away or shut them down")
         }
+        Wait::Drain(DrainWait::UndoneByHand { .. }) => {
+            let todo = format!("{}. pitlane show {id}", wait.remedy_for_case(*id));
+            page(wait.name(), format!("{node}: {wait}"), "sets no flag again, and moves no guest.", todo)
+        }
+        _ => return None,
+    })
+}
+
+/// The node stays out until an operator acts.
+fn page_for_stuck_work(wait: &Wait, case: &Case) -> Option<NoticeText> {
+    let Case { id, node, .. } = case;
+    let is_returning = matches!(case.phase, Phase::GivingBack { .. });
+    let is_given_up = |guest| case.owed.tries.get(guest).is_some_and(|tries| tries.given_up);
+
+    let (subject, does) = match wait {
         Wait::Target(TargetWait::NoTarget { .. }) | Wait::Storage(StorageWait::GuestServesStorage { .. })
             if is_returning =>
         {
-            notice_text(
-                Page,
-                "return-waits",
-                format!("the return to {node} waits: {wait}"),
-                "leaves the guests where they run, and goes on when that is fixed.",
-                format!("{}. {show}", wait.remedy()),
-            )
+            ("return-waits".to_owned(), "leaves the guests where they run, and goes on when that is fixed.")
+        }
+        Wait::Storage(StorageWait::GuestServesStorage { .. }) => {
+            (wait.name().to_owned(), "moves no further guest, and goes on when that is fixed.")
+        }
+        Wait::Drain(DrainWait::MoveFails { guest, next: Some(_), .. }) => {
+            (format!("move-fails-{guest}"), "retries automatically, each time after a longer pause, ten times in all.")
+        }
+        Wait::Drain(DrainWait::MoveFails { guest, .. }) => {
+            (format!("move-fails-{guest}"), "does not retry that guest automatically.")
+        }
+        // A guest that was moved back has already had its own notice.
+        Wait::Guest(GuestWait::Unmovable { guest, .. }) if case.is_holding_node() && !is_given_up(guest) => {
+            (format!("unmovable-{guest}"), WAITS)
+        }
+        Wait::Customer(CustomerWait::HarmNotAnnounced { .. }) => (wait.name().to_owned(), WAITS),
+        Wait::Repair(RepairWait::NodeDiffers { .. }) => {
+            let subject = format!("{}-{}", wait.name(), short_hash(&wait.deduplication_key()));
+            (subject, "moves no guest back, and goes on when that is fixed or accepted.")
+        }
+        Wait::Work(WorkWait::HaFailbackToOlder { .. }) => (wait.name().to_owned(), KEEPS_MAINTENANCE),
+        Wait::Ha(HaWait::HaFailbackCpuMismatch { guest, .. }) => (format!("unlike-{guest}"), KEEPS_MAINTENANCE),
+        Wait::Ha(HaWait::HaStuck { guest, .. }) => {
+            (format!("ha-stuck-{guest}"), "waits: HA moves its own guests, and tries again by itself.")
+        }
+        _ => return None,
+    };
+
+    let title = match wait {
+        Wait::Repair(RepairWait::NodeDiffers { .. }) => wait.to_string(),
+        _ if is_returning => format!("the return to {node} waits: {wait}"),
+        _ => format!("{node}: {wait}"),
+    };
+    Some(notice_text(Page(PageCause::WorkStuck), &subject, title, does, wait.remedy_for_case(*id).into()))
+}
+
+/// What can wait until the morning.
+fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
+    let Case { id, node, .. } = case;
+    let is_returning = matches!(case.phase, Phase::GivingBack { .. });
+    let tell =
+        |subject: &str, title, does: &str| notice_text(Tell, subject, title, does, wait.remedy_for_case(*id).into());
+    let tell_plainly = |does| tell(wait.name(), format!("{node}: {wait}"), does);
+
+    Some(match wait {
+        Wait::Drain(DrainWait::GuestsStartedAtBoot { .. }) => {
+            tell_plainly("keeps the node out until the work is done.")
         }
         // Proxmox never clears the lock of a migration that was killed.
         Wait::Guest(GuestWait::GuestLocked { guest, lock, .. })
             if lock == "migrate" && case.owed.tries.contains_key(guest) =>
         {
-            notice_text(
-                Tell,
-                &format!("locked-{guest}"),
-                format!("{node}: {wait} after its migration failed"),
-                "unlocks no guest, and waits.",
-                wait.remedy_for_case(id).into(),
-            )
+            tell(&format!("locked-{guest}"), format!("{node}: {wait} after its migration failed"), UNLOCKS_NOTHING)
         }
-        Wait::Guest(GuestWait::LockLeftBehind { guest, .. }) if is_returning => notice_text(
-            Tell,
-            &format!("locked-{guest}"),
-            format!("the return to {node} waits: {wait}"),
-            "unlocks no guest, and waits.",
-            wait.remedy_for_case(id).into(),
-        ),
-        Wait::Repair(RepairWait::NodeDiffers { .. }) => notice_text(
-            Page,
-            &format!("{}-{}", wait.name(), short_hash(&wait.deduplication_key())),
-            wait.to_string(),
-            "moves no guest back, and goes on when that is fixed or accepted.",
-            wait.remedy_for_case(id).into(),
-        ),
-        Wait::Work(WorkWait::HaFailbackToOlder { .. }) => notice_text(
-            Page,
-            wait.name(),
-            format!("the return to {node} waits: {wait}"),
-            "keeps the HA maintenance, and with it the node out.",
-            wait.remedy_for_case(id).into(),
-        ),
-        Wait::Ha(HaWait::HaStuck { guest, .. }) => notice_text(
-            Page,
-            &format!("ha-stuck-{guest}"),
-            format!("{node}: {wait}"),
-            "waits: HA moves its own guests, and tries again by itself.",
-            wait.remedy_for_case(id).into(),
-        ),
-        Wait::Ha(HaWait::HaFailbackCpuMismatch { guest, why, .. }) => notice_text(
-            Page,
-            &format!("unlike-{guest}"),
-            format!("{node}: HA would move guest {guest} back to a different CPU"),
-            &format!("keeps the HA maintenance, and with it the node out: {why}."),
-            wait.remedy_for_case(id).into(),
-        ),
+        Wait::Guest(GuestWait::LockLeftBehind { guest, .. }) if is_returning => {
+            tell(&format!("locked-{guest}"), format!("the return to {node} waits: {wait}"), UNLOCKS_NOTHING)
+        }
         Wait::Ha(HaWait::HaGuestInError { .. }) | Wait::Work(WorkWait::WorkHangs { .. }) if case.is_holding_node() => {
-            notice_text(
-                Tell,
-                wait.name(),
-                format!("{node}: {wait}"),
-                "keeps its changes in place and waits.",
-                wait.remedy_for_case(id).into(),
-            )
+            tell_plainly(WAITS)
         }
-        Wait::Ha(HaWait::HaDisarmed) if case.is_holding_node() => notice_text(
-            Tell,
-            "ha-disarmed",
-            format!("{node}: {wait}, and the case cannot go on"),
-            "keeps its changes in place; HA accepts no requests and moves no guests.",
-            wait.remedy_for_case(id).into(),
-        ),
-        Wait::Maintenance(MaintenanceWait::NoMaintenanceCall { .. }) => notice_text(
-            Tell,
-            "no-maintenance-call",
-            format!("{node}: HA maintenance cannot be switched, and the case cannot go on"),
-            &format!("waits, because {wait}."),
-            wait.remedy_for_case(id).into(),
-        ),
-        Wait::Approval(ApprovalWait::Approval { hash }) => notice_text(
-            Tell,
-            &format!("approve-{}", hash.short_form()),
-            format!("{node} needs a drain: approve plan {}?", hash.short_form()),
-            "waits; nothing is changed until a person agrees.",
-            format!(
-                "read and approve the plan on the case's page; or {show}, then pitlane approve {id} --plan {}",
-                hash.short_form()
-            ),
-        ),
-        Wait::Approval(ApprovalWait::SecondPerson { hash, .. }) => notice_text(
-            Tell,
-            &format!("approve-too-{}", hash.short_form()),
-            format!("{node} needs a drain: {wait}"),
-            "waits; nothing is changed until a second person agrees.",
-            wait.remedy_for_case(id).into(),
-        ),
+        Wait::Cluster(ClusterWait::NodeNotBack) => tell_plainly(WAITS),
+        Wait::Ha(HaWait::HaDisarmed) if case.is_holding_node() => {
+            let does = "keeps its changes in place; HA accepts no requests and moves no guests.";
+            tell("ha-disarmed", format!("{node}: {wait}, and the case cannot go on"), does)
+        }
+        Wait::Maintenance(MaintenanceWait::NoMaintenanceCall { .. }) => {
+            let title = format!("{node}: HA maintenance cannot be switched, and the case cannot go on");
+            tell("no-maintenance-call", title, &format!("waits, because {wait}."))
+        }
+        Wait::Approval(ApprovalWait::Approval { hash }) => {
+            let title = format!("{node} needs a drain: approve plan {}?", hash.short_form());
+            let text =
+                tell(&subject_of_approval_request(case), title, "waits; nothing is changed until a person agrees.");
+            let todo =
+                format!("read and approve the plan on the case's page; or pitlane show {id}, then {}", text.todo);
+            NoticeText { todo, ..text }
+        }
+        Wait::Approval(ApprovalWait::SecondPerson { hash, .. }) => {
+            let does = "waits; nothing is changed until a second person agrees.";
+            tell(&format!("approve-too-{}", hash.short_form()), format!("{node} needs a drain: {wait}"), does)
+        }
         Wait::Check(CheckWait::Verdict { reasons } | CheckWait::NotInPlaceNow { reasons })
             if is_only_window_closed(reasons) =>
         {
-            notice_text(
-                Tell,
-                "waits-for-its-window",
-                format!("{node} waits for its window"),
-                &format!("waits: {wait}."),
-                wait.remedy_for_case(id).into(),
-            )
+            tell("waits-for-its-window", format!("{node} waits for its window"), &format!("waits: {wait}."))
         }
         Wait::Check(CheckWait::Verdict { .. } | CheckWait::NotInPlaceNow { .. })
-        | Wait::Budget(BudgetWait::TimeBoxTooShort { .. }) => notice_text(
-            Tell,
-            "may-not-leave",
-            if case.faults.is_empty() {
-                format!("{node} cannot be drained now")
-            } else {
-                format!("{node} has a fault and cannot be drained now")
-            },
-            &format!("waits: {wait}."),
-            wait.remedy_for_case(id).into(),
-        ),
+        | Wait::Budget(BudgetWait::TimeBoxTooShort { .. }) => {
+            let fault = if case.faults.is_empty() { "" } else { " has a fault and" };
+            tell("may-not-leave", format!("{node}{fault} cannot be drained now"), &format!("waits: {wait}."))
+        }
         _ => return None,
-    };
-    Some(text)
+    })
+}
+
+/// A plan changes with every guest that comes or goes. So operators are asked again only after somebody has decided
+/// something about the case, such as an approval that has become void.
+fn subject_of_approval_request(case: &Case) -> String {
+    let decided_at = case.last_decision.as_ref().map(|decision| decision.at);
+    format!("approve-{}", decided_at.unwrap_or_default().max(case.phase.since()).as_millisecond())
 }

@@ -7,12 +7,15 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, ClaimSource, DoneClaim, Handover, Phase};
-use pitlane_model::ids::{OsdId, Person, TicketRef};
+use pitlane_model::ids::{GuestId, OsdId, Person, TicketRef};
 use pitlane_model::journal::{DiskEvent, RepairEvent};
+use pitlane_model::observed::NodeStatus;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::on_off::OnOff;
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::recovery::RestoreResult::{Elsewhere, Marked};
 use pitlane_model::step_key::StepKey;
-use pitlane_model::time::Time;
+use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{
     AccessWait, ApprovalWait, CephWait, DiskWait, DrainWait, FlagWait, MaintenanceWait, RepairWait, TargetWait, Wait,
     WorkWait,
@@ -99,6 +102,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
                 },
                 second => second,
             };
+            let danger = danger.map(|found| found.map(|wait| excuse_start_at_boot(wait, context)));
             let earlier_warning = context.case.owed.work_order.as_ref().and_then(|order| order.warning.clone());
             // If unknown, the warning on the work order stays as it is.
             if let Ok(danger) = &danger {
@@ -202,6 +206,32 @@ pub(crate) fn unexpected_guests_wait(context: &CaseContext) -> Result<Option<Wai
     }
     let guests: Vec<_> = active_guests_on(cluster, &context.case.node).into_iter().collect();
     Ok((!guests.is_empty()).then_some(DrainWait::GuestsStartedOnNode { guests }.into()))
+}
+
+/// A node that is switched on starts the guests that stayed on it. That is the usual end of the work, and wakes nobody.
+fn excuse_start_at_boot(wait: Wait, context: &CaseContext) -> Wait {
+    let CaseContext { case, view, .. } = context;
+    // If unknown, operators are paged.
+    let (Wait::Drain(DrainWait::GuestsStartedOnNode { guests }), Ok(cluster)) = (&wait, view.cluster()) else {
+        return wait;
+    };
+
+    // Proxmox lists no uptime in a node's first seconds.
+    let uptime_secs = cluster.nodes.get(&case.node).and_then(NodeStatus::uptime_secs);
+    let has_booted = uptime_secs.is_none_or(|secs| secs <= age_at(view.now, case.phase.since()).as_secs());
+    let has_died = matches!(case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. });
+    let has_stayed = |id: &GuestId| {
+        let mut restores = view.state.outages.iter().filter_map(|outage| outage.find_restore(*id));
+        let was_recovered = restores.any(|restore| matches!(restore.progress.result(), Some(Elsewhere | Marked)));
+        let is_left_by_failure = has_died && !was_recovered && cluster.guests.get(id).is_some_and(|guest| !guest.ha);
+        is_left_by_failure || case.owed.guests.get(id).is_some_and(|debt| debt.at == GuestLocation::ShutDown)
+    };
+
+    if has_booted && guests.iter().all(has_stayed) {
+        DrainWait::GuestsStartedAtBoot { guests: guests.clone() }.into()
+    } else {
+        wait
+    }
 }
 
 /// The technician's claim that the work is done, from a request or from the ticket system.

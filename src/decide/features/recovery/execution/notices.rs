@@ -1,7 +1,7 @@
 //! Journal entries and notifications about a recovery that pitlane carries out.
 
 use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::notice::NoticeKind::Tell;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage};
 use pitlane_model::state::TurnDecision;
@@ -9,7 +9,7 @@ use pitlane_model::state::TurnDecision;
 use super::offer::{RecoveredBy, who_recovers};
 use super::view::has_next_copy;
 use crate::features::notices::notice_text;
-use crate::features::recovery::notices::add_recovery_notice;
+use crate::features::recovery::notices::{OUTAGE_PAGE, add_recovery_notice};
 use crate::features::recovery::plan::{RecoveryFacts, find_full_target, preview_next_plan};
 
 pub(super) fn record_execution_event(
@@ -38,7 +38,7 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
     let needs_person = |restore: &GuestRestore| will_need_person(restore, outage, facts);
     let (urgency, subject, does, todo) = match event {
         ExecutionEvent::FirstApproval { hash, .. } | ExecutionEvent::ApprovalNeeded { hash, .. } => (
-            Page,
+            OUTAGE_PAGE,
             format!("approve-{}", hash.short_form()),
             "begins none of these guests until then.",
             format!("read it with {plan}, then: pitlane recovery approve {node} --plan {}", hash.short_form()),
@@ -53,7 +53,7 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
             if outage.find_restore(*guest).is_some_and(|restore| restore.execution.next_storage_retry().is_some()) =>
         {
             (
-                Page,
+                OUTAGE_PAGE,
                 format!("storage-{guest}"),
                 "keeps asking the storage of the backup, and goes on with all guests when it answers.",
                 format!("bring that storage back, or use a backup elsewhere: pitlane recovery choose {guest}"),
@@ -68,21 +68,22 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
                 todo +=
                     &format!("\nTo restore the same backup elsewhere: pitlane recovery failed {guest} --reason WHY");
             }
-            (Page, format!("failed-{guest}"), "goes on with the other guests. No disk or backup was removed.", todo)
+            let does = "goes on with the other guests. No disk or backup was removed.";
+            (OUTAGE_PAGE, format!("failed-{guest}"), does, todo)
         }
         // Nobody is paged for a guest that needs no recovery any longer, or that the script can still bring back.
         ExecutionEvent::CalledOff { guest, .. } if !outage.find_restore(*guest).is_some_and(needs_person) => return,
         ExecutionEvent::CalledOff { guest, .. } | ExecutionEvent::LeftToPerson { guest, .. } => {
-            (Page, format!("left-{guest}"), "goes on with the other guests.", format!("follow the plan: {plan}"))
+            (OUTAGE_PAGE, format!("left-{guest}"), "goes on with the other guests.", format!("follow the plan: {plan}"))
         }
         ExecutionEvent::PutBackFailed { guest, .. } => (
-            Page,
+            OUTAGE_PAGE,
             format!("parked-{guest}"),
             "keeps trying. Until the file is back, no node knows the guest.",
             format!("fix the cause, or follow the plan: {plan}"),
         ),
         ExecutionEvent::ScriptSilent { on, .. } => (
-            Page,
+            OUTAGE_PAGE,
             format!("silent-{on}"),
             "keeps asking. Jobs that have begun there go on by themselves.",
             format!("pitlane doctor tests the key and the script. Or paste the commands that {plan} shows"),

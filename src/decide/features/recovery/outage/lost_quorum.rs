@@ -8,11 +8,12 @@ use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction};
 use pitlane_model::assessment::{LostQuorum, MissingNode, SPLIT_BRAIN_WARNING};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::message::message;
+use pitlane_model::need::PageCause;
 use pitlane_model::observed::{ClusterSnapshot, CorosyncVotes, Guest, PowerState};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::Outage;
 use pitlane_model::text::words::format_list;
-use pitlane_model::time::age_at;
+use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::ReadingSource;
 
 use super::OutageTracker;
@@ -29,6 +30,13 @@ fn snapshot_without_quorum<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSna
         .filter(|cluster| !cluster.quorate)
 }
 
+/// Since when the members that are offline count as missing. No outage is opened without quorum, so that time is added.
+/// The need of the quorum's page outlasts a restart, and is still there in the first turn with quorum.
+pub(super) fn missing_since(view: &DecisionView) -> Time {
+    let paged = view.state.needs.iter().filter(|need| need.cause == PageCause::LostQuorum).map(|need| need.since);
+    paged.chain(view.seen.blind_since).fold(view.now, Time::min)
+}
+
 impl OutageTracker<'_> {
     /// Describes the loss of quorum, with the confirmations of this turn; `None` if there is quorum or nobody answers.
     pub(crate) fn find_lost_quorum(&self) -> Option<LostQuorum> {
@@ -36,22 +44,19 @@ impl OutageTracker<'_> {
         let cluster = snapshot_without_quorum(view)?;
         let votes = last_known_votes(self.facts.as_ref(), view);
         let (present, absent): (Vec<_>, Vec<_>) = cluster.nodes.keys().partition(|node| cluster.is_online(node));
-        let describe = |node: &&NodeName| MissingNode {
-            node: NodeName::clone(node),
-            guests: cluster
-                .guests_on(node)
-                .filter(|(id, guest)| self.did_run(**id, guest))
-                .map(|(id, _)| *id)
-                .collect(),
-            is_confirmed_off: is_confirmed_off(node, &self.outages, view),
-            answers: ensure_node_is_silent(node, view).is_err(),
+        let describe = |node: &&NodeName| {
+            let ran = cluster.guests_on(node).filter(|(id, guest)| self.did_run(**id, guest));
+            let (guests, guest_names) = ran.map(|(id, guest)| (*id, self.last_known_name(*id, guest))).unzip();
+            let is_confirmed_off = is_confirmed_off(node, &self.outages, view);
+            let answers = ensure_node_is_silent(node, view).is_err();
+            MissingNode { node: NodeName::clone(node), guests, guest_names, is_confirmed_off, answers }
         };
         let missing: Vec<MissingNode> = absent.iter().map(describe).collect();
         let are_all_off = !missing.is_empty() && missing.iter().all(|node| node.is_confirmed_off && !node.answers);
         let commands = are_all_off.then(|| commands_to_lower_votes(&cluster.member, &present, &absent, votes));
         let votes_left = count_votes(&present, votes);
         Some(LostQuorum {
-            since: view.seen.blind_since.unwrap_or(view.now),
+            since: missing_since(view),
             member: cluster.member.clone(),
             present: present.into_iter().cloned().collect(),
             missing,
@@ -59,6 +64,10 @@ impl OutageTracker<'_> {
             votes_total: votes_left + count_votes(&absent, votes) + votes.map_or(0, |votes| votes.qdevice),
             commands: commands.unwrap_or_default(),
         })
+    }
+
+    fn last_known_name(&self, id: GuestId, guest: &Guest) -> String {
+        self.facts.as_ref().and_then(|facts| facts.guests.get(&id)).map_or(&guest.name, |saved| &saved.name).clone()
     }
 
     /// Proxmox soon lists the guests of a missing node as unknown. What was saved about them counts then.
@@ -82,7 +91,7 @@ pub(crate) fn open_outage_without_quorum(node: &NodeName, all_outages: &mut Vec<
         .position(|outage| &outage.node == node && !outage.only_failback_remains())
         .unwrap_or(all_outages.len());
     if at == all_outages.len() {
-        all_outages.push(Outage::new(node.clone(), facts.view.seen.blind_since.unwrap_or(facts.view.now)));
+        all_outages.push(Outage::new(node.clone(), missing_since(facts.view)));
     }
     let outage = &mut all_outages[at];
     outage.seen_at = facts.view.now;

@@ -23,7 +23,7 @@ use std::time::Duration;
 
 pub(super) use announcements::recovery_forecast_for_customers;
 pub(super) use chosen_backup::{list_backup_options, suggest_backup_choice};
-use lost_quorum::expire_power_off_confirmations;
+use lost_quorum::{expire_power_off_confirmations, missing_since};
 pub(super) use lost_quorum::{lost_quorum_advice, quorum_advice_if_node_died};
 use never_off::track_takeovers;
 use node_answers::discard_refuted_evidence;
@@ -37,7 +37,7 @@ use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{NodeAvailability, Outage, RestoreResult};
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
-use pitlane_model::time::{Period, age_at};
+use pitlane_model::time::{Period, age_at, time_before};
 use pitlane_model::wait::{DrainWait, Wait};
 pub(super) use progress::guest_ha_state;
 use rebooted_nodes::{add_outages_of_rebooted_nodes, has_unstarted_guest, rebooted_nodes_with_guests_down};
@@ -64,7 +64,7 @@ use crate::rules::node_off::{
     is_awaiting_first_bmc_reading, name_of_source_proving_power_off, verified_power_state_or_reason,
 };
 use crate::rules::placement::storages::inactive_storages;
-use crate::view::{ConversionResult, DecisionView, LastReading};
+use crate::view::{DecisionView, LastReading};
 
 /// How long an outage must last before it is reported. Corosync occasionally drops a member for a few seconds, and
 /// storages are listed late after a boot.
@@ -124,8 +124,12 @@ impl<'a> OutageTracker<'a> {
                 taken_from.filter(|node| cluster.nodes.get(*node).is_some_and(|row| !row.online)).collect();
             for node in nodes_with_possible_outage(cluster).chain(watched.iter().copied()) {
                 if !outages.iter().any(|outage| &outage.node == node && !outage.only_failback_remains()) {
-                    let unnoticed = if cluster.is_online(node) { STORAGE_STATUS_TTL } else { Duration::ZERO };
-                    outages.push(Outage::new(node.clone(), view.now.checked_sub(unnoticed).or_fallback(view.now)));
+                    let since = if cluster.is_online(node) {
+                        time_before(view.now, STORAGE_STATUS_TTL)
+                    } else {
+                        missing_since(view)
+                    };
+                    outages.push(Outage::new(node.clone(), since));
                 }
             }
             for outage in &mut outages {

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::RecoveryEvent;
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::need::PageCause::MayRunTwice;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::observed::PowerState;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestTakeover, Outage, SignsOfLife};
@@ -120,13 +121,8 @@ fn page_once(takeover: &mut GuestTakeover, uptime_secs: u64, view: &DecisionView
         RecoveryEvent::RejoinedWithoutReboot { node: node.clone(), guests: takeover.guests.iter().copied().collect() };
     let does = "passes no health check of this node and moves no guest to it until it has rebooted. Proxmox does not \
                 list the second processes.";
-    let text = notice_text(
-        Page,
-        &notice_subject(takeover, "seen"),
-        notice_title(&event),
-        does,
-        never_off_wait(takeover).remedy().into(),
-    );
+    let todo = never_off_wait(takeover).remedy().into();
+    let text = notice_text(Page(MayRunTwice), &notice_subject(takeover, "seen"), notice_title(&event), does, todo);
     add_recovery_notice(text, Some(node), true, view, decision);
     add_journal_entry(view, decision, event);
 }
@@ -143,8 +139,8 @@ fn page_about_answer_once(takeover: &mut GuestTakeover, view: &DecisionView, dec
         "unless you know that it has rebooted, switch it off at once: pitlane recovery power-off {node}, or by hand \
          and then pitlane recovery off {node} --serial SERIAL"
     );
-    let text =
-        notice_text(Page, &notice_subject(takeover, "answers"), takeover.describe_risk_while_offline(), does, todo);
+    let title = takeover.describe_risk_while_offline();
+    let text = notice_text(Page(MayRunTwice), &notice_subject(takeover, "answers"), title, does, todo);
     add_recovery_notice(text, Some(node), true, view, decision);
 }
 

@@ -1,4 +1,4 @@
-//! Sends one alert for all cards that have turned red. A finding is alerted again only if it returns more than eight
+//! Sends one notice for all cards that have turned red. A finding is reported again only if it returns more than eight
 //! days after it was fixed.
 
 use std::collections::BTreeMap;
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::api::recovery::group_guests_by_finding;
 use pitlane_model::journal::RecoveryEvent;
-use pitlane_model::notice::NoticeUrgency::Page;
+use pitlane_model::notice::NoticeKind::Tell;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{CardCounts, FindingKind, GuestRecoveryInfo, ReadinessCounts, RecoveryCatalog, RedCause};
 use pitlane_model::rules::AutomationMode;
@@ -48,9 +48,9 @@ pub(crate) fn alert_on_red_cards(
     view: &DecisionView,
     decision: &mut TurnDecision,
 ) {
-    // When paging has just become possible, forget which findings were reported. They were only written to the journal,
+    // When telling has just become possible, forget which findings were reported. They were only written to the journal,
     // and must now be sent too.
-    let pages = view.rules.mode != AutomationMode::Observe && !view.rules.notify.page.is_empty();
+    let pages = view.rules.mode != AutomationMode::Observe && !view.rules.notify.tell.is_empty();
     if !std::mem::replace(&mut catalog.cluster.pages, pages) && pages {
         catalog.guests.values_mut().for_each(|recovery_info| recovery_info.paged.clear());
     }
@@ -153,16 +153,12 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, d
             RecoveryEvent::RedCard { guests, finding: join_into_one_line(&finding.text) },
         );
     }
-    if let Some(worst) = grouped.first() {
-        let title = format!("{}; the worst: {}", format_count(new_cards.len(), "new recovery risk"), worst.1.text);
+    if let Some((_, worst, guests)) = grouped.first() {
+        let risks = format_count(new_cards.len(), "new recovery risk");
+        let title = format!("{risks}; the worst, for {}: {}", words::format_guest_ids(guests), worst.text);
         let does = "tells you this once. Nothing is broken yet, but these guests would come back late or not at all.";
-        add_recovery_notice(
-            notice_text(Page, &format!("red-cards/{}", view.now), title, does, todo),
-            None,
-            true,
-            view,
-            decision,
-        );
+        let text = notice_text(Tell, &format!("red-cards/{}", view.now), title, does, todo);
+        add_recovery_notice(text, None, true, view, decision);
     }
 }
 

@@ -1,8 +1,8 @@
 //! Notices about tests that cannot run and copies that cannot be removed. A failed test is reported as a red card.
 
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::recovery::TestCopy;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::state::TurnDecision;
@@ -39,7 +39,7 @@ pub(super) fn notify_stuck_copy(copy: &TestCopy, reason: &str, view: &DecisionVi
     // The copy on a node that is down can wait, and the node's failure has its own alert.
     let is_offline = view.cluster().is_known_and("somebody is paged", |cluster| !cluster.is_online(node));
     let text = notice_text(
-        if is_offline { Tell } else { Page },
+        if is_offline { Tell } else { Page(PageCause::TestCopyStuck) },
         &format!("test-copy/{}/stuck", copy.job.id),
         format!("test copy {} cannot be removed from {node}: {}", copy.id, join_into_one_line(reason)),
         "keeps trying, and starts no other test on that node. The copy takes space, and holds up a drain of the node.",
@@ -68,14 +68,7 @@ fn add_test_notice(
 ) {
     // A copy that is owed must be reported even if the mode has changed to `observe`.
     let mode = if owed_copy.is_some() { view.rules.mode.max(AutomationMode::Approve) } else { view.rules.mode };
-    let draft = NoticeDraft {
-        id: NoticeId(text.subject.clone()),
-        text: text.linking_to(ConsolePage::Recovery),
-        node: owed_copy.map(|copy| copy.job.node.clone()),
-        case: None,
-        recipients: NoticeRecipients::default(),
-        mode,
-        over: ends_incident,
-    };
-    add_notice(draft, false, view, decision);
+    let node = owed_copy.map(|copy| copy.job.node.clone());
+    let draft = NoticeDraft::new(text.linking_to(ConsolePage::Recovery), view);
+    add_notice(NoticeDraft { node, mode, over: ends_incident, ..draft }, false, view, decision);
 }

@@ -2,8 +2,7 @@
 
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::{JournalEntry, JournalEvent, UpdateEvent};
-use pitlane_model::notice::NoticeUrgency::Tell;
-use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::notice::NoticeKind::Tell;
 use pitlane_model::rounds::schedule::ScheduleEvent;
 use pitlane_model::state::TurnDecision;
 
@@ -16,10 +15,8 @@ pub(super) fn report_event(schedule: &str, change: ScheduleEvent, view: &Decisio
     let title = what.to_string().trim_end_matches('.').to_owned();
     decision.notes.push(JournalEntry { at: view.now, case: None, what });
     let Some((subject, does, todo)) = advice else { return };
-    let text = notice_text(Tell, &subject, title, does, todo.to_owned()).linking_to(ConsolePage::Schedules);
-    let id = NoticeId(format!("schedule/{schedule}/{subject}"));
-    let recipients = NoticeRecipients::default();
-    let draft = NoticeDraft { id, text, node: None, case: None, recipients, mode: view.rules.mode, over: false };
+    let text = notice_text(Tell, &format!("schedule/{schedule}/{subject}"), title, does, todo.to_owned());
+    let draft = NoticeDraft::new(text.linking_to(ConsolePage::Schedules), view);
     // The ledger keeps an event from being repeated, so one that does come again is news.
     add_notice(draft, true, view, decision);
 }

@@ -24,7 +24,7 @@ use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, is_within_last};
-use pitlane_model::wait::{DrainWait, Wait};
+use pitlane_model::wait::{ClusterWait, DrainWait, Wait};
 
 use super::guest_health::failed_arrivals::{
     ensure_no_arrival_failed, record_arrival_in_ha_error, record_failed_arrival,
@@ -96,6 +96,8 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
                 Ok(())
             } else if guest.node == debt.home {
                 Ok(())
+            } else if !debt.ha && context.case.owed.unreachable_nodes.contains_key(&debt.home) {
+                Err(ClusterWait::NodeOffline { node: debt.home.clone() }.into())
             } else if let Some(case) = other_case_returning_guest(context, id, &debt) {
                 leave_guest_on_node(context, id, &debt, &guest.node, &format!("case {case} moves it back"));
                 Ok(())
