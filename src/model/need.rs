@@ -1,25 +1,14 @@
 //! What operators are woken for. Every page has a [`PageCause`], and is stored together with a [`PagedNeed`]. The
 //! assessment lists that need until it ends, so whoever is woken finds the same thing on the overview.
-
-use std::time::Duration;
+//! `node_state/paged_needs.rs` says when that is.
 
 use serde::{Deserialize, Serialize};
 
-use crate::assessment::NextActor;
-use crate::case::{Case, Phase};
 use crate::console_page::ConsolePage;
-use crate::ids::{CaseId, GuestId, NodeName};
-use crate::notice::NoticeId;
-use crate::observation::Observed;
-use crate::observed::PowerState;
+use crate::ids::{CaseId, NodeName};
+use crate::notice::{NoticeId, NoticeUrgency};
 use crate::record::Record;
-use crate::recovery::{Outage, SignsOfLife};
-use crate::state::StoredState;
-use crate::time::{Time, age_at};
-use crate::turn_snapshot::TurnSnapshot;
-
-/// Nobody withdraws a reminder once the status page is taken out of the configuration.
-const REMINDER_AGE_MAX: Duration = Duration::from_secs(24 * 3600);
+use crate::time::Time;
 
 /// Everything that pages, the most urgent first. The manual's table is made from the comments: the first paragraph says
 /// when, and the second what ends the need.
@@ -70,11 +59,11 @@ pub enum PageCause {
     ///
     /// `retry`, or the phase ends
     MoveGivenUp,
-    /// a fault stops a return or precedes planned work, or an emergency's customers are unknown
+    /// a fault precedes planned work, or an emergency's customers are unknown
     ///
     /// you decide, or the hand-over
     UnplannedDrain,
-    /// a health check fails after `done`
+    /// a health check fails after `done`, or a fault stops the return
     ///
     /// the next `done`
     RepairFailed,
@@ -128,6 +117,19 @@ pub struct PagedNeed {
     pub page: ConsolePage,
 }
 
+/// The urgency of a notice that is being written. Whoever pages has to name the cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoticeKind {
+    Page(PageCause),
+    Tell,
+}
+
+impl NoticeKind {
+    pub fn urgency(self) -> NoticeUrgency {
+        if self == Self::Tell { NoticeUrgency::Tell } else { NoticeUrgency::Page }
+    }
+}
+
 impl Record for PagedNeed {
     const KIND: &'static str = "paged-need";
 
@@ -142,77 +144,4 @@ impl PageCause {
         use PageCause::{Alert, ChannelFails, ConfigurationMistake, UnsafeWork, VendorLate, WorkStuck};
         matches!(self, UnsafeWork | WorkStuck | VendorLate | ConfigurationMistake | ChannelFails | Alert)
     }
-}
-
-impl TurnSnapshot {
-    /// The needs for which operators were paged, and that have not ended.
-    pub fn open_needs(&self) -> impl Iterator<Item = &PagedNeed> {
-        self.state.needs.iter().filter(|need| need.lasts(&self.state, &self.observed))
-    }
-}
-
-impl PagedNeed {
-    pub fn actor(&self) -> NextActor {
-        if self.cause == PageCause::RepairFailed { NextActor::Technician } else { NextActor::Operator }
-    }
-
-    /// Whether the need is still open, as far as the stored state and the observation tell.
-    pub fn lasts(&self, state: &StoredState, observed: &Observed) -> bool {
-        let is_node = |node: &NodeName| self.node.as_ref() == Some(node);
-        let is_unrecovered = |one: &Outage| one.guests_still_down().next().is_some() || one.has_unfinished_changes();
-
-        match self.cause {
-            PageCause::LostQuorum | PageCause::Unreadable => observed.cluster_read_error().is_some(),
-            PageCause::MayRunTwice => {
-                state.takeovers.iter().any(|taken| is_node(&taken.node) && taken.signs == SignsOfLife::Paged)
-            }
-            PageCause::Outage => state.outages.iter().any(|outage| is_node(&outage.node) && is_unrecovered(outage)),
-            PageCause::UpdateDisturbed => is_update_disturbed(state, observed),
-            PageCause::TestCopyStuck => {
-                state.test_ledger.copies.iter().any(|copy| is_node(&copy.job.node) && copy.is_reported_stuck)
-            }
-            PageCause::StatusPage => age_at(observed.at, self.since) < REMINDER_AGE_MAX,
-            _ if self.case.is_none() => true,
-            _ => state.cases.iter().any(|case| Some(case.id) == self.case && self.lasts_in_case(case)),
-        }
-    }
-
-    fn lasts_in_case(&self, case: &Case) -> bool {
-        let Case { phase, owed, conversation, .. } = case;
-        let is_undecided = case.last_decision.as_ref().is_none_or(|decision| decision.at <= self.since);
-
-        match self.cause {
-            PageCause::GuestDown => owed.describe_down_guests().is_some(),
-            PageCause::WorkStopped => case.needs_a_person(),
-            PageCause::Question => case.is_answer_awaited() || (conversation.last_call.is_some() && is_undecided),
-            PageCause::MoveGivenUp => {
-                let is_given_up = owed.tries.values().any(|tries| tries.given_up && tries.phase == phase.since());
-                let is_moving = matches!(phase, Phase::Draining { .. } | Phase::GivingBack { .. });
-                is_moving && (is_given_up || owed.unanswered_failed_arrivals().next().is_some())
-            }
-            PageCause::UnplannedDrain if case.has_undecided_fault() => true,
-            PageCause::UnplannedDrain => {
-                let is_draining = matches!(phase, Phase::Preparing { .. } | Phase::Draining { .. });
-                let keeps_date = case.schedule.pending_date().is_some() && !case.schedule.emergency;
-                is_draining && is_undecided && !keeps_date
-            }
-            PageCause::RepairFailed => matches!(
-                phase,
-                Phase::Preparing { .. } | Phase::Draining { .. } | Phase::HandedOver { claim: None, .. }
-            ),
-            PageCause::TimeLimit => is_undecided,
-            _ => true,
-        }
-    }
-}
-
-fn is_update_disturbed(state: &StoredState, observed: &Observed) -> bool {
-    let Some(round) = &state.round else { return false };
-    let cluster = observed.pve.first.last_value();
-    let is_stopped = |id: &GuestId| {
-        cluster.and_then(|cluster| cluster.guests.get(id)).is_some_and(|guest| guest.power == PowerState::Stopped)
-    };
-
-    let outcomes = round.nodes.iter().filter_map(|entry| entry.guest_outcome.as_ref());
-    round.status.is_halted() || outcomes.flat_map(|outcome| &outcome.stopped_in_place).any(is_stopped)
 }

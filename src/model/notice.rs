@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 
 use super::console_page::ConsolePage;
 use super::ids::{CaseId, GuestId, NodeName};
-use super::need::PageCause;
 use super::seen::PortError;
 use super::time::{Time, time_after};
 
@@ -62,19 +61,6 @@ pub enum NoticeUrgency {
     Page,
     /// A person can read the notice at the next opportunity.
     Tell,
-}
-
-/// The urgency of a notice that is being written. Whoever pages has to name the cause.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NoticeKind {
-    Page(PageCause),
-    Tell,
-}
-
-impl NoticeKind {
-    pub fn urgency(self) -> NoticeUrgency {
-        if self == Self::Tell { NoticeUrgency::Tell } else { NoticeUrgency::Page }
-    }
 }
 
 impl NoticeUrgency {

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane_model::ids::ClusterName;
-use pitlane_model::need::PageCause;
-use pitlane_model::notice::{ChannelName, Notice, NoticeId, NoticeKind};
+use pitlane_model::need::{NoticeKind, PageCause};
+use pitlane_model::notice::{ChannelName, Notice, NoticeId};
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::Clock;

@@ -54,6 +54,9 @@ impl StoryRunner {
 
     pub(super) fn remark_concerns(&mut self) {
         let assessment = self.reconciler.subscribe_snapshots().borrow().assessment_at(self.now());
+        for missing in assessment.lost_quorum.iter().flat_map(|lost| &lost.missing) {
+            self.remarks.push((self.now(), format!("({} ran: {})", missing.node, missing.guest_names.join(", "))));
+        }
         for concern in assessment.concerns {
             let text = format!("(concern {:?} for {}: {})", concern.kind, concern.actor, concern.headline);
             self.remarks.push((self.now(), text));

@@ -17,7 +17,7 @@ use pitlane::model::record::Record as _;
 use pitlane::model::status_page::maintenance::EtaStatus;
 use pitlane::model::status_page::{ID_BYTES, PostDraft, StatusPageData, StatusPageFiles, StatusPost};
 use pitlane::model::time::{Period, Time};
-use pitlane::ports::{Clock, NoticeOutbox as _, RecordPort as _, random_hex};
+use pitlane::ports::{Clock, NoticeOutbox as _, RecordPort as _, StorePort as _, random_hex};
 use pitlane::service::status_page::{LeaderHandles, LocalStatusPageCopy, StatusPageCopier, StatusPagePublisher};
 use pitlane::web::status_page::{StatusPageState, render_site_files};
 use pitlane_stories::setup::example_page_settings;
@@ -89,6 +89,10 @@ impl FireFixture {
     }
 
     /// Runs minute by minute, and adds pages and changes of the copy's banner to the history.
+    async fn count_needs(&self) -> usize {
+        self.store.load_state().await.expect("the state").needs.len()
+    }
+
     async fn run_until(&mut self, end: i64) {
         let pull = "test ! -e ../../../cut; cp -R ../../../web/. .".to_owned();
         let copy = CopySettings { url: None, pull, push: "cp -R . ../../../web".to_owned(), timeout: Period::mins(1) };
@@ -173,8 +177,10 @@ async fn the_status_page_outlives_the_data_centre() {
     // A restart does not repeat the reminder.
     fixture.start_pitlane();
     fixture.run_until(20).await;
+    assert_eq!(fixture.count_needs().await, 2, "the update was due, and is late");
     fixture.post_through_pitlane(json!({"say": "found", "text": "Hall 2 burns."})).await;
     fixture.run_until(22).await;
+    assert_eq!(fixture.count_needs().await, 0, "the post ends both needs");
     // The power fails before this post is pushed to the copy.
     fixture.post_through_pitlane(json!({"text": "We switch off."})).await;
     fixture.pitlane = None;

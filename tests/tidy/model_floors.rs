@@ -13,7 +13,7 @@ const FLOORS: [(&str, &str); 4] = [
     ),
     (
         "readings and rules",
-        "alert ceph_codes certificate_pin fault machines monitor notice observed people rates rules server_identity \
+        "alert ceph_codes certificate_pin fault machines monitor need notice observed people rates rules server_identity \
          settings webhook",
     ),
     (

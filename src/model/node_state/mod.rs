@@ -3,6 +3,7 @@
 
 mod failure;
 mod needs;
+mod paged_needs;
 mod silent_ha_worker;
 
 use std::collections::BTreeSet;
@@ -136,7 +137,8 @@ impl TurnSnapshot {
             needs.push(OperatorNeed::GuestDown { waiting_for_ha: Some(guest) });
             needs.sort_unstable();
         }
-        let is_paged = |need: &PagedNeed| need.node.as_ref() == Some(node) && need.actor() == NextActor::Operator;
+        let is_paged =
+            |need: &PagedNeed| need.node.as_ref() == Some(node) && need.actor(&self.state) == NextActor::Operator;
         if needs.iter().all(|need| *need > OperatorNeed::Paged) && self.open_needs().any(is_paged) {
             needs.insert(0, OperatorNeed::Paged);
         }

@@ -280,8 +280,9 @@ impl SimCluster {
     /// A person starts a guest. If Proxmox refuses, the guest stays stopped and a failed task gives the reason.
     pub fn human_starts_guest(&mut self, guest: GuestId) {
         // Proxmox turns the start of an HA guest into a request to HA.
-        if let Some(resource) = self.ha.resources.get_mut(&guest).filter(|resource| resource.requested == "stopped") {
-            "started".clone_into(&mut resource.requested);
+        if self.ha.resources.get(&guest).is_some_and(|resource| resource.requested == "stopped") {
+            self.ha.request_guest_state(guest, "started", self.now);
+            return;
         }
         self.try_start_guest(SimActor::Human, guest);
     }

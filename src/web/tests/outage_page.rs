@@ -307,7 +307,9 @@ async fn a_guest_that_was_off_is_listed_apart_and_a_skipped_one_is_late() {
     }
     plan.lines[0].was_off = true;
     plan.lines[1].state = GuestRestoreState::Skipped;
+    plan.case = Some(pitlane_model::ids::CaseId(7));
     let page = show(plan, Role::Operate, "").await;
+    assert_says(&page, &[r#"href="/cases/7">Open the case"#, r#"action="/recovery/pve3/retry""#]);
     assert_says(
         &page,
         &["1 guest is back. Left out: ", " back after all", "1 of 2", "Was off, is now on pve4", "promised 9"],

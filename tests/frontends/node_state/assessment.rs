@@ -9,7 +9,10 @@ use pitlane::model::turn_snapshot::TurnSnapshot;
 use serde_json::json;
 
 use super::served_turn::ServedTurn;
-use super::situations::{answered_while_another_node_is_out, awaiting_approval, failed, noon, quiet, state_of};
+use super::situations::{
+    answered_while_another_node_is_out, awaiting_approval, failed, noon, quiet, recovery_begun, state_of, storage_lost,
+    with_technician,
+};
 use super::{SERIAL, assert_says, banner_of};
 
 const NO_QUORUM: &str = "The cluster has no quorum: pve2 and pve3 are missing";
@@ -49,7 +52,7 @@ async fn every_front_end_tells_of_lost_quorum_even_during_a_pause() {
         let steps = ["<b>No quorum</b>", "action=\"/recovery/pve2/off\"", "Confirmed off", "The command appears when"];
         assert_says(&page, &steps, &["/recovery/pve3/off", "in service all day", "tile ok", "keep running"]);
     }
-    assert_says(&served.page("read", "/").await, &[NO_QUORUM], &["/recovery/pve2/off"]);
+    assert_says(&served.page("read", "/").await, &[NO_QUORUM, "ran 1 guest: vm201."], &["/recovery/pve2/off"]);
     assert_says(banner_of(&served.page("operate", "/news").await), &["call no", NO_QUORUM], &[]);
     let status = served.api_json("/api/v1/status").await;
     assert_eq!(status["assessment"]["concerns"][0]["headline"], NO_QUORUM);
@@ -128,4 +131,46 @@ async fn a_fault_beside_planned_work_offers_both_choices() {
     }
     let commands = [headline, "pitlane drain pve2 --now", "pitlane drain pve2 --at 2026-01-19T12:00:00Z"];
     assert_says(&served.command("status").await, &commands, &[]);
+}
+
+#[tokio::test]
+async fn every_front_end_shows_a_paged_need_until_it_ends() {
+    let headline = "pve2 is out for longer than 4h";
+    let need = json!({
+        "notice": "case-1/overrun", "cause": "time-limit", "since": "2026-01-01T11:00:00Z", "headline": headline,
+        "detail": "What to do: ask.", "node": "pve2", "case": 1, "page": {"case": 1},
+    });
+    let mut turn = with_technician();
+    state_of(&mut turn).needs.push(serde_json::from_value(need).expect("a need"));
+
+    let served = ServedTurn::start(turn.clone(), SERIAL).await;
+    assert_says(banner_of(&served.page("operate", "/").await), &[headline], &[]);
+    assert_says(&served.command("status").await, &[&format!("OPERATOR NEEDED: {headline}")], &[]);
+    let series = ["pitlane_concerns{kind=\"overdue\"} 1", "pitlane_person_needed{node=\"pve2\"} 1"];
+    assert_says(&served.api_text("read", "/metrics").await, &series, &[]);
+
+    let decision = json!({"by": "alice", "at": noon()});
+    state_of(&mut turn).cases[0].last_decision = Some(serde_json::from_value(decision).expect("a decision"));
+    let served = ServedTurn::start(turn, SERIAL).await;
+    assert_says(&served.command("status").await, &[], &["OPERATOR NEEDED"]);
+    assert_says(&served.api_text("read", "/metrics").await, &[], &series);
+}
+
+#[tokio::test]
+async fn a_missing_node_is_never_said_to_be_back() {
+    let mut returned = storage_lost();
+    state_of(&mut returned).outages[0].storages.clear();
+    state_of(&mut returned).outages[0].lines.clear();
+    let mut missing = without_quorum();
+    missing.state = returned.state.clone();
+
+    let line = ["pve2 is back: only closing its recovery is left"];
+    assert_says(&ServedTurn::start(returned, SERIAL).await.command("status").await, &line, &[]);
+    assert_says(&ServedTurn::start(missing, SERIAL).await.command("status").await, &[], &["is back"]);
+}
+
+#[tokio::test]
+async fn a_failed_node_is_not_shown_as_in_maintenance() {
+    let overview = ServedTurn::start(recovery_begun(), SERIAL).await.page("operate", "/").await;
+    assert_says(&overview, &["<h2>Failed</h2>"], &["<h2>In maintenance</h2>", "<ol class=\"lane\">"]);
 }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use pitlane_model::assessment::{ClusterAssessment, Concern, NextActor};
+use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind, NextActor};
 use pitlane_model::ids::GuestId;
 use pitlane_model::notice::{Notice, NoticeId, NoticeUrgency};
 use pitlane_model::time::{Time, age_at};
@@ -45,7 +45,10 @@ impl AssessmentWatch {
             .iter()
             .any(|concern| matches!(concern.actor, NextActor::Operator | NextActor::Technician));
         for (page, cause) in &self.open_pages {
-            findings.record_check(SequenceProperty::PageIsShown, names_person, || {
+            // A node that returns lists its guests as it did before. Nobody can act while pitlane checks that.
+            let is_check = |concern: &Concern| concern.kind == ConcernKind::GuestDown && concern.node == page.node;
+            let is_checked = page.id.0.starts_with("outage/") && assessment.concerns.iter().any(is_check);
+            findings.record_check(SequenceProperty::PageIsShown, names_person || is_checked, || {
                 format!("nobody is needed after {}: {{{}; still {cause}}}", page.id, page.title)
             });
         }
@@ -114,7 +117,12 @@ fn describe_cause(page: &Notice, teller: &StoryRunner, turn: &TurnSnapshot) -> O
         _ if id.contains("/guest-stopped/") => (!down.is_empty()).then(|| format!("{down:?} down")),
         "quorum" | "blind" => turn.cluster_read_error().map(|_| "unreadable".to_owned()),
         "fault" | "storm" => (!alarms.is_empty()).then(|| format!("{alarms:?}")),
-        "outage" => (!down.is_empty()).then(|| format!("{down:?} down")),
+        "outage" => {
+            let outages = turn.state.outages.iter().filter(|outage| Some(&outage.node) == page.node.as_ref());
+            let hit: Vec<_> = outages.flat_map(|outage| &outage.lines).map(|line| line.recovery_info.guest).collect();
+            let down: Vec<_> = down.iter().filter(|id| hit.contains(id)).collect();
+            (!down.is_empty()).then(|| format!("{down:?} down"))
+        }
         "never-off" => (!world.guests_running_twice().is_empty()).then(|| "guests run twice".to_owned()),
         "round" => turn.state.round.as_ref().filter(|round| round.status.is_halted()).map(|_| "halted".to_owned()),
         _ => {

@@ -92,6 +92,12 @@ fn could_be_taken_back(world: &SimCluster, id: GuestId) -> bool {
         return false;
     };
     let has_worked = |node| world.has_quorum(node) && world.nodes[node].since < task.started;
+    // A guest that was shut down on request stays off until its node returns.
+    let is_shutdown = |kind: &str| kind.ends_with("shutdown") || kind == "hastop";
+    let mut later_tasks = world.tasks.iter().filter(|later| later.guest == Some(id) && later.started > task.started);
+    if later_tasks.any(|later| later.by == SimActor::Pitlane && is_shutdown(&later.kind)) {
+        return false;
+    }
     // A guest that pitlane has only moved while it was stopped is down for another reason.
     let mut own_tasks = world.tasks.iter().filter(|task| task.guest == Some(id) && task.by == SimActor::Pitlane);
     let Some(running_move) = own_tasks.rfind(|task| task.is_migration_of_running_guest()) else { return false };

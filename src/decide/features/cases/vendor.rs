@@ -3,8 +3,8 @@
 use pitlane_model::ids::Person;
 use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::message::{Message, message};
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{VendorCase, VendorEntry};
 use pitlane_model::state::TurnDecision;

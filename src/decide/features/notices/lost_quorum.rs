@@ -2,9 +2,9 @@
 
 use pitlane_model::assessment::LostQuorum;
 use pitlane_model::journal::NoticeEvent;
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeId;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::{Period, age_at};
 

@@ -1,7 +1,7 @@
 //! Stores the need of each page, and removes it when it has ended.
 
-use pitlane_model::need::{PageCause, PagedNeed};
-use pitlane_model::notice::{NoticeId, NoticeKind, linked_page};
+use pitlane_model::need::{NoticeKind, PageCause, PagedNeed};
+use pitlane_model::notice::{NoticeId, linked_page};
 use pitlane_model::record::Record as _;
 use pitlane_model::state::TurnDecision;
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use pitlane_model::journal::NoticeEvent;
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::notice::{ChannelName, NoticeRecipients};
 use pitlane_model::observation::StoreBackupFailure;
 use pitlane_model::state::TurnDecision;

@@ -1,7 +1,7 @@
 //! The words of a notice, and its urgency.
 
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::notice::NoticeKind;
+use pitlane_model::need::NoticeKind;
 use pitlane_model::text::hex;
 use pitlane_model::text::sanitize::join_into_one_line;
 use sha2::{Digest as _, Sha256};

@@ -1,6 +1,6 @@
 //! The notices that the Proxmox API token is about to expire: one some weeks ahead, and one some days ahead.
 
-use pitlane_model::notice::NoticeKind;
+use pitlane_model::need::NoticeKind;
 use pitlane_model::observed::token_expiry::TokenExpiryStage;
 use pitlane_model::state::TurnDecision;
 

@@ -3,8 +3,8 @@
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
+use pitlane_model::need::NoticeKind::{self, Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeKind::{self, Page, Tell};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestRestore, Outage, PowerOrderState, RestoreMethod};
 use pitlane_model::state::TurnDecision;

@@ -3,7 +3,7 @@
 use pitlane_model::case::Case;
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::customers::CustomerOutlook;
-use pitlane_model::notice::NoticeKind::Tell;
+use pitlane_model::need::NoticeKind::Tell;
 use pitlane_model::record::Record as _;
 use pitlane_model::rounds::Round;
 use pitlane_model::state::TurnDecision;

@@ -3,8 +3,8 @@
 
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::{JournalEvent, UpdateEvent};
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::notice::{Notice, NoticeUrgency};
 use pitlane_model::record::Record as _;
 use pitlane_model::rounds::{Round, RoundEvent};

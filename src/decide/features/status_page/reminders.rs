@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::need::{PageCause, PagedNeed};
-use pitlane_model::notice::{Notice, NoticeId, NoticeKind, NoticeUrgency, NotifyRules};
+use pitlane_model::need::{NoticeKind, PageCause, PagedNeed};
+use pitlane_model::notice::{Notice, NoticeId, NoticeUrgency, NotifyRules};
 use pitlane_model::record::{Record, RecordWrite};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::status_page::{SentReminder, StaticCopyStatus, StatusPageData};
@@ -39,9 +39,7 @@ pub fn decide_reminders(
     now: Time,
 ) -> TurnDecision {
     let mut causes = reminder_causes_for_promised_updates(status_page, now);
-    causes.extend(
-        copy_status.and_then(|copy_status| reminder_cause_for_static_copy_failure(copy_status, status_page, now)),
-    );
+    causes.extend(copy_status.and_then(|copy| reminder_cause_for_static_copy_failure(copy, status_page, now)));
     let notice = |id, urgency, title: &str, todo: &str| Notice {
         id,
         at: now,
@@ -55,29 +53,19 @@ pub fn decide_reminders(
         downtime: None,
         links_to: Some(ConsolePage::StatusPageEditor),
     };
+
     let mut out = TurnDecision::default();
-    for over in
-        sent_reminders.iter().filter(|sent_reminders| !causes.iter().any(|cause| cause.key == sent_reminders.cause))
-    {
+    for over in sent_reminders.iter().filter(|sent| causes.iter().all(|cause| cause.key != sent.cause)) {
         let to = rules.incidents.iter().filter(|name| rules.page.contains(name) || rules.tell.contains(name));
-        let end = notice(
-            NoticeId(format!("{}/over", over.notice)),
-            NoticeUrgency::Tell,
-            &format!("Over: {}", over.title),
-            "nothing",
-        );
+        let title = format!("Over: {}", over.title);
+        let end = notice(NoticeId(format!("{}/over", over.notice)), NoticeUrgency::Tell, &title, "nothing");
         out.notices.push(Notice { to: to.cloned().collect(), ends: vec![over.notice.clone()], ..end });
-        out.records.push(over.to_removal());
-        out.records.push(RecordWrite {
-            kind: PagedNeed::KIND.to_owned(),
-            key: over.notice.0.clone(),
-            ..over.to_removal()
-        });
+        let need = RecordWrite { kind: PagedNeed::KIND.to_owned(), key: over.notice.0.clone(), ..over.to_removal() };
+        out.records.extend([over.to_removal(), need]);
     }
-    for cause in causes
-        .into_iter()
-        .filter(|cause| cause.due && !sent_reminders.iter().any(|sent_reminders| sent_reminders.cause == cause.key))
-    {
+
+    let is_sent = |cause: &ReminderCause| sent_reminders.iter().any(|sent| sent.cause == cause.key);
+    for cause in causes.into_iter().filter(|cause| cause.due && !is_sent(cause)) {
         let id = NoticeId(format!("status-page/{}/{}", cause.key, cause.since.as_second()));
         out.notices.push(notice(id.clone(), cause.kind.urgency(), &cause.title, &cause.todo));
         if let NoticeKind::Page(page_cause) = cause.kind {

@@ -7,7 +7,8 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::message::{Message, message};
 use pitlane_model::node_state::{NodeCondition, NodeFailure, NodeSituation, OperatorNeed};
 use pitlane_model::observed::PowerState;
-use pitlane_model::owed::GuestLocation;
+use pitlane_model::owed::GuestDebt;
+use pitlane_model::owed::GuestLocation::{Leaving, ShutDown};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{capitalize_first, format_guest_ids};
 use pitlane_model::turn_snapshot::TurnSnapshot;
@@ -57,12 +58,8 @@ fn assess_need(
         OperatorNeed::Approval => {
             let case = case?;
             let concern = Concern::new(ConcernKind::Approval, format!("{node} waits for an approval"), Message::new());
-            let command = message!("[pitlane check {node}]");
-            Concern { since: Some(case.phase.since()), ..concern }.with_link(
-                "Look at the plan",
-                ConsolePage::Case(case.id),
-                Some(command),
-            )
+            let concern = Concern { since: Some(case.phase.since()), ..concern };
+            concern.with_link("Look at the plan", ConsolePage::Case(case.id), Some(message!("[pitlane check {node}]")))
         }
         OperatorNeed::Blocked => assess_blocked_case(case?),
         OperatorNeed::GuestDown { .. } => {
@@ -78,11 +75,8 @@ fn assess_need(
             let id = case?.id;
             let command = message!("[pitlane customers calls {id}]");
             let detail = message!("They were promised a call about the work on {node}.");
-            Concern::new(ConcernKind::CustomersObject, need.to_string(), detail).with_link(
-                "Open the case",
-                ConsolePage::Case(id),
-                Some(command),
-            )
+            let concern = Concern::new(ConcernKind::CustomersObject, need.to_string(), detail);
+            concern.with_link("Open the case", ConsolePage::Case(id), Some(command))
         }
     })
 }
@@ -110,12 +104,8 @@ fn assess_question(case: &Case) -> Concern {
             (format!("The technician at {node} needs an answer"), quote.unwrap_or_default())
         }
     };
-    let command = message!("[pitlane conversation {id}]");
-    Concern::new(ConcernKind::Question, headline, detail).with_link(
-        "Open the case",
-        ConsolePage::Case(*id),
-        Some(command),
-    )
+    let concern = Concern::new(ConcernKind::Question, headline, detail);
+    concern.with_link("Open the case", ConsolePage::Case(*id), Some(message!("[pitlane conversation {id}]")))
 }
 
 fn assess_blocked_case(case: &Case) -> Concern {
@@ -139,12 +129,8 @@ fn assess_routine(case: &Case, actor: NextActor) -> Concern {
         }
         _ => Concern::new(ConcernKind::Waiting, format!("The work on {node} waits"), describe_wait(case)),
     };
-    let command = message!("[pitlane show {}]", case.id);
-    Concern { actor, since: Some(case.phase.since()), ..concern }.with_link(
-        "Watch the case",
-        ConsolePage::Case(case.id),
-        Some(command),
-    )
+    let concern = Concern { actor, since: Some(case.phase.since()), ..concern };
+    concern.with_link("Watch the case", ConsolePage::Case(case.id), Some(message!("[pitlane show {}]", case.id)))
 }
 
 fn describe_wait(case: &Case) -> Message {
@@ -153,8 +139,9 @@ fn describe_wait(case: &Case) -> Message {
 
 /// Adds the guests that are shut down until the node is back.
 fn with_guests_off(mut concern: Concern, case: &Case) -> Concern {
-    let debts = case.owed.guests.iter();
-    let off = debts.filter(|(_, debt)| debt.was == PowerState::Running && matches!(debt.at, GuestLocation::ShutDown));
+    // pitlane's own migrations have a target, so a guest that leaves without one was asked to shut down.
+    let is_off = |debt: &GuestDebt| debt.at == ShutDown || (matches!(debt.at, Leaving { to: None, .. }) && !debt.ha);
+    let off = case.owed.guests.iter().filter(|(_, debt)| debt.was == PowerState::Running && is_off(debt));
     let off: Vec<GuestId> = off.map(|(id, _)| *id).collect();
     if !off.is_empty() {
         let separator = if concern.detail.is_empty() { "" } else { " " };

@@ -6,8 +6,8 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::journal::{
     CaseEvent, DiskEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent, RepairEvent, ReturnEvent,
 };
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::owed::undo_commands;
 use pitlane_model::rules::SiteFeatures;
 use pitlane_model::text::words::format_count;
@@ -57,7 +57,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
             format!("fix the cause, then pitlane retry {id} {guest}; or pitlane cancel {id}"),
         ),
         JournalEvent::Return(ReturnEvent::ReturnStopped { fault }) => notice_text(
-            Page(PageCause::UnplannedDrain),
+            Page(PageCause::RepairFailed),
             "return-stopped",
             format!("{node}: the return to service stops, {fault} fails again"),
             "moves no guest back. The node is handed over for repair again.",

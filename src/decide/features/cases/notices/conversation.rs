@@ -2,8 +2,8 @@
 
 use pitlane_model::case::Case;
 use pitlane_model::conversation::ConversationEntry;
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::text::words::format_count;
 
 use crate::features::notices::{NoticeText, notice_text};

@@ -15,9 +15,9 @@ use case_texts::notice_for_event;
 use pitlane_model::case::{Phase, Worker};
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeId;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::observed::PowerState;
 use pitlane_model::recovery::Outage;
 use pitlane_model::rules::AutomationMode;
@@ -25,7 +25,7 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::step::{StepOutcome, attempts_of_case};
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{ApprovalWait, CheckWait, DrainWait, Wait};
+use pitlane_model::wait::{DrainWait, Wait};
 use updates::notice_for_round_case;
 
 use crate::features::case_context::CaseContext;
@@ -42,32 +42,19 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
     let case = &context.case;
     downtime::add_downtime_notice(context, decision);
     for entry in &context.journal {
-        // Send a notice only the first time that a guest's failed moves are reported. A separate notice is sent if
-        // pitlane gives the move up.
-        let tries = context.view.rules.limits.migration_tries_max;
-        if matches!(&entry.what, JournalEvent::Case(CaseEvent::Waits { wait: Wait::Drain(DrainWait::MoveFails { tries: n, .. }) }) if *n > tries)
-        {
+        let wait = if let JournalEvent::Case(CaseEvent::Waits { wait }) = &entry.what { Some(wait) } else { None };
+        // Only a guest's first failed moves are reported. A separate notice is sent if pitlane gives the move up.
+        let tries_max = context.view.rules.limits.migration_tries_max;
+        if matches!(wait, Some(Wait::Drain(DrainWait::MoveFails { tries, .. })) if *tries > tries_max) {
             continue;
         }
-        if let Some(text) = find_notice_text(&entry.what, context) {
-            // The first reason in a verdict changes every few minutes. So do not repeat the notice that the node may
-            // not leave.
-            let again = !matches!(
-                entry.what,
-                JournalEvent::Case(CaseEvent::Waits {
-                    wait: Wait::Check(
-                        CheckWait::Verdict { .. }
-                            | CheckWait::NotInPlaceNow { .. }
-                            | CheckWait::UpdateInPlaceBlocked { .. }
-                    ) | Wait::Approval(ApprovalWait::Approval { .. } | ApprovalWait::SecondPerson { .. })
-                })
-            );
-            let is_closing = matches!(entry.what, JournalEvent::Case(CaseEvent::Closed { .. }));
-            let text = if is_closing { with_guests_still_down(text, context) } else { text };
-            let mut draft = draft_case_notice(context, text);
-            draft.over = is_closing;
-            add_notice(draft, again, context.view, decision);
-        }
+        let Some(text) = find_notice_text(&entry.what, context) else { continue };
+
+        // The first reason in a verdict changes every few minutes, and so may a plan that waits for its approval.
+        let may_repeat = !matches!(wait, Some(Wait::Check(_) | Wait::Approval(_)));
+        let over = matches!(entry.what, JournalEvent::Case(CaseEvent::Closed { .. }));
+        let text = if over { with_guests_still_down(text, context) } else { text };
+        add_notice(NoticeDraft { over, ..draft_case_notice(context, text) }, may_repeat, context.view, decision);
     }
 
     let lasting =

@@ -2,8 +2,8 @@
 
 use pitlane_model::case::{Case, Handover, Phase};
 use pitlane_model::journal::{CaseEvent, CustomerEvent, JournalEvent};
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::{AccessWait, CheckWait, CustomerWait, ReadingSource, Wait};
 

@@ -2,7 +2,7 @@
 
 use pitlane_model::case::{Phase, Worker};
 use pitlane_model::journal::{CaseEvent, JournalEvent, PlanEvent};
-use pitlane_model::notice::NoticeKind::Tell;
+use pitlane_model::need::NoticeKind::Tell;
 use pitlane_model::wait::{TargetWait, Wait};
 
 use crate::features::case_context::CaseContext;

@@ -4,9 +4,9 @@ use pitlane_model::case::Case;
 use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::{CaseEvent, JournalEvent, RepairEvent, WorkEvent};
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeId;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::wait::{CheckWait, ClusterWait, DrainWait, RoundWait, Wait, WorkWait};
@@ -55,7 +55,9 @@ pub(super) fn notice_for_round_case(
             &format!("guest-stopped/{guest}"),
             title(event.to_string()),
             "leaves the guest as it is, because its owner may have done that.",
-            format!("see why in the task log and the journal of {node}, and start the guest if it should run"),
+            format!(
+                "see why in the task log and the journal of {node}, start the guest if it should run, and see pitlane update show {round}"
+            ),
         ),
         JournalEvent::Work(WorkEvent::InPlaceUpdate { step: InPlaceUpdateEvent::NodeDown, .. }) => notice_text(
             Page(PageCause::UpdateDisturbed),

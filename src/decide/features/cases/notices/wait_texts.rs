@@ -1,8 +1,8 @@
 //! Which waits of a case become notices, how urgent they are, and what advice they give.
 
 use pitlane_model::case::{Case, Phase};
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::wait::{
     AlarmWait, ApprovalWait, BudgetWait, CephWait, CheckWait, ClusterWait, CustomerWait, DrainWait, GuestWait, HaWait,
     MaintenanceWait, RepairWait, StorageWait, TargetWait, Wait, WorkWait,
@@ -96,7 +96,19 @@ fn page_for_stuck_work(wait: &Wait, case: &Case) -> Option<NoticeText> {
         _ if is_returning => format!("the return to {node} waits: {wait}"),
         _ => format!("{node}: {wait}"),
     };
-    Some(notice_text(Page(PageCause::WorkStuck), &subject, title, does, wait.remedy_for_case(*id).into()))
+    // A title is cut, and this reason comes last in it.
+    let reason = if let Wait::Ha(HaWait::HaFailbackCpuMismatch { why, .. }) = wait {
+        format!(" The reason: {why}.")
+    } else {
+        String::new()
+    };
+    Some(notice_text(
+        Page(PageCause::WorkStuck),
+        &subject,
+        title,
+        &format!("{does}{reason}"),
+        wait.remedy_for_case(*id).into(),
+    ))
 }
 
 /// What can wait until the morning.

@@ -1,7 +1,7 @@
 //! Journal entries and notifications about a recovery that pitlane carries out.
 
 use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
-use pitlane_model::notice::NoticeKind::Tell;
+use pitlane_model::need::NoticeKind::Tell;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage};
 use pitlane_model::state::TurnDecision;

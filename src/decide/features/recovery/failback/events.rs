@@ -2,7 +2,7 @@
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
-use pitlane_model::notice::NoticeKind::Tell;
+use pitlane_model::need::NoticeKind::Tell;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{FailbackEvent, Outage};
 use pitlane_model::state::TurnDecision;

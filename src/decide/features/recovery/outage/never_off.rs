@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::RecoveryEvent;
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause::MayRunTwice;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::observed::PowerState;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestTakeover, Outage, SignsOfLife};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::api::recovery::group_guests_by_finding;
 use pitlane_model::journal::RecoveryEvent;
-use pitlane_model::notice::NoticeKind::Tell;
+use pitlane_model::need::NoticeKind::Tell;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{CardCounts, FindingKind, GuestRecoveryInfo, ReadinessCounts, RecoveryCatalog, RedCause};
 use pitlane_model::rules::AutomationMode;

@@ -4,7 +4,7 @@
 use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction, RestoreTestPlan};
 use pitlane_model::ids::GuestId;
 use pitlane_model::message::message;
-use pitlane_model::notice::NoticeKind::Tell;
+use pitlane_model::need::NoticeKind::Tell;
 use pitlane_model::observed::storage_name_of_volume;
 use pitlane_model::recovery::{BackupCopy, DataState, GuestRecoveryInfo, RecoveryCatalog, RestoreMethod, RestoreStep};
 use pitlane_model::state::TurnDecision;

@@ -1,8 +1,8 @@
 //! Notices about tests that cannot run and copies that cannot be removed. A failed test is reported as a red card.
 
 use pitlane_model::console_page::ConsolePage;
+use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeKind::{Page, Tell};
 use pitlane_model::recovery::TestCopy;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::state::TurnDecision;

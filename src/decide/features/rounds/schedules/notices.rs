@@ -2,7 +2,7 @@
 
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::{JournalEntry, JournalEvent, UpdateEvent};
-use pitlane_model::notice::NoticeKind::Tell;
+use pitlane_model::need::NoticeKind::Tell;
 use pitlane_model::rounds::schedule::ScheduleEvent;
 use pitlane_model::state::TurnDecision;
 
