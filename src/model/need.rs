@@ -43,10 +43,10 @@ pub enum PageCause {
     ///
     /// it runs
     GuestDown,
-    /// work is cancelled after the hand-over, or its node dies and no outage reports that
+    /// a case's node dies with guests on it, and no outage reports that
     ///
     /// the case goes on
-    WorkStopped,
+    NodeDied,
     /// a technician reports a problem or calls
     ///
     /// you answer
@@ -67,9 +67,9 @@ pub enum PageCause {
     ///
     /// the next `done`
     RepairFailed,
-    /// the time limit is exceeded, or `back_out` needs your choice
+    /// the time limit is exceeded, unless the node has died, or `back_out` needs your choice
     ///
-    /// you decide, or the case closes
+    /// `done`, `cancel` or `heal`
     TimeLimit,
     /// a node or guest goes down in a rolling update
     ///

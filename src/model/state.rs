@@ -145,6 +145,9 @@ impl StoredState {
                 let guests: Vec<GuestId> = guests.iter().copied().collect();
                 format!("{} is back and was never off: {} may run twice", outage.node, format_guest_ids(&guests))
             }
+            None if outage.only_failback_remains() && !self.is_reference_node(&outage.node) => {
+                format!("{} is back, but not in service yet", outage.node)
+            }
             None => outage.headline(),
         }
     }

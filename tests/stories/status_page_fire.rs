@@ -177,10 +177,10 @@ async fn the_status_page_outlives_the_data_centre() {
     // A restart does not repeat the reminder.
     fixture.start_pitlane();
     fixture.run_until(20).await;
-    assert_eq!(fixture.count_needs().await, 2, "the update was due, and is late");
+    assert_eq!(fixture.count_needs().await, 1, "that the update is late replaces that it was due");
     fixture.post_through_pitlane(json!({"say": "found", "text": "Hall 2 burns."})).await;
     fixture.run_until(22).await;
-    assert_eq!(fixture.count_needs().await, 0, "the post ends both needs");
+    assert_eq!(fixture.count_needs().await, 0, "the post ends the need");
     // The power fails before this post is pushed to the copy.
     fixture.post_through_pitlane(json!({"text": "We switch off."})).await;
     fixture.pitlane = None;

@@ -69,7 +69,7 @@ impl PagedNeed {
 
         match self.cause {
             PageCause::GuestDown => owed.describe_down_guests().is_some(),
-            PageCause::WorkStopped => case.needs_a_person(),
+            PageCause::NodeDied => case.needs_a_person(),
             PageCause::Question => case.is_answer_awaited() || (conversation.last_call.is_some() && is_undecided),
             PageCause::MoveGivenUp => {
                 let is_given_up = owed.tries.values().any(|tries| tries.given_up && tries.phase == phase.since());

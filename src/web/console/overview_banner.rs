@@ -10,6 +10,7 @@ use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::lost_quorum::LostQuorumPage;
 use super::marks::StatusMark;
@@ -198,14 +199,22 @@ impl OverviewFacts<'_> {
     }
 
     fn work_banner(&self, concern: &Concern, case: &Case) -> OverviewBanner {
+        if let Some(wait @ Wait::Drain(DrainWait::GuestsStartedAtBoot { .. })) = &case.wait {
+            let text = html! { p { (words::to_sentence(&wait.to_string(), 400)) ". " (words::describe_remedy(wait, Some(case))) } };
+            return new_banner(StatusMark::Working, concern.headline.clone(), text, self.main_link(concern));
+        }
+
         let now = self.now;
         let back_by = self.snapshot.display.time_boxes.get(&case.id).map(|time_box| time_box.ends);
+        // The reason of a recovery's case says that the node is offline, which it no longer is.
+        let is_recovery = self.snapshot.state.outages.iter().any(|outage| outage.case == Some(case.id));
         let text = html! { p {
-            (words::to_sentence(&words::describe_case_reason(case), 200)) ". " (lane::case_phase_label(case, case.phase.name())) " since " (formatting::render_time_and_age(now, case.phase.since())) ". "
+            @if !is_recovery { (words::to_sentence(&words::describe_case_reason(case), 200)) ". " }
+            (lane::case_phase_label(case, case.phase.name())) " since " (formatting::render_time_and_age(now, case.phase.since())) ". "
             (self.render_detail(concern))
             @if case.belongs_to_round() {
                 @if let Some(at) = expected_return_of_node(self.web_state, case) { "Back at about " (formatting::render_time(now, at)) "." }
-            } @else if let Some(at) = back_by { "Back by " (formatting::render_time(now, at)) " at the latest." }
+            } @else if let Some(at) = back_by.filter(|at| *at > now) { "Back by " (formatting::render_time(now, at)) " at the latest." }
         } };
         let title = format!("{}. Nothing for you to do.", concern.headline);
         new_banner(StatusMark::Working, title, text, self.main_link(concern))

@@ -10,8 +10,7 @@ use serde_json::json;
 
 use super::served_turn::ServedTurn;
 use super::situations::{
-    answered_while_another_node_is_out, awaiting_approval, failed, noon, quiet, recovery_begun, state_of, storage_lost,
-    with_technician,
+    answered_while_another_node_is_out, awaiting_approval, failed, noon, quiet, state_of, storage_lost, with_technician,
 };
 use super::{SERIAL, assert_says, banner_of};
 
@@ -166,11 +165,17 @@ async fn a_missing_node_is_never_said_to_be_back() {
 
     let line = ["pve2 is back: only closing its recovery is left"];
     assert_says(&ServedTurn::start(returned, SERIAL).await.command("status").await, &line, &[]);
-    assert_says(&ServedTurn::start(missing, SERIAL).await.command("status").await, &[], &["is back"]);
+    assert_says(&ServedTurn::start(missing, SERIAL).await.api_text("read", "/api/v1/status").await, &[], &["is back"]);
 }
 
 #[tokio::test]
-async fn a_failed_node_is_not_shown_as_in_maintenance() {
-    let overview = ServedTurn::start(recovery_begun(), SERIAL).await.page("operate", "/").await;
-    assert_says(&overview, &["<h2>Failed</h2>"], &["<h2>In maintenance</h2>", "<ol class=\"lane\">"]);
+async fn a_node_that_has_started_its_guests_asks_for_done() {
+    let mut turn = with_technician();
+    let wait = json!({"wait": "guests-started-at-boot", "guests": [101]});
+    state_of(&mut turn).cases[0].wait = Some(serde_json::from_value(wait).expect("a wait"));
+
+    let served = ServedTurn::start(turn, SERIAL).await;
+    let overview = served.page("operate", "/").await;
+    assert_says(banner_of(&overview), &["pve2 is switched on again", "pitlane done 1"], &["Nothing for you to do"]);
+    assert_says(&served.command("status").await, &["pitlane done pve2"], &["OPERATOR NEEDED"]);
 }

@@ -127,7 +127,7 @@ async fn a_failed_node_looks_failed_before_and_after_the_recovery_begins() {
         let served = ServedTurn::start(turn, SERIAL).await;
         let overview = served.page("operate", "/").await;
         assert_says(part_of(&overview, "class=\"failed no\"", "</ol>"), &["pve2", "Confirm it is off <small>now"], &[]);
-        assert_says(part_of(&overview, "<ol class=\"lane\"", "</ol>"), &[], &["pve2"]);
+        assert_says(&overview, &["<h2>Failed</h2>"], &["<h2>In maintenance</h2>", "<ol class=\"lane\""]);
         let tile = tile_of_pve2(&overview);
         assert_says(tile, &["Failed", "no answer since", "2 guests down"], &["Drained", "None in 7 days"]);
         assert_says(&overview, &["aria-label=\"pve2: has failed\""], &[]);

@@ -41,8 +41,11 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
         if policy.class == NODE_DOWN && (is_rebooting_in_round(node, view) || is_with_the_technician(node, view)) {
             continue;
         }
-        // The node's outage pages, and names the guests.
-        let has_outage = view.state.outages.iter().any(|outage| &outage.node == node && outage.is_node_offline());
+        let id_prefix = format!("fault/{node}/{}/", fault.key.class);
+        // The node's outage pages, and names the guests. An alert that has paged first keeps its need until then.
+        let is_paged = view.state.needs.iter().any(|need| need.notice.0.starts_with(&id_prefix));
+        let outage = view.state.outages.iter().find(|outage| &outage.node == node && outage.is_node_offline());
+        let has_outage = outage.is_some_and(|outage| outage.response.is_reported() || !is_paged);
         let action = match policy.respond.action {
             FaultResponse::Page if policy.class == NODE_DOWN && has_outage => FaultResponse::Record,
             action => action,
@@ -61,7 +64,7 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
         let since = latest_period_start(fault, policy, view.now);
         let text = notice_text(
             if action == FaultResponse::Page { Page(PageCause::Alert) } else { Tell },
-            &format!("fault/{node}/{class}/{component}/{since}"),
+            &format!("{id_prefix}{component}/{since}"),
             format!("{node}: {class} {part}").trim_end().to_owned(),
             "moves nothing: the policy pages the on-call person for this.",
             format!("look at {node}; it fires since {since}"),

@@ -60,7 +60,7 @@ pub fn decide_reminders(
         let title = format!("Over: {}", over.title);
         let end = notice(NoticeId(format!("{}/over", over.notice)), NoticeUrgency::Tell, &title, "nothing");
         out.notices.push(Notice { to: to.cloned().collect(), ends: vec![over.notice.clone()], ..end });
-        let need = RecordWrite { kind: PagedNeed::KIND.to_owned(), key: over.notice.0.clone(), ..over.to_removal() };
+        let need = RecordWrite { kind: PagedNeed::KIND.to_owned(), key: need_id(&over.cause).0, ..over.to_removal() };
         out.records.extend([over.to_removal(), need]);
     }
 
@@ -70,7 +70,7 @@ pub fn decide_reminders(
         out.notices.push(notice(id.clone(), cause.kind.urgency(), &cause.title, &cause.todo));
         if let NoticeKind::Page(page_cause) = cause.kind {
             let need = PagedNeed {
-                notice: id.clone(),
+                notice: need_id(&cause.key),
                 cause: page_cause,
                 since: now,
                 headline: cause.title.clone(),
@@ -84,6 +84,11 @@ pub fn decide_reminders(
         out.records.push(SentReminder { cause: cause.key, notice: id, title: cause.title }.to_write());
     }
     out
+}
+
+/// The reminders about one post share their need, so that "late" replaces "due".
+fn need_id(cause_key: &str) -> NoticeId {
+    NoticeId(format!("status-page/{}", cause_key.split('/').next().unwrap_or(cause_key)))
 }
 
 fn reminder_causes_for_promised_updates(status_page: &StatusPageData, now: Time) -> Vec<ReminderCause> {

@@ -2,6 +2,7 @@
 //!
 //! This module decides nothing: the journal records what has already happened.
 
+use pitlane_model::case::Handover::Died;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::journal::{
     CaseEvent, DiskEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent, RepairEvent, ReturnEvent,
@@ -27,6 +28,9 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
     let node = &case.node;
     let show = format!("pitlane show {id}");
     let sheet = if site.technicians { WHERE_THE_SHEET_IS } else { "" };
+    // The repair of a dead node takes as long as it takes. Only a noout makes that urgent, because Ceph does not heal.
+    let is_dead = matches!(case.phase, Phase::Stranded { .. } | Phase::HandedOver { handover: Died { .. }, .. });
+
     let text = match event {
         JournalEvent::Case(CaseEvent::NodeDied { aboard, .. }) => page_for_dead_node(*aboard, case),
         JournalEvent::Person(PersonEvent::Conversation { entry, .. }) => return conversation_notice(entry, case),
@@ -71,7 +75,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
             format!("have {node} repaired again. {show}"),
         ),
         JournalEvent::Repair(RepairEvent::TimeBoxOverrun { time_box }) => notice_text(
-            Page(PageCause::TimeLimit),
+            if is_dead && case.owed.noout.is_none() { Tell } else { Page(PageCause::TimeLimit) },
             "overrun",
             format!("{node} is out for longer than {time_box}"),
             "keeps its changes in place and continues.",
@@ -139,14 +143,11 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
                 None => "move it by hand when the reason is gone".to_owned(),
             },
         ),
+        // Whoever has cancelled is awake, and is asked for "hands off" at once.
         JournalEvent::Repair(RepairEvent::Cancelled { by, .. } | RepairEvent::CalledOffHalfway { by, .. }) => {
-            notice_text(
-                Page(PageCause::WorkStopped),
-                "cancelled",
-                format!("{node}: the work is aborted by {by}"),
-                "undoes nothing and keeps guests away until nobody works on the server.",
-                format!("when nobody works on the server: pitlane cancel {id} --hands-off"),
-            )
+            let does = "undoes nothing and keeps guests away until nobody works on the server.";
+            let todo = format!("unless {by} has said that too: pitlane cancel {id} --hands-off");
+            notice_text(Tell, "cancelled", format!("{node}: the work is aborted by {by}"), does, todo)
         }
         JournalEvent::Repair(RepairEvent::HandedOver { .. }) => notice_text(
             Tell,
@@ -192,7 +193,7 @@ fn page_for_dead_node(guest_count: usize, case: &Case) -> NoticeText {
     let title = format!("{node} failed with {} on it", format_count(guest_count, "guest"));
     let does = format!("starts nothing new and waits for HA to recover the guests. {ceph}.");
     let todo = format!("see that HA recovers its guests, start the others by hand, or bring {node} back{way_out}");
-    notice_text(Page(PageCause::WorkStopped), "died", title, &does, format!("{todo}. pitlane show {id}"))
+    notice_text(Page(PageCause::NodeDied), "died", title, &does, format!("{todo}. pitlane show {id}"))
 }
 
 fn page_for_unhealthy_guest(wait: &Wait, case: &Case) -> Option<NoticeText> {
