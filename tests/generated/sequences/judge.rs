@@ -95,7 +95,7 @@ fn could_be_taken_back(world: &SimCluster, id: GuestId) -> bool {
     // A guest that was shut down on request stays off until its node returns.
     let is_shutdown = |kind: &str| kind.ends_with("shutdown") || kind == "hastop";
     let mut later_tasks = world.tasks.iter().filter(|later| later.guest == Some(id) && later.started > task.started);
-    if later_tasks.any(|later| later.by == SimActor::Pitlane && is_shutdown(&later.kind)) {
+    if later_tasks.any(|later| later.by == SimActor::Pitlane && is_shutdown(later.kind)) {
         return false;
     }
     // A guest that pitlane has only moved while it was stopped is down for another reason.
