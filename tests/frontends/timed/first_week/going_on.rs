@@ -85,7 +85,7 @@ async fn show_follows_a_guest_that_does_not_move_through_the_power_off_and_the_b
     assert!(off.contains("301 shut down") && !off.contains("Do not power"), "{off}");
 
     lab.world().technician_closes_node(&"pve3".into());
-    let booted = wait_for_show("If \"Start at boot\" has started guest 301").await;
+    let booted = wait_for_show("guest 301 started with the node").await;
     assert!(booted.contains("301 on pve3") && booted.contains("pitlane done pve3"), "{booted}");
 }
 

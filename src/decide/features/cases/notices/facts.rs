@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::case::{Case, CaseOrigin};
+use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::{GuestFate, Plan, PlanEffect, RestartPause};
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::{format_count, format_list};
@@ -47,6 +48,11 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
             lines.extend(format_warnings(&others.map(Wait::to_string).collect::<Vec<_>>()));
         }
     }
+
+    // The hand-over may be the first that operators hear of a drain.
+    let off = case.owed.guests.iter().filter(|(_, debt)| debt.at == GuestLocation::ShutDown);
+    let off: Vec<String> = off.map(|(id, debt)| format!("{id} ({})", sanitize_name(&debt.name))).collect();
+    lines.extend((!off.is_empty()).then(|| format_line("Shut down for the work", &format_list(off))));
     lines
 }
 
