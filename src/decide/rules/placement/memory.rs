@@ -28,8 +28,9 @@ const USE_ROUNDING_STEPS: u64 = 8;
 pub(crate) struct MemoryRoom {
     by_size: i128,
     by_use: i128,
-    /// An extra margin for plans: [`MemoryUse::steady`] minus the last reading.
-    rounding: i128,
+    /// An extra margin for plans: [`MemoryUse::steady`] minus the last reading, and the cache that a full node has
+    /// given up already.
+    plan_margin: i128,
     /// The most that the guests' configured sizes may add up to.
     limit: i128,
     /// The ratio by which the guests' sizes are divided before they count against `limit`.
@@ -91,10 +92,15 @@ impl MemoryRoom {
             if packing.memory_overcommit > 1.0 { u64::MAX } else { u64::try_from(beyond_reserve).or_fallback(0) };
         let headroom = at_risk.min(capacity.memory / HEADROOM_DIVISOR);
         let limit = i128::from(capacity.memory.saturating_sub(packing.node_reserve));
+
+        // ZFS shrinks its cache to keep a 32nd of the memory free. On a node that is this full, it has nothing left.
+        let is_full = capacity.memory.saturating_sub(bytes) < capacity.memory / HEADROOM_DIVISOR;
+        let spent_cache = if is_full { packing.reclaimable_memory } else { 0 };
+
         Self {
             by_size: limit,
             by_use: i128::from(capacity.memory - headroom) - i128::from(held),
-            rounding: i128::from(steady) - i128::from(bytes),
+            plan_margin: i128::from(steady) - i128::from(bytes) + i128::from(spent_cache),
             limit,
             overcommit: packing.memory_overcommit,
             total: capacity.memory,
@@ -172,14 +178,14 @@ impl MemoryRoom {
     /// limit.
     pub(crate) fn real_minus_configured_free_bytes(&self) -> i128 {
         let exact = self.by_use - self.by_size;
-        if exact < 0 { exact - self.rounding } else { (exact - self.rounding).max(0) }
+        if exact < 0 { exact - self.plan_margin } else { (exact - self.plan_margin).max(0) }
     }
 
     /// The memory limit up to which the planner may fill this node. Real use lowers it only if the arriving guests
     /// might not all fit. On a spacious cluster the plan thus depends on the configuration alone and stays the same in
     /// every turn.
     pub(crate) fn memory_limit_bytes_for_plan(&self, max_arriving_bytes: u64) -> i128 {
-        let has_room_for_all = self.by_use - self.rounding >= i128::from(max_arriving_bytes);
+        let has_room_for_all = self.by_use - self.plan_margin >= i128::from(max_arriving_bytes);
         self.limit + if has_room_for_all { 0 } else { self.real_minus_configured_free_bytes().min(0) }
     }
 
@@ -226,7 +232,7 @@ impl MemoryRoom {
             return Some(DECLARE_HUGE_PAGES);
         }
         let host_uses_more_than_reserved =
-            self.real_minus_configured_free_bytes() < -i128::from(self.total / HEADROOM_DIVISOR) - self.rounding;
+            self.real_minus_configured_free_bytes() < -i128::from(self.total / HEADROOM_DIVISOR) - self.plan_margin;
         if host_uses_more_than_reserved {
             return Some("if ZFS's cache fills the nodes, limit it or set packing.reclaimable_memory");
         }
