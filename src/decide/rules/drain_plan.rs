@@ -21,7 +21,7 @@ use crate::rules::migratability::{
 use crate::rules::own_guest::move_guest_running_pitlane_first;
 use crate::rules::pending_moves::targets_planned_by_other_cases;
 use crate::rules::planner_input::{GuestDeparture, PlacedMove, PlacementRequest, place_guests};
-use crate::rules::residents::{guests_movable_to_make_room, room_making_guests_needing_details};
+use crate::rules::residents::{guests_movable_to_make_room, guests_wanting_room, room_making_guests_needing_details};
 use crate::rules::targets::MigrationObstacle;
 use crate::view::{DecisionView, Reading};
 
@@ -197,9 +197,15 @@ fn build_plan(
     }
     if prior.is_none() {
         request.promised = targets_planned_by_other_cases(node, view);
-        request.residents = guests_movable_to_make_room(node, policy, is_reviewed, view)?;
     }
-    let placement = place_guests(&request, view)?;
+    let mut placement = place_guests(&request, view)?;
+    // Guests that may make room count with their real use, also if they stay. That could spoil a plan that fits.
+    if prior.is_none() && !guests_wanting_room(&placement, view).is_empty() {
+        request.residents = guests_movable_to_make_room(node, policy, is_reviewed, view)?;
+        if !request.residents.is_empty() {
+            placement = place_guests(&request, view)?;
+        }
+    }
     let guests_to_read = room_making_guests_needing_details(node, &placement, view)?;
     let is_stuck = |(_, departure): &(&GuestId, &GuestDeparture)| matches!(departure, GuestDeparture::Stuck);
     let mut guests_in_the_way: BTreeSet<GuestId> = request.going.iter().filter(is_stuck).map(|(id, _)| *id).collect();

@@ -44,6 +44,13 @@ pub(crate) fn guests_movable_to_make_room(
     Ok(all)
 }
 
+/// The guests without a target and, if N+1 is required, those that one more failure would leave without a node.
+pub(crate) fn guests_wanting_room<'a>(placement: &'a GuestPlacement, view: &DecisionView) -> Vec<&'a GuestId> {
+    let needs_spare = view.rules.packing.n_plus_one == NPlusOne::Required;
+    let lost = placement.fragile.iter().filter(|_| needs_spare).flat_map(|(_, guests)| guests);
+    placement.left.keys().chain(lost).collect()
+}
+
 /// Returns the guests on other nodes whose details should be read, because moving them might make room for a guest that
 /// has no target. From each available node it picks the largest guests, but none with more memory than the largest
 /// guest that needs room. Guests whose details are already known are left out.
@@ -56,9 +63,7 @@ pub(crate) fn room_making_guests_needing_details(
     view: &DecisionView,
 ) -> Result<BTreeSet<GuestId>, Wait> {
     let cluster = view.cluster()?;
-    let wanting_spare = view.rules.packing.n_plus_one == NPlusOne::Required && !placement.fragile.is_empty();
-    let lost = placement.fragile.iter().filter(|_| wanting_spare).flat_map(|(_, guests)| guests);
-    let wanting = placement.left.keys().chain(lost).filter_map(|id| cluster.guests.get(id));
+    let wanting = guests_wanting_room(placement, view).into_iter().filter_map(|id| cluster.guests.get(id));
     let Some(most) = wanting.map(|guest| guest.memory).max() else { return Ok(BTreeSet::new()) };
     let mut by_node: BTreeMap<&NodeName, Vec<(u64, GuestId)>> = BTreeMap::new();
     for (id, guest) in
