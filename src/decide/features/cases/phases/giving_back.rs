@@ -4,7 +4,7 @@
 use pitlane_model::case::{CaseEnding, Handover, Phase};
 use pitlane_model::journal::{CaseEvent, ReturnEvent};
 use pitlane_model::on_off::OnOff;
-use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::owed::GuestLocation;
 use pitlane_model::proof::SettledProof;
 use pitlane_model::rules::FaultResponse;
 use pitlane_model::step_key::StepKey;
@@ -231,9 +231,18 @@ fn wait_for_clean_ceph(context: &mut CaseContext) -> Result<(), Wait> {
 
 /// Makes a guest's original node its home again, if another case had moved it before this one found it.
 fn adopt_original_homes(context: &mut CaseContext) {
-    let left = |debt: &&mut GuestDebt| !debt.is_settled() && debt.at != GuestLocation::OnNode;
-    for debt in context.case.owed.guests.values_mut().filter(left) {
-        if let Some(home) = debt.first_home.take() {
+    // If unknown, no guest returns either.
+    let Ok(cluster) = context.view.cluster() else { return };
+
+    for (id, debt) in &mut context.case.owed.guests {
+        if debt.is_settled() || debt.at == GuestLocation::OnNode {
+            continue;
+        }
+        let Some(home) = debt.first_home.take() else { continue };
+
+        // A guest that this case has shut down is started here. The other case would take its stop for the owner's.
+        let is_here = cluster.guests.get(id).is_some_and(|guest| guest.node == debt.home);
+        if !(is_here && debt.at.is_shut_down_by_plan()) {
             debt.home = home;
         }
     }
