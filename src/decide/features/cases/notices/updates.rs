@@ -15,65 +15,8 @@ use crate::features::case_context::CaseContext;
 use crate::features::notices::{NoticeText, notice_text};
 
 /// The notice for a journal entry of a round's case, whether or not it drains its node.
-/// `default_notice` is the one that any other case would send. An update in place has texts of its own, because the
-/// reader of a rolling update's page expects an empty node.
+/// `default_notice` is the one that any other case would send.
 pub(super) fn notice_for_round_case(
-    event: &JournalEvent,
-    context: &CaseContext,
-    work: &NodeWork,
-    default_notice: Option<NoticeText>,
-) -> Option<NoticeText> {
-    let case = &context.case;
-    let node = &context.case.node;
-    let round = &work.round;
-    let title = |what: String| format!("rolling update {round}: {}", what.trim_end_matches('.'));
-    let text = match event {
-        _ if work.in_place.is_none() => return notice_for_drained_update(event, context, work, default_notice),
-        JournalEvent::Case(CaseEvent::Waits {
-            wait: wait @ Wait::Work(WorkWait::UpdateInPlaceFailed { .. } | WorkWait::WorkHangs { .. }),
-        }) => {
-            let does = format!(
-                "updates no other node. {node} was not drained: its guests are still on it, so do not switch it off \
-                 or reboot it."
-            );
-            page_for_stuck_update(wait, case, work, &does, &wait.remedy_for_case(case.id))
-        }
-        JournalEvent::Case(CaseEvent::Waits { wait: wait @ Wait::Check(CheckWait::UpdateInPlaceBlocked { .. }) }) => {
-            notice_text(
-                Tell,
-                wait.name(),
-                format!("rolling update {round} waits: {node} cannot be updated now"),
-                &format!("waits: {wait}."),
-                wait.remedy_for_case(case.id).into(),
-            )
-        }
-        JournalEvent::Work(WorkEvent::InPlaceUpdate {
-            step: InPlaceUpdateEvent::GuestStopped { guest, runs_again, .. },
-            ..
-        }) => notice_text(
-            if *runs_again { Tell } else { Page(PageCause::UpdateDisturbed) },
-            &format!("guest-stopped/{guest}"),
-            title(event.to_string()),
-            "leaves the guest as it is, because its owner may have done that.",
-            format!(
-                "see why in the task log and the journal of {node}, start the guest if it should run, and see pitlane update show {round}"
-            ),
-        ),
-        JournalEvent::Work(WorkEvent::InPlaceUpdate { step: InPlaceUpdateEvent::NodeDown, .. }) => notice_text(
-            Page(PageCause::UpdateDisturbed),
-            "node-down",
-            title(event.to_string()),
-            "halts the rolling update, and treats the node like any other that fails.",
-            format!("pitlane recovery {node} shows its guests; when it is back, run dpkg --configure -a on it"),
-        ),
-        // The failed update is reported in the next poll, with the last lines of the installation.
-        JournalEvent::Repair(RepairEvent::ProofBroken { .. }) => return None,
-        _ => return notice_for_drained_update(event, context, work, default_notice),
-    };
-    Some(text.linking_to(ConsolePage::Round(round.clone())))
-}
-
-fn notice_for_drained_update(
     event: &JournalEvent,
     context: &CaseContext,
     work: &NodeWork,
@@ -82,7 +25,14 @@ fn notice_for_drained_update(
     let case = &context.case;
     let id = case.id;
     let node = &case.node;
+    let is_in_place = work.in_place.is_some();
+    if is_in_place && let Some(text) = notice_for_update_in_place(event, case, work) {
+        return Some(text);
+    }
+
     let wait = match event {
+        // The failed update is reported in the next poll, with the last lines of the installation.
+        JournalEvent::Repair(RepairEvent::ProofBroken { .. }) if is_in_place => return None,
         // Whoever was told of trouble on this node must learn that it is over.
         JournalEvent::Case(CaseEvent::Closed { stay: 0, .. }) if !has_sent_notice(context) => return None,
         JournalEvent::Repair(RepairEvent::TimeBoxOverrun { .. } | RepairEvent::LastSafeAbort { .. }) => {
@@ -122,6 +72,54 @@ fn notice_for_drained_update(
         "keeps {node} out of service. Its guests stay where they are, and the rolling update drains no other node."
     );
     Some(page_for_stuck_update(wait, case, work, &does, &todo))
+}
+
+/// An update in place has texts of its own, because the reader of a rolling update's page expects an empty node.
+fn notice_for_update_in_place(event: &JournalEvent, case: &Case, work: &NodeWork) -> Option<NoticeText> {
+    let node = &case.node;
+    let round = &work.round;
+    let title = |what: String| format!("rolling update {round}: {}", what.trim_end_matches('.'));
+    let text = match event {
+        JournalEvent::Case(CaseEvent::Waits {
+            wait: wait @ Wait::Work(WorkWait::UpdateInPlaceFailed { .. } | WorkWait::WorkHangs { .. }),
+        }) => {
+            let does = format!(
+                "updates no other node. {node} was not drained: its guests are still on it, so do not switch it off \
+                 or reboot it."
+            );
+            page_for_stuck_update(wait, case, work, &does, &wait.remedy_for_case(case.id))
+        }
+        JournalEvent::Case(CaseEvent::Waits { wait: wait @ Wait::Check(CheckWait::UpdateInPlaceBlocked { .. }) }) => {
+            notice_text(
+                Tell,
+                wait.name(),
+                format!("rolling update {round} waits: {node} cannot be updated now"),
+                &format!("waits: {wait}."),
+                wait.remedy_for_case(case.id).into(),
+            )
+        }
+        JournalEvent::Work(WorkEvent::InPlaceUpdate {
+            step: InPlaceUpdateEvent::GuestStopped { guest, runs_again, .. },
+            ..
+        }) => notice_text(
+            if *runs_again { Tell } else { Page(PageCause::UpdateDisturbed) },
+            &format!("guest-stopped/{guest}"),
+            title(event.to_string()),
+            "leaves the guest as it is, because its owner may have done that.",
+            format!(
+                "see why in the task log and the journal of {node}, start the guest if it should run, and see pitlane update show {round}"
+            ),
+        ),
+        JournalEvent::Work(WorkEvent::InPlaceUpdate { step: InPlaceUpdateEvent::NodeDown, .. }) => notice_text(
+            Page(PageCause::UpdateDisturbed),
+            "node-down",
+            title(event.to_string()),
+            "halts the rolling update, and treats the node like any other that fails.",
+            format!("pitlane recovery {node} shows its guests; when it is back, run dpkg --configure -a on it"),
+        ),
+        _ => return None,
+    };
+    Some(text.linking_to(ConsolePage::Round(round.clone())))
 }
 
 /// It stands for the notice that the round halts, too.
