@@ -64,7 +64,7 @@ impl Situation {
             Self::Verifying => &["done pve3 --timeout 3s", "retire pve3 --reason x", "status"],
             Self::SwitchedOff => &["retire pve3 --reason x", "cancel pve3 --hands-off"],
             Self::NodeDied => &["status", "recovery pve3", "cancel pve3"],
-            Self::MigrationFails => &["drain pve3 --yes --wait --timeout 8s", "show pve3"],
+            Self::MigrationFails => &["drain pve3 --yes --wait --timeout 3s", "show pve3"],
             Self::UpdateWaits => &["update start update.yaml", "status"],
             Self::UpdateInObserve => &["update start update.yaml", "update plan update.yaml", "status"],
             Self::FirstLook => &["status", "check", "check pve3", "recovery", "status pve3"],
@@ -82,7 +82,6 @@ impl Situation {
         let mut lab = Homelab::new(if needs_helpers { Equipment::Full } else { Equipment::Plain }).await;
         match self {
             Self::Verifying => lab.lengthen_soak(),
-            Self::MigrationFails => lab.break_migrations(),
             Self::Refused => lab.pin_guest(),
             Self::Observe | Self::UpdateInObserve => lab.set_mode("observe").await,
             _ => {}
@@ -97,6 +96,7 @@ impl Situation {
                 lab.drain().await;
                 lab.switch_node_off().await;
             }
+            Self::MigrationFails => lab.drain_until_migration_fails().await,
             Self::NodeDied => lab.let_node_die_during_drain().await,
             Self::HasDate => drop(lab.run_ok("drain pve3 --at +2d --yes").await),
             Self::FanFails => lab.report_fan_fault().await,

@@ -183,6 +183,18 @@ impl Homelab {
         }
     }
 
+    /// Returns once pitlane has noticed that a migration of guest 301 has failed.
+    pub(super) async fn drain_until_migration_fails(&self) {
+        self.break_migrations();
+        for _ in 0..20 {
+            let output = self.run("drain pve3 --yes --wait --timeout 8s").await;
+            if output.out.contains("did not move") || output.err.contains("did not move") {
+                return;
+            }
+        }
+        panic!("no migration has failed");
+    }
+
     /// Gives guest 301 a device that keeps it on pve3, so the verdict is NO.
     pub(super) fn pin_guest(&self) {
         self.world().guests.get_mut(&GuestId(301)).expect("it exists").devices.push("hostpci0".to_owned());
