@@ -11,8 +11,8 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::time::age_at;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::{
-    AlarmWait, ApprovalWait, BudgetWait, CheckWait, CustomerWait, DrainWait, MaintenanceWait, RepairWait, RoundWait,
-    Wait,
+    AlarmWait, ApprovalWait, BudgetWait, CheckWait, ClusterWait, CustomerWait, DrainWait, MaintenanceWait, RepairWait,
+    RoundWait, Wait,
 };
 
 use super::SequenceProperty;
@@ -85,6 +85,7 @@ fn has_known_end(wait: Option<&Wait>) -> bool {
             Wait::Customer(CustomerWait::Scheduled { .. })
                 | Wait::Round(RoundWait::FirstSoak { .. })
                 | Wait::Repair(RepairWait::Soaking { .. })
+                | Wait::Cluster(ClusterWait::NodeBooting { .. })
                 | Wait::Alarm(AlarmWait::Unconfirmed { .. })
                 | Wait::Budget(BudgetWait::DailyDrainLimit { .. })
         ),

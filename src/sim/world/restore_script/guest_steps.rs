@@ -268,6 +268,10 @@ impl SimCluster {
         let id = job.request.guest;
         let node = job.request.node.clone();
         let mark = self.require_marked_guest(job, VALID_FOR_FAILBACK)?;
+        // The drain of that node owes the guest its return, whoever has moved it.
+        if self.is_known_in_maintenance(&node) {
+            self.safety.taken_from.insert((id, node.clone()));
+        }
         self.refuse_if(&mark.original_node != to, RestoreRefusal::NotOurs, || {
             format!("guest {id} was not taken from {to}")
         })?;
