@@ -230,6 +230,7 @@ mod tests {
         use super::*;
 
         #[tokio::test]
+        #[ignore = "needs an idle machine: tests/run timed"]
         async fn a_hanging_program_dies_with_everything_it_started() {
             let dir = tempfile::tempdir().expect("a directory");
             let file = dir.path().join("pid");
@@ -252,6 +253,7 @@ mod tests {
         }
 
         #[tokio::test]
+        #[ignore = "needs an idle machine: tests/run timed"]
         async fn the_program_ends_at_its_limit_without_its_parent() {
             let dir = tempfile::tempdir().expect("a directory");
             let file = dir.path().join("pid");

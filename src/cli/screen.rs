@@ -17,6 +17,11 @@ pub(crate) const COLUMN_GAP: u16 = 2;
 /// The width in columns: `COLUMNS` if it is set, or else the terminal's. `None` if standard output is not a terminal,
 /// in which case lines are not wrapped.
 pub(crate) fn terminal_width() -> Option<u16> {
+    // Unit tests quote unwrapped text, also when they run in a terminal.
+    if cfg!(test) {
+        return None;
+    }
+
     let chosen = std::env::var("COLUMNS").ok().and_then(|columns| columns.parse().ok()).filter(|columns| *columns > 0);
     chosen.or_else(|| Term::stdout().size_checked().map(|(_, columns)| columns))
 }

@@ -407,6 +407,7 @@ mod timed {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs an idle machine: tests/run timed"]
     async fn a_controller_that_never_answers_is_too_slow_and_holds_nobody_up() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let url = format!("http://{}", listener.local_addr().expect("it is bound"));

@@ -145,6 +145,7 @@ mod timed {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs an idle machine: tests/run timed"]
     async fn a_hanging_client_times_out() {
         let dir = dir_with_keyring();
         let began = Instant::now();

@@ -304,6 +304,7 @@ mod timed {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs an idle machine: tests/run timed"]
     async fn a_hanging_call_times_out_and_no_other_member_is_called() {
         let dir = temp_dir();
         let mut config = scripted_config(dir.path(), "sleep 1000");

@@ -218,6 +218,7 @@ mod timed {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs an idle machine: tests/run timed"]
     async fn a_silent_server_costs_the_deadline_and_no_more() {
         let server = RawTlsServer::start_scripted(|_| RawServerAction::Hang).await;
         let endpoint = PveEndpoint::new("pve1", server.url.as_str());

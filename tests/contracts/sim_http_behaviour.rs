@@ -282,6 +282,7 @@ mod timed {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs an idle machine: tests/run timed"]
     async fn a_connection_serves_a_hundred_requests_and_is_closed_when_idle() {
         let lab = ApiLab::start_paused(recorded_cluster()).await;
         let path = "/version";

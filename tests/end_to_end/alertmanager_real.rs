@@ -114,6 +114,7 @@ fn alert_json(class: &str, starts: Time) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn polling_a_pair_follows_silences_kills_and_restarts() {
     let dir = tempfile::tempdir().expect("a directory");
     let mut one = AlertmanagerProcess::start(&dir.path().join("one"));
@@ -172,6 +173,7 @@ async fn polling_a_pair_follows_silences_kills_and_restarts() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn our_silence_keeps_its_id_until_a_person_changes_it() {
     let dir = tempfile::tempdir().expect("a directory");
     let member = AlertmanagerProcess::start(dir.path());
@@ -225,6 +227,7 @@ async fn our_silence_keeps_its_id_until_a_person_changes_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn doctor_and_status_name_a_receiver_that_does_not_exist_or_gets_no_alarm() {
     let mut site = TestSite::new(small_cluster(1), 1.0).await;
     let member = AlertmanagerProcess::start(&site.path("alertmanager-data"));

@@ -35,6 +35,7 @@ async fn check_pve1(site: &TestSite) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_helper_alone_finds_a_good_backup_whose_content_is_a_guess() {
     let mut site = start_site_with_default_token().await;
     let helpers = HelperLabs::start(&site, &["pve2"], None);
@@ -65,6 +66,7 @@ async fn the_helper_alone_finds_a_good_backup_whose_content_is_a_guess() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_backup_servers_token_satisfies_require_backup_and_its_failure_is_unknown() {
     let site = start_site_with_default_token().await;
     let server = ServedBackupServer::start(vec![build_snapshot("vm", "101", an_hour_ago())]).await;
@@ -96,6 +98,7 @@ async fn a_backup_servers_token_satisfies_require_backup_and_its_failure_is_unkn
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn mistakes_in_backup_servers_are_named_without_showing_the_token() {
     let site = start_site_with_default_token().await;
     site.write_file("good", TOKEN);

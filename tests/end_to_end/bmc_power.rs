@@ -42,6 +42,7 @@ async fn await_reading(bmcs: &BmcAdapter, serial: &str) -> Option<PowerReading> 
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn ipmi_switches_only_the_right_server_off_and_on() {
     let lab = LabEnvironment::start("bmc-lab", &["--only", "ipmi", "--power", "on"]);
     let bmcs = new_adapter(&lab);

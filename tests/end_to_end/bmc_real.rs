@@ -44,6 +44,7 @@ fn part_health(seen: &Seen<PartInventory>, kind: PartKind, slot: &str) -> Option
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn ipmi_lists_what_is_there_and_a_supply_that_was_pulled_out_is_not() {
     let lab = LabEnvironment::start("bmc-lab", &[]);
     let private = tempfile::tempdir().expect("a directory");
@@ -75,6 +76,7 @@ async fn ipmi_lists_what_is_there_and_a_supply_that_was_pulled_out_is_not() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn ipmi_reports_power_and_refuses_an_led_that_it_cannot_read_back() {
     let lab = LabEnvironment::start("bmc-lab", &[]);
     let private = tempfile::tempdir().expect("a directory");
@@ -88,6 +90,7 @@ async fn ipmi_reports_power_and_refuses_an_led_that_it_cannot_read_back() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn redfish_lists_the_same_machine_in_both_shapes() {
     for shape in ["new", "old"] {
         let lab = LabEnvironment::start("bmc-lab", &["--shape", shape]);
@@ -115,6 +118,7 @@ async fn redfish_lists_the_same_machine_in_both_shapes() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_controller_that_hangs_is_unknown_and_answers_again() {
     let lab = LabEnvironment::start("bmc-lab", &[]);
     let private = tempfile::tempdir().expect("a directory");

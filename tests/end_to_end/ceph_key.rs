@@ -37,6 +37,7 @@ struct CephKeyFixture {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run ceph"]
 async fn the_key_from_init_suffices_and_each_missing_capability_is_reported() {
     let lab = spawn_blocking(|| LabEnvironment::start("ceph-lab", &[])).await;
     let lab = lab.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));

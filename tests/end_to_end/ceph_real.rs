@@ -67,6 +67,7 @@ fn node2_host() -> HostName {
 
 /// All checks share one lab, because it takes 20 s to start. Each check leaves the lab as it found it.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run ceph"]
 async fn the_ceph_adapter_works_against_real_daemons() {
     let lab = LabEnvironment::start("ceph-lab", &[]);
     let ceph = new_ceph_client(ceph_program(&lab));

@@ -37,7 +37,7 @@ struct CephVerdictFixture {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn an_unhealthy_real_ceph_never_gets_a_wrong_pass() {
+async fn long_an_unhealthy_real_ceph_never_gets_a_wrong_pass() {
     let lab = spawn_blocking(|| LabEnvironment::start("ceph-lab", &["--host-prefix", "pve"])).await;
     let ceph = lab.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
     let world = SimCluster::builder(3).with_vm(101, "pve1").with_vm(201, "pve2").with_vm(301, "pve3").with_ceph(2);

@@ -47,6 +47,7 @@ async fn start_tls_server(days: i32, self_signed: bool) -> TlsTestServer {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn an_expiring_or_replaced_pin_is_reported_by_doctor_and_the_service() {
     let mut site = TestSite::new(small_cluster(1), 1.0).await;
     let soon = start_tls_server(40, false).await;

@@ -22,6 +22,7 @@ const LIFETIME_MS: Range<u64> = 50..4_000;
 const BOOT_TIMEOUT: Duration = Duration::from_secs(120);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn kills_of_commands_change_nothing() {
     let wanted = std::env::var("PITLANE_KILLS").ok().and_then(|n| n.parse().ok()).unwrap_or(KILLS);
     let (site, _helpers) = set_up_site().await;

@@ -99,6 +99,7 @@ fn cluster_with_forty_customers() -> (SimCluster, String) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn forty_customers_are_asked_before_their_guests_restart() {
     let relay = LabEnvironment::start("smtp-lab", &["--tls", "none"]);
     let (world, list) = cluster_with_forty_customers();
@@ -181,6 +182,7 @@ async fn forty_customers_are_asked_before_their_guests_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_job_overruns_while_mail_is_down_and_the_customer_hears_of_it() {
     let relay = LabEnvironment::start("smtp-lab", &["--tls", "none"]);
     let texts = Arc::new(Mutex::new(Vec::new()));

@@ -47,7 +47,7 @@ async fn is_leader(site: &TestSite, prefix: &str) -> bool {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_database_outage_loses_nothing_and_is_reported_once() {
+async fn long_a_database_outage_loses_nothing_and_is_reported_once() {
     let database = shared_database();
     let name = unique_cluster_name();
     let proxy = start_database_proxy(&database).await;
@@ -235,7 +235,7 @@ impl TwoClusterFleet {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_shared_budget_slot_is_taken_once_across_instances() {
+async fn long_a_shared_budget_slot_is_taken_once_across_instances() {
     let mut fleet = TwoClusterFleet::new().await;
     for site in &mut fleet.sites {
         site.start_service().await;

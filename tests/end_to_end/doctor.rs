@@ -14,6 +14,7 @@ customers: {file: customers.csv, mail: [relay]}
 ";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_doctor_names_what_is_missing_what_is_too_much_and_what_could_be_added() {
     let mut site = TestSite::new(small_cluster(1), 1.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
@@ -49,6 +50,7 @@ async fn the_doctor_names_what_is_missing_what_is_too_much_and_what_could_be_add
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_node_that_the_cluster_does_not_have_is_missing() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     site.write_config("mode: observe\nceph: {setup: none}\njobs: {machines: {pve22: {place: cellar}}}\n");
@@ -58,6 +60,7 @@ async fn a_node_that_the_cluster_does_not_have_is_missing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_privilege_is_missing_where_a_configured_feature_needs_it() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     site.write_file("customers.csv", "id,name,mail\ndora,Dora,dora@example.org\n");
@@ -87,6 +90,7 @@ async fn a_privilege_is_missing_where_a_configured_feature_needs_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn accepting_the_backup_privileges_silences_only_their_warning() {
     let mut site = TestSite::new(small_cluster(1), 1.0).await;
     let granted = "Sys.Audit VM.Audit Datastore.Audit VM.Migrate VM.Backup Datastore.AllocateSpace Sys.Modify";
@@ -112,6 +116,7 @@ async fn accepting_the_backup_privileges_silences_only_their_warning() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_doctor_and_the_verdict_agree_about_two_nodes() {
     let world = SimCluster::builder(2).starting_at(Time::now()).with_vm(101, "pve1").build();
     let site = TestSite::new(world, 1.0).await;

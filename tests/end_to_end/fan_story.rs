@@ -66,6 +66,7 @@ fn ceph_host_flags(ceph: &LabEnvironment) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run ceph"]
 async fn a_failed_fan_leads_to_drain_repair_and_return() {
     let mut site = TestSite::new(test_cluster(), 3.0).await;
     let prefix = ["--host-prefix", "pve"].map(str::to_owned);

@@ -5,6 +5,7 @@ use pitlane::model::ids::GuestId;
 use super::site::{TestSite, small_cluster};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn four_lines_of_configuration_are_enough_for_a_verdict() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     // Simulated members share one address and differ by port, so all are listed. A real cluster needs only one

@@ -39,7 +39,7 @@ fn test_cluster() -> SimCluster {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_flapping_fan_opens_one_case_and_a_hanging_bmc_closes_none() {
+async fn long_a_flapping_fan_opens_one_case_and_a_hanging_bmc_closes_none() {
     let mut site = TestSite::new(test_cluster(), 5.0).await;
     let alarms = Arc::new(start_alarm_lab(&site, &[]).await);
     site.write_file("policies/fan.yaml", FAN_POLICY);

@@ -121,6 +121,7 @@ impl FleetFixture {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn two_clusters_share_a_process_and_a_technician_and_nothing_else() {
     let mut fleet = FleetFixture::new().await;
     fleet.berlin.start_service().await;
@@ -173,6 +174,7 @@ async fn two_clusters_share_a_process_and_a_technician_and_nothing_else() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn alerts_reach_the_right_cluster_and_a_hanging_cluster_delays_no_other() {
     let mut fleet = FleetFixture::new().await;
     fleet.berlin.start_service().await;
@@ -228,7 +230,7 @@ async fn alerts_reach_the_right_cluster_and_a_hanging_cluster_delays_no_other() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_cluster_with_unusable_state_pages_once_and_the_others_keep_running() {
+async fn long_a_cluster_with_unusable_state_pages_once_and_the_others_keep_running() {
     let mut fleet = FleetFixture::new().await;
     let (url, heard) = start_mock_pager().await;
     let oslo = format!(

@@ -125,6 +125,7 @@ fn node_set(names: &[&str]) -> BTreeSet<NodeName> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_real_helper_behind_a_real_sshd() {
     let tools = StubTools::new();
     let one = tools.start_member_sshd("pve1");
@@ -163,6 +164,7 @@ async fn the_real_helper_behind_a_real_sshd() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn unreachable_or_misidentified_members_are_not_used() {
     let tools = StubTools::new();
     let one = tools.start_member_sshd("pve1");
@@ -205,6 +207,7 @@ async fn unreachable_or_misidentified_members_are_not_used() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_node_whose_login_hangs_is_alive_and_another_host_is_not_that_node() {
     let tools = StubTools::new();
     let sshd = tools.start_member_sshd("pve1");

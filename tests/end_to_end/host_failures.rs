@@ -125,7 +125,7 @@ pub async fn start_mock_pager() -> (String, Arc<Mutex<Vec<Value>>>) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_full_disk_stalls_the_drain_and_pages_until_space_is_freed() {
+async fn long_a_full_disk_stalls_the_drain_and_pages_until_space_is_freed() {
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     let disk = LoopDisk::create_and_mount(site.path("disk.img"), site.path("state"));
     let (url, heard) = start_mock_pager().await;
@@ -159,6 +159,7 @@ async fn a_full_disk_stalls_the_drain_and_pages_until_space_is_freed() {
 
 /// An idle loop writes nothing, but must still report that the store is unusable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn an_idle_service_with_a_full_disk_turns_alerts_away_and_is_not_ready() {
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     let disk = LoopDisk::create_and_mount(site.path("disk.img"), site.path("state"));
@@ -188,6 +189,7 @@ async fn an_idle_service_with_a_full_disk_turns_alerts_away_and_is_not_ready() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_broken_disk_stalls_the_drain_and_loses_no_debt() {
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     let disk = LoopDisk::create_and_mount(site.path("disk.img"), site.path("state"));
@@ -214,7 +216,7 @@ async fn a_broken_disk_stalls_the_drain_and_loses_no_debt() {
 /// a few real seconds has the same effect as ten minutes with the defaults.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_ten_minute_pause_of_the_process_harms_no_guest_and_no_case() {
+async fn long_a_ten_minute_pause_of_the_process_harms_no_guest_and_no_case() {
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     start_drain(&mut site, "").await;
     let config = std::fs::read_to_string(site.path("pitlane.yaml")).expect("ours");
@@ -246,7 +248,7 @@ fn send_signal(site: &TestSite, name: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_deleted_token_stalls_the_drain_until_it_is_restored() {
+async fn long_a_deleted_token_stalls_the_drain_until_it_is_restored() {
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     start_drain(&mut site, "").await;
     site.api.set_token_revoked("pitlane@pve!ctl", true);
@@ -279,7 +281,7 @@ fn faketime_library_path() -> String {
 /// unaffected, as in reality.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_clock_jump_is_logged_and_breaks_nothing() {
+async fn long_a_clock_jump_is_logged_and_breaks_nothing() {
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     site.write_file("clock", "+0\n");
     site.env = vec![

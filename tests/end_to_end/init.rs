@@ -67,6 +67,7 @@ async fn run_pitlane_init(site: &TestSite, args: &[&str]) -> (Option<i32>, Strin
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
     let mut world = small_cluster(1);
     // Use an address at which SSH connections fail immediately.
@@ -173,6 +174,7 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_script_waits_for_one_that_an_interrupted_init_has_left_running() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");
@@ -195,6 +197,7 @@ async fn a_script_waits_for_one_that_an_interrupted_init_has_left_running() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_failed_command_of_proxmox_does_not_exit_like_a_failed_login() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");
@@ -205,6 +208,7 @@ async fn a_failed_command_of_proxmox_does_not_exit_like_a_failed_login() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_maintenance_privilege_is_granted_only_on_request() {
     let mut world = small_cluster(1);
     world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
@@ -228,6 +232,7 @@ async fn the_maintenance_privilege_is_granted_only_on_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn backups_are_set_up_by_default_and_the_restore_key_only_on_request() {
     let mut world = small_cluster(1);
     world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
@@ -281,6 +286,7 @@ async fn backups_are_set_up_by_default_and_the_restore_key_only_on_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_update_key_is_authorized_only_on_request_and_can_be_added_later() {
     let mut world = small_cluster(1);
     world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
@@ -335,6 +341,7 @@ async fn the_update_key_is_authorized_only_on_request_and_can_be_added_later() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_new_token_follows_the_datacenters_token_policy() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");
@@ -361,6 +368,7 @@ async fn a_new_token_follows_the_datacenters_token_policy() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_stored_token_is_deleted_only_if_proxmox_rejects_it() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");
@@ -383,6 +391,7 @@ async fn a_stored_token_is_deleted_only_if_proxmox_rejects_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_script_warns_where_a_ceph_key_can_do_more_than_its_rights_say() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");
@@ -406,6 +415,7 @@ async fn the_script_warns_where_a_ceph_key_can_do_more_than_its_rights_say() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_all_of_them() {
     let mut world = small_cluster(1);
     world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
@@ -440,6 +450,7 @@ async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_al
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_script_finds_the_members_name_in_its_certificate() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");

@@ -112,6 +112,7 @@ impl NewInstallation {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn options_write_the_monitor_only_if_every_login_works() {
     let new = NewInstallation::prepare().await;
     let password = new.lab.get_fact("password");
@@ -145,6 +146,7 @@ async fn options_write_the_monitor_only_if_every_login_works() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn at_a_terminal_init_asks_for_the_bmcs_and_hides_the_password() {
     let new = NewInstallation::prepare().await;
     let password = new.lab.get_fact("password");
@@ -163,6 +165,7 @@ async fn at_a_terminal_init_asks_for_the_bmcs_and_hides_the_password() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn with_two_times_yes_the_monitor_stays_off_and_doctor_warns() {
     let new = NewInstallation::prepare().await;
     let shown = new.run_init_at_terminal("", &[("Go on? [y/N] ", "y"), ("or node name] ", "y")]).await;

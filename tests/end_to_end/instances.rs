@@ -65,6 +65,7 @@ impl InstancePair {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_standby_takes_over_from_a_killed_or_stopped_leader() {
     let database = shared_database();
     let mut pair = InstancePair::new(&database).await;
@@ -128,6 +129,7 @@ async fn the_standby_takes_over_from_a_killed_or_stopped_leader() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_session_from_one_instance_works_on_the_other_until_that_revokes_it() {
     let database = shared_database();
     let mut pair = InstancePair::new(&database).await;

@@ -51,6 +51,7 @@ fn test_cluster() -> SimCluster {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn kills_change_nothing() {
     let wanted: usize = std::env::var("PITLANE_KILLS").ok().and_then(|n| n.parse().ok()).unwrap_or(KILLS);
     assert!(wanted >= RESERVED_PHASES.len(), "set PITLANE_KILLS to at least {}", RESERVED_PHASES.len());

@@ -1,6 +1,7 @@
 //! Tests with real components: Ceph, sshd, a BMC with Prometheus and Alertmanager, and the pitlane binary. The scripts
 //! in `tests/lab` start them. If one is not installed, the test is not skipped: it fails with the script's message on
-//! what to install. The slow tests are marked `#[ignore]`; each names the stage of `tests/run --long` that runs it.
+//! what to install. Every test is marked `#[ignore]`, with the stage that runs it. The names of the slow tests begin
+//! with `long_`, which leaves them to `tests/run --long`.
 
 mod alarm_chain;
 mod alertmanager_real;

@@ -61,6 +61,7 @@ async fn wait_for_disk_case(site: &TestSite, node: &str, component: &str) -> u64
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_degraded_mirror_and_a_failing_disk_go_to_the_disk_policy() {
     let site = start_monitored_site(cluster_with_boot_mirrors()).await;
     let is_all_good = |report: &Option<Value>| {
@@ -82,6 +83,7 @@ async fn a_degraded_mirror_and_a_failing_disk_go_to_the_disk_policy() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn hanging_disks_delay_neither_other_nodes_nor_their_own_nodes_pools() {
     let mut world = cluster_with_boot_mirrors();
     let node = NodeName::from("pve1");
@@ -99,6 +101,7 @@ async fn hanging_disks_delay_neither_other_nodes_nor_their_own_nodes_pools() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_disk_that_ceph_expects_to_fail_gets_a_plan_for_its_osd() {
     let mut world = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").with_ceph(1).build();
     let node = NodeName::from("pve2");
@@ -113,7 +116,7 @@ async fn a_disk_that_ceph_expects_to_fail_gets_a_plan_for_its_osd() {
 /// The parts list then takes longer than a turn waits, and the next regular one is a minute away.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_hanging_disk_does_not_keep_its_node_from_listing_its_parts() {
+async fn long_a_hanging_disk_does_not_keep_its_node_from_listing_its_parts() {
     let mut world = cluster_with_boot_mirrors();
     world.change_smart_data(&"pve2".into(), "sdx", |smart| smart.hangs = true).expect("a disk");
     fail_data_disk(&mut world, "pve2");

@@ -33,7 +33,7 @@ pub async fn site_behind_proxies(world: SimCluster) -> (TestSite, Vec<FaultProxy
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn no_network_fault_makes_pitlane_act_unobserved() {
+async fn long_no_network_fault_makes_pitlane_act_unobserved() {
     let (mut site, proxies) = site_behind_proxies(twelve_guest_cluster()).await;
     start_drain(&mut site, "").await;
     for fault in FAULTY_MODES {
@@ -53,6 +53,7 @@ async fn no_network_fault_makes_pitlane_act_unobserved() {
 /// The drain continues when the network to one member is faulty, because two others still answer. This needs four
 /// members: with three, only one besides the drained node could confirm that it is empty, and pitlane would wait.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn one_member_behind_a_bad_network_holds_nothing_up() {
     let (mut site, proxies) = site_behind_proxies(cluster_with_members(4)).await;
     start_drain(&mut site, "").await;
@@ -136,6 +137,7 @@ fn parse_pem_certificates(pem: &str) -> Vec<CertificateDer<'static>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn expired_certificates_are_reported_and_renewed_ones_accepted() {
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     let authority = TestAuthority::new();

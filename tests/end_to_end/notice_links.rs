@@ -66,6 +66,7 @@ fn text_between<'a>(text: &'a str, before: &str, after: &str) -> &'a str {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn every_channel_links_to_the_case_and_everybody_reads_the_same_pause() {
     let relay = LabEnvironment::start("smtp-lab", &["--tls", "none"]);
     let (webhooks, posted) = start_fake_service(|_| (200, None, "ok".to_owned())).await;

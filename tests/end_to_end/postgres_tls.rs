@@ -13,6 +13,7 @@ async fn try_connect(settings: &PostgresOptions) -> Result<(), String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_database_that_wants_certificates_gets_them() {
     let lab = tokio::task::spawn_blocking(|| LabEnvironment::start("postgres-lab", &["--fast", "--tls"])).await;
     let lab = lab.expect("PostgreSQL is up");

@@ -17,6 +17,7 @@ fn cluster_with_ha_guests() -> SimCluster {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn check_and_doctor_say_which_nodes_need_no_helper() {
     let site = TestSite::new(cluster_with_ha_guests(), 1.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
@@ -41,6 +42,7 @@ async fn check_and_doctor_say_which_nodes_need_no_helper() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn an_expiring_token_is_shown_by_status_doctor_and_a_metric() {
     let mut world = cluster_with_ha_guests();
     let expires_at = world.secs_from_now(3 * 86_400);
@@ -65,7 +67,7 @@ async fn an_expiring_token_is_shown_by_status_doctor_and_a_metric() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_node_with_ha_guests_is_drained_and_returned_without_the_helper() {
+async fn long_a_node_with_ha_guests_is_drained_and_returned_without_the_helper() {
     let mut site = TestSite::new(cluster_with_ha_guests(), 5.0).await;
     site.world.lock().expect("unhurt").nodes.values_mut().for_each(|node| node.version = "9.3.0".to_owned());
     site.write_file("policies/manual.yaml", MANUAL_POLICY);

@@ -13,6 +13,7 @@ use tokio::process::Command;
 use crate::end_to_end::site::{EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
     let mut site = TestSite::new(test_cluster(), 1.0).await;
     let recovery = "recovery: {rates: [{from: pbs, rate: 100MiB}]}\n\
@@ -46,6 +47,7 @@ async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_backup_is_chosen_before_the_outage_is_reported() {
     let mut site = TestSite::new(test_cluster(), 1.0).await;
     site.write_config(&format!("mode: act\nceph: {{setup: none}}\n{QUICK_CONFIG}"));

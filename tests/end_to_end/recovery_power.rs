@@ -27,7 +27,7 @@ async fn wait_for_output(site: &TestSite, command: &str, text: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn an_operator_switches_a_failed_node_off_and_on() {
+async fn long_an_operator_switches_a_failed_node_off_and_on() {
     let server = RedfishServer::start(ServedVendor::Supermicro).await;
     server.lock_state().offer_reset("/redfish/v1/Systems/1", &["On", "ForceOff"]);
     let mut site =

@@ -7,6 +7,7 @@ use crate::end_to_end::helper_labs::HelperLabs;
 use crate::end_to_end::site::{TestSite, small_cluster};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn doctor_says_for_each_node_whether_the_restore_script_answers() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let helpers = HelperLabs::start(&site, &["pve1", "pve2"], None);

@@ -31,6 +31,7 @@ fn parse_json_output(output: &CliOutput) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn each_privilege_that_the_token_lacks_is_named_and_only_needed_ones_stop_a_drain() {
     let site = open_test_site().await;
     site.write_config("mode: act\nceph: {setup: none}\n");
@@ -70,6 +71,7 @@ fn find_nested<'a>(value: &'a Value, key: &str) -> Option<&'a Value> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_missing_outdated_or_inaccessible_helper_is_reported_with_its_member() {
     let site = open_test_site().await;
     let helpers = HelperLabs::start(&site, &["pve1", "pve2", "pve3"], None);

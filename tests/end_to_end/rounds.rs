@@ -35,18 +35,19 @@ enum OperatorInterface {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "ten minutes: tests/run long_end_to_end"]
-async fn a_round_from_the_command_line() {
+async fn long_a_round_from_the_command_line() {
     run_round(OperatorInterface::CommandLine).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "ten minutes: tests/run long_end_to_end"]
-async fn a_round_from_the_pages() {
+async fn long_a_round_from_the_pages() {
     run_round(OperatorInterface::Browser).await;
 }
 
 /// The short form for the ordinary run: one node is drained, upgraded and rebooted, and its guest returns.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_round_over_one_node_upgrades_and_reboots_it_once() {
     let mut site = TestSite::new(six_node_cluster(), 1.0).await;
     let _helpers = set_up_round(&site).await;
@@ -66,7 +67,7 @@ async fn a_round_over_one_node_upgrades_and_reboots_it_once() {
 /// Doctor notices the missing check. With it, a package that only a refresh shows is installed beside the guest.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "a minute: tests/run long_end_to_end"]
-async fn a_round_refreshes_checks_and_updates_in_place() {
+async fn long_a_round_refreshes_checks_and_updates_in_place() {
     let mut world = SimCluster::builder(6).starting_at(Time::now()).with_guest(102, "pve2", |_| {}).build();
     for node in world.nodes.values_mut() {
         node.system.repositories.publish_package("tzdata", "2027a-1");
@@ -103,7 +104,7 @@ async fn a_round_refreshes_checks_and_updates_in_place() {
 /// Both clusters use the same sshds, so `staging` reports the packages of the simulated `production`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs six sshds: tests/run long_end_to_end"]
-async fn a_cluster_of_a_fleet_sees_the_patch_state_of_the_one_that_it_waits_for() {
+async fn long_a_cluster_of_a_fleet_sees_the_patch_state_of_the_one_that_it_waits_for() {
     let mut site = TestSite::new(six_node_cluster(), 1.0).await;
     let staging = TestSite::new(six_node_cluster(), 1.0).await;
     let helpers = set_up_round(&site).await;

@@ -129,6 +129,7 @@ async fn start_ticket_hook() -> (String, Arc<AtomicUsize>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.tickets"]
 async fn a_real_request_tracker_holds_the_contract() {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let (url, wakes) = start_ticket_hook().await;

@@ -45,6 +45,7 @@ fn checks_by_name(said: &CliOutput) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_cli_drains_a_node_and_explains_a_refusal() {
     let site = start_site().await;
 
@@ -85,6 +86,7 @@ async fn drain_and_return(site: &TestSite, case: u64, words: &[&str]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn an_unobservable_cluster_is_refused_promptly() {
     let site = start_site().await;
     let said = site.run_cli("bob", &["check", "pve1"]).await;
@@ -122,6 +124,7 @@ async fn assert_check_is_unknown(site: &TestSite, check: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_webhook_survives_wrong_tokens_huge_bodies_and_alert_storms() {
     let site = start_site().await;
     let http = reqwest::Client::new();

@@ -40,6 +40,7 @@ async fn obtain_code(lab: &LabEnvironment, client: &OidcSignIn, user: &str) -> (
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_real_provider_gives_roles_and_takes_them_away() {
     let redirect_url = format!("https://pitlane.example.org{OIDC_CALLBACK_PATH}");
     let lab = LabEnvironment::start("oidc-lab", &["--redirect", &redirect_url]);
@@ -75,6 +76,7 @@ async fn a_real_provider_gives_roles_and_takes_them_away() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_service_starts_while_the_provider_is_down_and_a_reload_changes_the_providers() {
     let mut site = TestSite::new(small_cluster(1), 1.0).await;
     site.write_file("client-secret", "secret\n");
@@ -100,7 +102,7 @@ async fn the_service_starts_while_the_provider_is_down_and_a_reload_changes_the_
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_link_in_a_mail_leads_through_each_kind_of_sign_in_to_the_approval() {
+async fn long_a_link_in_a_mail_leads_through_each_kind_of_sign_in_to_the_approval() {
     let mut site = TestSite::new(small_cluster(1), 20.0).await;
     let relay = LabEnvironment::start("smtp-lab", &["--tls", "none"]);
     let provider = LabEnvironment::start("oidc-lab", &["--redirect", &format!("{}{OIDC_CALLBACK_PATH}", site.url)]);

@@ -97,6 +97,7 @@ fn outcome_kind(sent: &Result<(), PortError>) -> &'static str {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_deferred_recipient_is_retried_and_the_others_get_it_once() {
     let lab = start_plain_relay();
     let channel = new_mail_channel(&lab, &["ann", "later", "gone", "bob"]);
@@ -113,6 +114,7 @@ async fn a_deferred_recipient_is_retried_and_the_others_get_it_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn an_unknown_mailbox_blocks_no_other_and_a_test_notice_reports_it() {
     let lab = start_plain_relay();
     let some = new_mail_channel(&lab, &["ann", "gone", "bob"]);
@@ -126,6 +128,7 @@ async fn an_unknown_mailbox_blocks_no_other_and_a_test_notice_reports_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_letter_that_may_have_arrived_is_sent_again_as_the_same_letter() {
     let lab = start_plain_relay();
     let first = new_mail_channel(&lab, &["ann", "cut"]).send_notice(&sample_notice()).await;
@@ -146,6 +149,7 @@ async fn a_letter_that_may_have_arrived_is_sent_again_as_the_same_letter() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_refused_greeting_or_sender_is_no_bounce() {
     let lab = LabEnvironment::start("smtp-lab", &["--tls", "none", "--helo", "out.lab.example"]);
     let letter = LetterMessage {
@@ -184,6 +188,7 @@ async fn a_refused_greeting_or_sender_is_no_bounce() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_long_title_is_cut_in_the_subject_and_whole_in_the_text() {
     let lab = start_plain_relay();
     let title = format!("pve2: guest 101 did not move: {}end", "migration aborted ".repeat(7));
@@ -200,6 +205,7 @@ async fn a_long_title_is_cut_in_the_subject_and_whole_in_the_text() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_hanging_server_times_out() {
     let lab = start_plain_relay();
     let hasty = SmtpConfig { limit: Some(Duration::from_millis(800)), ..mail_config(&lab, MailTls::None, &["slow"]) };
@@ -211,6 +217,7 @@ async fn a_hanging_server_times_out() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn passwords_travel_encrypted_or_not_at_all() {
     for (way, tls) in [("starttls", MailTls::Starttls), ("tls", MailTls::Tls)] {
         let lab = LabEnvironment::start("smtp-lab", &["--tls", way, "--password", "s3cret"]);
@@ -234,6 +241,7 @@ async fn passwords_travel_encrypted_or_not_at_all() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn nothing_is_sent_to_a_server_without_starttls() {
     let lab = start_plain_relay();
     let sent = MailChannel::new(mail_config(&lab, MailTls::Starttls, &["ann"]), "lab").expect("is made");
@@ -250,6 +258,7 @@ fn new_mailed_tickets(lab: &LabEnvironment, state: &Path, to: &[&str]) -> (MailT
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_mailed_work_order_is_one_thread_and_is_kept_on_the_board() {
     let lab = start_plain_relay();
     let dir = tempfile::tempdir().expect("a directory");
@@ -298,6 +307,7 @@ async fn a_mailed_work_order_is_one_thread_and_is_kept_on_the_board() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_mail_server_that_is_down_leaves_the_work_order_on_the_board() {
     let lab = start_plain_relay();
     let dir = tempfile::tempdir().expect("a directory");

@@ -9,6 +9,7 @@ use super::site::{TestSite, small_cluster};
 const ATTEMPTS: usize = 40;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_service_that_has_just_become_ready_can_be_stopped() {
     let mut site = TestSite::new(small_cluster(1), 1.0).await;
     site.write_config("mode: observe\nceph: {setup: none}\n");

@@ -88,7 +88,7 @@ impl MockServices {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn unreachable_services_delay_no_drain_and_the_ticket_is_created_once() {
+async fn long_unreachable_services_delay_no_drain_and_the_ticket_is_created_once() {
     let mocks = MockServices::start().await;
     let alarms = FaultProxy::in_front_of(mocks.address).await;
     let tickets = FaultProxy::in_front_of(mocks.address).await;

@@ -25,8 +25,11 @@ fn embedded_files_are_listed_written_and_valid() {
     }
     let helper = fs::metadata(dir.path().join("etc/pitlane-hand")).expect("written");
     assert_eq!(helper.permissions().mode() & 0o700, 0o700);
-    let restore = std::process::Command::new(dir.path().join("etc/pitlane-restore")).output().expect("it runs");
-    assert_eq!(restore.status.code(), Some(2), "with all its modules it prints its usage: {restore:?}");
+    let modules = concat!(env!("CARGO_MANIFEST_DIR"), "/src/adapters/helper/PitlaneRestore");
+    for module in fs::read_dir(modules).expect("there") {
+        let path = dir.path().join("etc/PitlaneRestore").join(module.expect("readable").file_name());
+        assert!(path.exists(), "{} is not written", path.display());
+    }
     let (code, out, err) = run_pitlane(dir.path(), &["policy", "test", "etc/policies"]);
     assert_eq!(code, 0, "{out}{err}");
     let schema = fs::read_to_string(dir.path().join("etc/schemas/pitlane.json")).expect("written");
@@ -93,4 +96,19 @@ fn a_name_from_the_list_prints_that_file_and_writes_nothing() {
         assert!(code == 2 && err.contains(problem), "{code} {err}");
     }
     assert_eq!(std::fs::read_dir(dir.path()).expect("readable").count(), 0);
+}
+
+mod real {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Perl: tests/run real_modules"]
+    fn the_written_restore_script_finds_its_modules() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let (code, out, err) = run_pitlane(dir.path(), &["files", "etc"]);
+        assert_eq!(code, 0, "{out}{err}");
+
+        let restore = std::process::Command::new(dir.path().join("etc/pitlane-restore")).output().expect("it runs");
+        assert_eq!(restore.status.code(), Some(2), "with all its modules it prints its usage: {restore:?}");
+    }
 }

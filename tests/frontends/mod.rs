@@ -46,7 +46,9 @@ pub const SSH_KEY: &str =
 
 /// A command that runs pitlane, for tests that interact with the running process.
 pub fn interactive_command() -> std::process::Command {
-    std::process::Command::new(assert_cmd::cargo::cargo_bin("pitlane"))
+    let mut command = std::process::Command::new(assert_cmd::cargo::cargo_bin("pitlane"));
+    command.env_remove("COLUMNS");
+    command
 }
 
 /// A command that runs pitlane in `dir`, without this machine's `PITLANE_*` settings and the token in the user's home.

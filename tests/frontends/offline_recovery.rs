@@ -100,6 +100,7 @@ mod real {
     use crate::frontends::released::restore_dump;
 
     #[tokio::test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     async fn the_plan_is_read_from_a_database_without_the_service() {
         let restored = restore_dump("recovery-begun.sql").await;
         let dir = tempfile::tempdir().expect("a directory");

@@ -129,6 +129,7 @@ mod real {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     async fn a_released_database_is_migrated() {
         let restored = restore_dump("handed-over.sql").await;
         let (store, _lease) = open_store_as_leader(&restored.fleet, &"lab".into(), Arc::new(RealClock)).await;

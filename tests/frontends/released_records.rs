@@ -317,6 +317,7 @@ mod real {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     async fn the_records_of_a_database_load_without_loss() {
         let all = unpack_released_states();
         let mut lost = Vec::new();
@@ -332,6 +333,7 @@ mod real {
     }
 
     #[tokio::test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     async fn the_listed_records_of_a_database_load_without_loss() {
         let all = unpack_released_states();
         // Keeps the server running from one dump to the next.

@@ -17,27 +17,32 @@ mod real {
     }
 
     #[test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     fn the_monitor_and_a_scheduled_update_go_on() {
         check_service_on("monitor-and-schedule");
     }
 
     #[test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     fn restore_tests_and_an_approved_recovery_go_on() {
         check_service_on("restore-tests-and-recovery");
     }
 
     #[test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     fn sessions_and_a_conversation_go_on() {
         check_service_on("sessions-and-conversation");
     }
 
     #[test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     fn a_drain_with_a_saved_description_goes_on() {
         // This state has no dump.
         check_service_with_store("drain-with-description", "sqlite");
     }
 
     #[test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     fn a_recovery_from_a_chosen_backup_goes_on() {
         check_service_on("chosen-backup");
     }

@@ -69,6 +69,7 @@ mod real {
     }
 
     #[test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     fn a_person_signs_in_and_works_through_an_nginx_that_strips_the_prefix_or_passes_it_on() {
         let location = MANUAL.split("```conf\n").nth(1).and_then(|rest| rest.split("```").next()).expect("the lines");
         assert!(location.contains("http://127.0.0.1:9690;"), "{location}");

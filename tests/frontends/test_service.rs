@@ -178,8 +178,9 @@ impl TestService {
     }
 
     pub fn send_signal(&self, name: &str) {
-        let pid = self.child.id().to_string();
-        let killed = Command::new("kill").args([&format!("-{name}"), &pid]).status().expect("kill is there");
+        // The shell has `kill` built in. The program of that name is in procps, which a minimal system lacks.
+        let kill = format!("kill -{name} {}", self.child.id());
+        let killed = Command::new("sh").args(["-c", &kill]).status().expect("sh is there");
         assert!(killed.success());
     }
 

@@ -25,7 +25,7 @@ PAGES = TOP / "tests/end_to_end/pages"
 SUITE = "bookworm"
 # What the package needs and recommends, and curl for the simulated Ceph's client.
 INCLUDED = "adduser,procps,openssh-client,curl"
-SERVING_TEST = "end_to_end::pages::served::the_cluster_stays_safe_until_the_input_ends"
+SERVING_TEST = "end_to_end::pages::served::long_the_cluster_stays_safe_until_the_input_ends"
 SCENARIOS = ("without-service", "service-in-the-middle")
 # The shipped policy soaks for ten minutes.
 OUTPUT_SECONDS = 25 * 60

@@ -19,7 +19,8 @@ STAGES = [
     ("units", ["pitlane-model", "pitlane-decide"], []),
     ("stories", ["stories"], []),
     ("other simulations", ["all"], ["stories::", "--skip", "stories::crash::"]),
-    ("front ends and loop", ["pitlane-cli", "pitlane-web", "pitlane-reconcile", "pitlane-config", "pitlane-sim", "pitlane"], []),
+    ("front ends and loop", ["pitlane-cli", "pitlane-web", "pitlane-reconcile", "pitlane-config", "pitlane-sim", "pitlane"],
+     ["--include-ignored"]),
     ("crashes", ["all"], ["stories::crash::"]),
 ]
 STORIES = 2

@@ -71,6 +71,7 @@ mod real {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     async fn a_whole_key_that_cannot_be_read_is_not_replaced() {
         let directory = tempfile::tempdir().expect("a directory");
         let path = directory.path().join("work");
@@ -82,6 +83,7 @@ mod real {
     }
 
     #[test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     fn a_node_that_is_down_keeps_its_host_key_and_a_reinstalled_one_gets_its_new_key() {
         let earlier = "192.0.2.11 ssh-ed25519 OLD\n\n192.0.2.12 ssh-ed25519 DOWN\n";
         let merged = merge_known_hosts(earlier, "192.0.2.11 ssh-ed25519 NEW\n");

@@ -14,6 +14,7 @@ fn run_amtool(args: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn a_drain_notifies_nobody_and_an_alarm_reaches_people_and_pitlane() {
     run_amtool(&["check-config", "alertmanager.yaml"]);
     for (labels, receivers) in [

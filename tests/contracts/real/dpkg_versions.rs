@@ -23,6 +23,7 @@ fn assert_dpkg_agrees<'a>(claims: impl Iterator<Item = (&'a str, Ordering, &'a s
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn real_versions_are_ordered_as_dpkg_orders_them() {
     let table = [
         ("6.8.12-9-pve", Less, "6.14.8-2-pve"),
@@ -60,6 +61,7 @@ fn generate_version(rng: &mut SeededRng) -> String {
 
 /// dpkg is asked only about neighbours in the sorted list. Its order is transitive, so that settles every pair.
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn generated_versions_are_ordered_as_dpkg_orders_them() {
     let mut rng = SeededRng::new(1);
     let mut versions: Vec<String> = (0..300).map(|_| generate_version(&mut rng)).collect();

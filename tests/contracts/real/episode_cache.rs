@@ -116,6 +116,7 @@ async fn check_on_both_databases(check: impl AsyncFn(&CacheFixture)) {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn only_the_rows_that_changed_are_read() {
     check_on_both_databases(async |lab| {
         lab.receive_alerts((0..300).map(|alert| alert_episode(alert, 0, None))).await;
@@ -138,6 +139,7 @@ async fn only_the_rows_that_changed_are_read() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_failed_write_leaves_nothing_in_the_cache() {
     check_on_both_databases(async |lab| {
         lab.receive_alerts((0..50).map(|alert| alert_episode(alert, 0, None))).await;
@@ -153,6 +155,7 @@ async fn a_failed_write_leaves_nothing_in_the_cache() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn episodes_that_ended_too_long_ago_are_left_out_without_being_read_again() {
     check_on_both_databases(async |lab| {
         lab.receive_alerts([alert_episode(1, 0, Some(100)), alert_episode(2, 0, Some(200))]).await;
@@ -166,6 +169,7 @@ async fn episodes_that_ended_too_long_ago_are_left_out_without_being_read_again(
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn the_cache_equals_a_full_read_after_any_sequence_of_writes() {
     for seed in 0..3 {
         check_on_both_databases(async |lab| {
@@ -208,6 +212,7 @@ async fn the_cache_equals_a_full_read_after_any_sequence_of_writes() {
 
 /// Each delivery ends an episode and starts the next one, so a read that saw half of it would find none or two firing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_concurrent_write_is_seen_whole_or_not_at_all() {
     const DELIVERIES: u64 = 100;
     check_on_both_databases(async |lab| {
@@ -234,6 +239,7 @@ async fn a_concurrent_write_is_seen_whole_or_not_at_all() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_log_that_cannot_be_followed_causes_a_full_read() {
     let database = shared_database();
     let (client, connection) = tokio_postgres::connect(database.url(), tokio_postgres::NoTls).await.expect("connects");

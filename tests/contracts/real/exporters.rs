@@ -107,6 +107,7 @@ impl ExporterRow {
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn each_exporter_raises_an_alert_that_names_the_part_and_then_tells_whether_it_is_good() {
     let samples = include_str!("../../data/exporters.md");
     let rows: Vec<ExporterRow> = samples.lines().filter_map(ExporterRow::parse).collect();

@@ -18,6 +18,7 @@ const POD_DIR_VAR: &str = "PITLANE_TEST_POD";
 
 /// The pod listens on all addresses, so it runs in a network namespace that ends with the test.
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn the_rendered_pod_becomes_ready() {
     if let Some(dir) = std::env::var_os(POD_DIR_VAR) {
         run_program("ip", &["link", "set", "lo", "up"]);
@@ -31,7 +32,7 @@ fn the_rendered_pod_becomes_ready() {
     let mut inside = Command::new("unshare");
     inside.args(["--mount", "--propagation", "private", "--net", "--pid", "--fork", "--kill-child"]);
     inside.arg("--mount-proc").arg(program).arg("--nocapture");
-    inside.args(["--exact", &current_test_name()]);
+    inside.args(["--exact", &current_test_name(), "--include-ignored"]);
     let out = inside.env(POD_DIR_VAR, dir.path()).output().expect("unshare");
     assert_child_passed(&out);
 }

@@ -25,6 +25,7 @@ fn settings_with_url(url: String) -> PostgresOptions {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn the_first_message_asks_for_keepalives_and_keeps_the_options_of_the_url() {
     let server = TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
     let address = server.local_addr().expect("it is bound");
@@ -46,6 +47,7 @@ async fn the_first_message_asks_for_keepalives_and_keeps_the_options_of_the_url(
 
 /// PgBouncer refuses startup options that it does not know.
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_lease_is_taken_through_pgbouncer() {
     let database = shared_database();
     let server: tokio_postgres::Config = database.url().parse().expect("the lab's URL");

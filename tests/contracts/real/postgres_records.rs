@@ -12,6 +12,7 @@ fn write_of(doc: String) -> RecordWrite {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn exactly_one_of_several_instances_creates_or_replaces_a_record() {
     let database = shared_database();
     let cluster = unique_cluster_name();

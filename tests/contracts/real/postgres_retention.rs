@@ -14,6 +14,7 @@ use super::postgres_store::{FixedStoreClock, decision_with_remarks, fixed_clock}
 use pitlane_stories::postgres::{LONG_LEASE, open_store_as_leader, shared_database, unique_cluster_name};
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn old_entries_are_pruned_if_configured_and_the_hash_chain_stays_valid() {
     let database = shared_database();
     let cluster = unique_cluster_name();

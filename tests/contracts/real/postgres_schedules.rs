@@ -54,6 +54,7 @@ async fn start_leader(database: &TestDatabase, cluster: &ClusterName, story: &St
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn each_date_starts_one_round_whichever_instance_leads() {
     let database = shared_database();
     let cluster = unique_cluster_name();

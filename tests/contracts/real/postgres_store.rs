@@ -95,6 +95,7 @@ async fn wait_for_lease(fleet: &PostgresFleet, cluster: &ClusterName) -> (Arc<dy
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn clusters_do_not_see_each_other() {
     let database = shared_database();
     let fleet = database.connect_instance(LONG_LEASE).await;
@@ -119,6 +120,7 @@ async fn clusters_do_not_see_each_other() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn two_instances_ingest_the_same_deliveries_concurrently() {
     let database = shared_database();
     let cluster = unique_cluster_name();
@@ -152,6 +154,7 @@ async fn two_instances_ingest_the_same_deliveries_concurrently() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn the_loop_is_woken_for_what_is_new_and_for_nothing_else() {
     let database = shared_database();
     let cluster = unique_cluster_name();
@@ -182,6 +185,7 @@ async fn the_loop_is_woken_for_what_is_new_and_for_nothing_else() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn concurrent_claims_are_granted_up_to_the_number_of_budget_slots() {
     let database = shared_database();
     let budget = unique_cluster_name().0;
@@ -250,6 +254,7 @@ async fn create_own_database(server: &TestDatabase) -> PostgresOptions {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn concurrent_starts_create_the_schema_once_and_respect_a_newer_one() {
     let up = shared_database();
     let settings = create_own_database(&up).await;
@@ -282,6 +287,7 @@ async fn concurrent_starts_create_the_schema_once_and_respect_a_newer_one() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn released_versions_are_refused_only_once_this_one_leads() {
     let database = shared_database();
     let settings = create_own_database(&database).await;
@@ -303,6 +309,7 @@ async fn released_versions_are_refused_only_once_this_one_leads() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn dropped_connections_are_reopened_and_commits_stay_atomic() {
     let database = shared_database();
     let cluster = unique_cluster_name();
@@ -348,6 +355,7 @@ async fn dropped_connections_are_reopened_and_commits_stay_atomic() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_row_that_somebody_changed_is_refused_and_named() {
     let database = shared_database();
     let fleet = database.connect_instance(LONG_LEASE).await;
@@ -400,6 +408,7 @@ async fn a_row_that_somebody_changed_is_refused_and_named() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn an_import_does_not_overwrite_an_existing_cluster() {
     let database = shared_database();
     let cluster = unique_cluster_name();

@@ -19,6 +19,7 @@ pub(super) fn run_promtool(dir: &Path, args: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn the_rules_that_operators_copy_are_right_and_do_what_they_say() {
     for name in ["hardware", "maintenance", "pitlane"] {
         run_promtool(&prometheus_assets_dir(), &["check", "rules", &format!("{name}.rules.yaml")]);
@@ -39,6 +40,7 @@ fn assert_queries_parse(queries: &[String]) {
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn prometheus_understands_every_shipped_sensor() {
     let mut mistakes = Mistakes::default();
     let policies = policy::load_policies(None, &mut mistakes);
@@ -50,6 +52,7 @@ fn prometheus_understands_every_shipped_sensor() {
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn prometheus_accepts_the_job_that_reads_our_metrics() {
     let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/integrations/alertmanager.md"))
         .expect("it is there");
@@ -60,6 +63,7 @@ fn prometheus_accepts_the_job_that_reads_our_metrics() {
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn prometheus_understands_every_query_of_the_dashboard() {
     let text = std::fs::read_to_string(prometheus_assets_dir().join("../grafana/pitlane.json")).expect("it is there");
     let dashboard: Value = serde_json::from_str(&text).expect("JSON");
@@ -74,6 +78,7 @@ fn prometheus_understands_every_query_of_the_dashboard() {
 /// When a network card drops off its bus, its series end and its bond loses a member, but the kernel still reports the
 /// bond as complete.
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn no_query_by_name_reports_a_vanished_network_card_as_good() {
     let mut mistakes = Mistakes::default();
     let policies = policy::load_policies(None, &mut mistakes);
@@ -120,6 +125,7 @@ fn no_query_by_name_reports_a_vanished_network_card_as_good() {
 
 /// Neither an unavailable reading nor stale output of a stopped script may report a part as good or bad.
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn what_was_not_read_is_neither_good_nor_bad() {
     let mut mistakes = Mistakes::default();
     let policies = policy::load_policies(None, &mut mistakes);
@@ -160,6 +166,7 @@ fn what_was_not_read_is_neither_good_nor_bad() {
 
 /// When the technician reports the work as done, the old module's errors are less than an hour old.
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn memory_reads_good_once_a_reboot_has_reset_the_count_of_corrected_errors() {
     let policies = policy::load_policies(None, &mut Mistakes::default());
     let memory = policies.iter().find(|policy| policy.name.as_str() == "ecc-correctable").expect("it is shipped");
@@ -183,6 +190,7 @@ fn memory_reads_good_once_a_reboot_has_reset_the_count_of_corrected_errors() {
 
 /// Without a rule, no alert would ever be raised for a policy's class.
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn every_shipped_class_has_its_rule() {
     let text =
         std::fs::read_to_string(prometheus_assets_dir().join("hardware.rules.yaml")).expect("the rules are there");

@@ -156,6 +156,7 @@ fn guarded_recovery_job() -> RestoreJob {
 
 /// `PITLANE_BLESS=1` rewrites the tables.
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn the_scripts_rules_are_those_of_the_printed_commands() {
     let mut lines = vec!["our %GUARDS_OF_STEP = (".to_owned()];
     for step in every_recovery_step().iter().chain(&every_test_step()).filter(|step| !step.guards().is_empty()) {
@@ -180,6 +181,7 @@ fn the_scripts_rules_are_those_of_the_printed_commands() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn only_a_script_that_knows_guard_settings_gets_them() {
     for (answer, is_sent) in [("exit 2", false), (r#"echo '{"guards":true}'"#, true)] {
         let dir = tempfile::tempdir().expect("a directory");
@@ -191,6 +193,7 @@ async fn only_a_script_that_knows_guard_settings_gets_them() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn the_script_accepts_every_step_and_its_report_is_understood() {
     let dir = tempfile::tempdir().expect("a directory");
     let script = adapter_with_real_script(dir.path());
@@ -217,6 +220,7 @@ async fn the_script_accepts_every_step_and_its_report_is_understood() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn mixed_up_addresses_are_noticed() {
     let dir = tempfile::tempdir().expect("a directory");
     let script = adapter_with_real_script(dir.path());
@@ -229,6 +233,7 @@ async fn mixed_up_addresses_are_noticed() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_missing_script_or_node_is_a_matter_of_configuration() {
     for (ssh, node, words) in [
         ("exit 127", "pve1", "pitlane-restore is not installed on pve1"),

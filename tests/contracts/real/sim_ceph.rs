@@ -39,6 +39,7 @@ fn seen_as_json<T: serde::Serialize>(seen: &Seen<T>) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn the_client_and_the_in_memory_port_see_the_same_ceph() {
     let lab = ApiLab::start_paused(recorded_cluster()).await;
     let folder = tempfile::tempdir().expect("a directory");

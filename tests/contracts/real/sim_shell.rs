@@ -53,6 +53,7 @@ impl MemberShell {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn simulated_commands_print_what_the_real_ones_do() {
     let lab = ApiLab::start_paused(recorded_cluster()).await;
     let member = MemberShell::new(&lab, "pve2");
@@ -95,6 +96,7 @@ async fn simulated_commands_print_what_the_real_ones_do() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_command_without_a_simulated_cluster_reports_an_error() {
     let root = tempfile::tempdir().expect("a directory");
     let output = run_script(&repo_path(BIN).join("ceph"), &["status"], root.path()).await;
@@ -103,6 +105,7 @@ async fn a_command_without_a_simulated_cluster_reports_an_error() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn the_helper_sets_and_clears_maintenance_and_noout() {
     let lab =
         ApiLab::start_with_options(recorded_cluster(), SimApiOptions { speed: 50.0, ..SimApiOptions::default() }).await;
@@ -149,6 +152,7 @@ async fn the_helper_sets_and_clears_maintenance_and_noout() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn the_control_api_requires_its_token() {
     let lab = ApiLab::start_paused(recorded_cluster()).await;
     let file = |path: &str| lab.client.get(format!("{}/etc/{path}", lab.api.control_url));

@@ -99,6 +99,7 @@ fn arbitrary_operations() -> impl Strategy<Value = Vec<StoreOperation>> {
 /// Each generated case gets its own file and cluster name. The PostgreSQL database and instance are shared, so they are
 /// set up only once.
 #[test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 fn sqlite_and_postgres_return_and_store_the_same() {
     let database = shared_database();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("starts");
@@ -314,6 +315,7 @@ fn sample_measurement(task: u16, end: u8) -> MeasuredMigration {
 
 /// The store keeps one measurement per task, and only the newest `MEASURED_MAX` of them.
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn measurements_are_stored_once_and_the_oldest_are_dropped() {
     let dir = tempfile::tempdir().expect("a directory");
     let disk = store::open_store(dir.path(), Arc::new(FixedClock)).expect("opens");
@@ -356,6 +358,7 @@ fn sample_episode(alert: u8, start: u8, end: Option<u8>) -> AlertEpisode {
 
 /// Checks on both stores how an episode changes when the polled alert list includes or omits it.
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn the_polled_alert_list_overrides_webhooks() {
     let dir = tempfile::tempdir().expect("a directory");
     let disk = store::open_store(dir.path(), Arc::new(FixedClock)).expect("opens");
@@ -392,6 +395,7 @@ async fn the_polled_alert_list_overrides_webhooks() {
 /// Alertmanager never reports the end of a firing if the alert fires again before the next delivery. If two Prometheus
 /// servers give one alert two start times, it reports the end of only one.
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn one_label_set_has_one_alert_at_a_time() {
     let dir = tempfile::tempdir().expect("a directory");
     let disk = store::open_store(dir.path(), Arc::new(FixedClock)).expect("opens");

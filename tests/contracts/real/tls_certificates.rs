@@ -97,6 +97,7 @@ pub fn certificate_fingerprint(made: &TestCertificate) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_self_signed_certificate_is_trusted_if_configured() {
     for (what, made, refused) in [
         ("as most people make it", generate_certificate(&["-subj", "/CN=localhost"]), None),
@@ -130,6 +131,7 @@ async fn a_self_signed_certificate_is_trusted_if_configured() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn configuring_one_certificate_does_not_trust_another() {
     let named = generate_certificate(&["-subj", "/CN=localhost"]);
     let other = generate_certificate(&["-subj", "/CN=localhost"]);
@@ -139,6 +141,7 @@ async fn configuring_one_certificate_does_not_trust_another() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn errors_explain_a_missing_client_certificate_or_a_plain_http_port() {
     let server = generate_certificate(&["-subj", "/CN=localhost"]);
     let ours = generate_certificate(&["-subj", "/CN=pitlane", "-addext", "basicConstraints=critical,CA:FALSE"]);

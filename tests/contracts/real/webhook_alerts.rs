@@ -23,6 +23,7 @@ fn bad_report(id: &str, severity: ReportedSeverity) -> WebhookReport {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn concurrent_retries_at_two_instances_are_one_firing_whose_severity_rises() {
     let database = shared_database();
     let cluster = unique_cluster_name();
@@ -46,6 +47,7 @@ async fn concurrent_retries_at_two_instances_are_one_firing_whose_severity_rises
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn pruning_keeps_an_alert_that_was_never_repeated_and_forgets_a_resolved_one() {
     let dir = tempfile::tempdir().expect("a directory");
     let store = pitlane::adapters::store::open_store(dir.path(), fixed_clock()).expect("opens");

@@ -31,7 +31,7 @@ fn polling_config(_: &TestSite, lab: &LabEnvironment) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_lost_resolved_webhook_is_replaced_by_polling_all_members() {
+async fn long_a_lost_resolved_webhook_is_replaced_by_polling_all_members() {
     let chain = AlarmChain::start(test_cluster(), &["--pair"], polling_config).await;
     chain.run_lab_command("fan", &["pve1", "3", "0"]);
     let case = chain.wait_for_case("pve1").await;

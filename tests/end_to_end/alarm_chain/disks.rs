@@ -22,7 +22,7 @@ fn test_cluster() -> SimCluster {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn an_osds_disk_is_changed_in_place_and_a_mirror_waits_for_a_person() {
+async fn long_an_osds_disk_is_changed_in_place_and_a_mirror_waits_for_a_person() {
     // Query Ceph through pve3, which is not the node whose OSD disk is replaced.
     let chain = AlarmChain::start(test_cluster(), &[], |site, _| set_up_simulated_ceph(site, "pve3")).await;
     let osd = osd_on_disk(&chain, "pve2", "/dev/sdb");

@@ -46,6 +46,7 @@ fn test_cluster() -> SimCluster {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn every_alarm_class_maps_to_its_policy_node_and_part() {
     let nodes = &["--nodes", "pve1", "pve2", "pve3", "pve4"];
     let chain =

@@ -22,7 +22,7 @@ fn test_cluster() -> SimCluster {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_hot_room_calls_a_person_and_drains_nobody() {
+async fn long_a_hot_room_calls_a_person_and_drains_nobody() {
     let pager = MockPager::start().await;
     let channel = format!(
         "ceph: {{setup: none}}\nnotify: {{channels: {{oncall: {{webhook: \"{}\"}}}}, page: [oncall]}}\n",

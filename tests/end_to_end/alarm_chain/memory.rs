@@ -18,7 +18,7 @@ fn test_cluster() -> SimCluster {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn lost_data_drains_and_corrected_errors_count_by_their_rate() {
+async fn long_lost_data_drains_and_corrected_errors_count_by_their_rate() {
     let chain = AlarmChain::start(test_cluster(), &[], |_, _| "ceph: {setup: none}\n".to_owned()).await;
     // An occasional corrected error is normal. The rule does not fire, so the test can only let time pass.
     chain.run_lab_command("ecc", &["pve3", "ce", "--count", "2"]);

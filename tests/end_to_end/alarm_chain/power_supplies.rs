@@ -32,7 +32,7 @@ fn bmc_config(site: &TestSite, lab: &LabEnvironment) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_supply_that_was_pulled_out_is_not_repaired() {
+async fn long_a_supply_that_was_pulled_out_is_not_repaired() {
     let chain = AlarmChain::start(test_cluster(), &[], bmc_config).await;
     chain.run_lab_command("psu", &["pve1", "1", "failed"]);
     let case = chain.wait_for_case("pve1").await;

@@ -18,7 +18,7 @@ fn test_cluster() -> SimCluster {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_dead_prometheus_closes_nothing() {
+async fn long_a_dead_prometheus_closes_nothing() {
     let chain = AlarmChain::start(test_cluster(), &[], |_, _| "ceph: {setup: none}\n".to_owned()).await;
     chain.run_lab_command("fan", &["pve1", "2", "0"]);
     let one = chain.wait_for_case("pve1").await;

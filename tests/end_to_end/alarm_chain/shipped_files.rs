@@ -77,6 +77,7 @@ fn equals_names(names: &'static [&'static str]) -> impl Fn(&BTreeSet<String>) ->
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_node_that_is_off_for_maintenance_pages_nobody_and_a_second_one_does() {
     let mut site =
         TestSite::new(SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").build(), 5.0).await;

@@ -26,7 +26,7 @@ const SILENCED_ALERT: &str = "IpmiFanSpeedBad";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_silence_is_set_once_and_ended_before_the_soak() {
+async fn long_a_silence_is_set_once_and_ended_before_the_soak() {
     let mut chain = AlarmChain::start(test_cluster(), &["--pair"], silence_config).await;
     let both: Vec<String> = serde_json::from_str(&chain.lab_fact("alertmanagers")).expect("a list of URLs");
     post_silence(&both[0], colleague_silence()).await;

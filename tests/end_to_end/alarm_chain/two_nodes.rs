@@ -19,7 +19,7 @@ fn test_cluster() -> SimCluster {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn two_broken_nodes_are_repaired_one_after_the_other() {
+async fn long_two_broken_nodes_are_repaired_one_after_the_other() {
     let chain = AlarmChain::start(test_cluster(), &[], |_, _| "ceph: {setup: none}\n".to_owned()).await;
     chain.run_lab_command("fan", &["pve1", "3", "0"]);
     chain.run_lab_command("fan", &["pve3", "1", "0"]);

@@ -33,31 +33,37 @@ commands:
 "#;
 
 #[test]
+#[ignore = "needs root or other programs: tests/run cluster_suite"]
 fn drains_by_hand_and_the_undo_pass() {
     run_in_sandbox(expect_stories_to_pass(&["first-drain", "cancelled-drain", "undo"]));
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run cluster_suite"]
 fn the_fan_and_the_cut_off_node_pass() {
     run_in_sandbox(expect_stories_to_pass(&["flapping-fan", "cut-off-node"]));
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run cluster_suite"]
 fn the_drain_with_ha_rules_passes() {
     run_in_sandbox(expect_stories_to_pass(&["ha-rules"]));
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run cluster_suite"]
 fn broken_returns_pass() {
     run_in_sandbox(expect_stories_to_pass(&["missing-bridge", "dead-ha-daemon"]));
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run cluster_suite"]
 fn rolling_updates_pass() {
     run_in_sandbox(expect_stories_to_pass(&["rolling-update", "death-during-update"]));
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run cluster_suite"]
 fn the_report_tells_failed_from_not_run_and_has_no_password() {
     run_in_sandbox(async {
         let cluster =
@@ -75,6 +81,7 @@ fn the_report_tells_failed_from_not_run_and_has_no_password() {
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run cluster_suite"]
 fn ctrl_c_in_a_drain_leaves_nothing() {
     run_in_sandbox(async {
         let cluster = serve_empty_cluster(SITE).await;
@@ -92,6 +99,7 @@ fn ctrl_c_in_a_drain_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run cluster_suite"]
 fn a_foreign_guest_a_missing_confirmation_or_a_wrong_site_file_changes_nothing() {
     run_in_sandbox(async {
         let cluster = serve_empty_cluster(SITE).await;

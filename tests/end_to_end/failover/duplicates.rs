@@ -53,6 +53,7 @@ pub fn describe_history(world: &SimCluster) -> String {
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn a_repeated_action_is_detected() {
     let mut world = SimCluster::builder(1).with_vm(101, "pve1").build();
     let mut done = |kind, subject: &str| {

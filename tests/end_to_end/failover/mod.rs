@@ -41,11 +41,12 @@ const SETTLE_TIME: Duration = Duration::from_secs(3);
 
 #[test]
 #[ignore = "long: tests/run instances"]
-fn by_seed() {
+fn long_by_seed() {
     run_in_private_network(run_all_seeds());
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn a_machine_that_vanishes_leaves_no_session_in_the_database() {
     run_in_private_network(check_dead_sessions_are_closed());
 }

@@ -57,6 +57,7 @@ async fn assert_round_trip(bmc_verdicts: &[&str], describe_bmc: impl FnOnce(&Tes
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_capture_of_each_vendor_gives_the_live_verdict() {
     for vendor in ServedVendor::ALL {
         let server = RedfishServer::start(vendor).await;
@@ -66,6 +67,7 @@ async fn a_capture_of_each_vendor_gives_the_live_verdict() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_capture_over_ipmi_gives_the_live_verdict() {
     let lab = ipmi::start_ipmi_lab(&[]);
     run_lab_checked(&lab, "psu", &["2", "failed"]);
@@ -76,6 +78,7 @@ async fn a_capture_over_ipmi_gives_the_live_verdict() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_bad_file_is_refused_with_the_reason() {
     let site = site_with_failed_disk().await;
     for (text, reason) in [

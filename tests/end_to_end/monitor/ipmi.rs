@@ -41,13 +41,14 @@ pub(super) fn describe_bmc(site: &TestSite, lab: &LabEnvironment) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_fan_that_stops_between_two_polls_leads_to_drain_repair_and_return() {
+async fn long_a_fan_that_stops_between_two_polls_leads_to_drain_repair_and_return() {
     let lab = start_ipmi_lab(&[]);
     let set_fan = |is_running| set_fan_running(&lab, "FAN3", is_running);
     run_intermittent_fan_story(|site| describe_bmc(site, &lab), "FAN3", set_fan).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn stops_while_pitlane_is_down_are_counted() {
     let lab = start_ipmi_lab(&[]);
     let set_fan = |is_running| set_fan_running(&lab, "FAN3", is_running);
@@ -55,6 +56,7 @@ async fn stops_while_pitlane_is_down_are_counted() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn old_entries_an_empty_slot_and_a_cleared_log_raise_nothing() {
     let lab = start_ipmi_lab(&[]);
     // The two kinds of empty slot: one reads as nominal, the other as critical.
@@ -70,13 +72,14 @@ async fn old_entries_an_empty_slot_and_a_cleared_log_raise_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_few_kills_neither_double_nor_lose_a_stop() {
     stop_fans_during_kills(1, 2).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn many_kills_neither_double_nor_lose_a_stop() {
+async fn long_many_kills_neither_double_nor_lose_a_stop() {
     stop_fans_during_kills(2, 60).await;
 }
 

@@ -39,6 +39,7 @@ fn list_events(page: &LogPage) -> Vec<(&str, PartHealth)> {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_slow_fan_and_a_pulled_supply_are_seen_and_a_server_that_is_off_has_no_fan_fault() {
     let lab = start_ipmi_lab(&[]);
     let adapter = new_adapter(&lab);
@@ -57,6 +58,7 @@ async fn a_slow_fan_and_a_pulled_supply_are_seen_and_a_server_that_is_off_has_no
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_full_log_is_read_and_then_reported_until_it_is_cleared() {
     // Four entries say that the parts are present, and a stop takes six.
     let lab = start_ipmi_lab(&["--log-size", "10"]);

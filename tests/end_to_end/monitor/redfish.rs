@@ -26,7 +26,7 @@ async fn start_bmc_with_old_stops(vendor: ServedVendor) -> RedfishServer {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn a_fan_that_stops_between_two_polls_leads_to_drain_repair_and_return_with_each_vendor() {
+async fn long_a_fan_that_stops_between_two_polls_leads_to_drain_repair_and_return_with_each_vendor() {
     let run_story = async |vendor: ServedVendor| {
         let server = start_bmc_with_old_stops(vendor).await;
         let set_fan = |is_running| server.lock_state().set_fan_running(3, is_running);
@@ -39,6 +39,7 @@ async fn a_fan_that_stops_between_two_polls_leads_to_drain_repair_and_return_wit
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn stops_that_hpe_counts_in_an_old_entry_while_pitlane_is_down_are_counted() {
     let server = start_bmc_with_old_stops(ServedVendor::Hpe).await;
     let set_fan = |is_running| server.lock_state().set_fan_running(3, is_running);
@@ -46,6 +47,7 @@ async fn stops_that_hpe_counts_in_an_old_entry_while_pitlane_is_down_are_counted
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_session_outlasts_a_reload_and_ends_with_the_service() {
     let server = RedfishServer::start(ServedVendor::Dell).await;
     let monitored = MonitoredSite::start(Duration::from_secs(1), |site| describe_bmc(site, &server)).await;

@@ -105,8 +105,8 @@ async fn repeat_downtime_notices(site: &TestSite, lab: &LabEnvironment) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs Zabbix; the stage monitoring_systems runs it"]
-async fn zabbix_raises_and_ends_an_alert_and_gets_its_maintenance_period() {
+#[ignore = "needs Zabbix: tests/run monitoring_systems"]
+async fn long_zabbix_raises_and_ends_an_alert_and_gets_its_maintenance_period() {
     let mut site = prepare_site("").await;
     let database = LabEnvironment::start("postgres-lab", &["--fast"]);
     let zabbix = start_lab("zabbix-lab", &site, &["--postgres", &database.get_fact("port")]);
@@ -119,8 +119,8 @@ async fn zabbix_raises_and_ends_an_alert_and_gets_its_maintenance_period() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs Icinga; the stage monitoring_systems runs it"]
-async fn icingas_downtime_ends_when_the_case_is_aborted_after_the_hand_over() {
+#[ignore = "needs Icinga: tests/run monitoring_systems"]
+async fn long_icingas_downtime_ends_when_the_case_is_aborted_after_the_hand_over() {
     let (site, icinga) = start_icinga_with_failed_fan().await;
     hand_over_node_in_downtime(&site, &icinga).await;
     run_as_operator(&site, &["abort", "1", "--reason", "no spare fan"]).await;
@@ -129,8 +129,8 @@ async fn icingas_downtime_ends_when_the_case_is_aborted_after_the_hand_over() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs Icinga; the stage monitoring_systems runs it"]
-async fn icinga_raises_and_ends_an_alert_and_gets_its_downtime() {
+#[ignore = "needs Icinga: tests/run monitoring_systems"]
+async fn long_icinga_raises_and_ends_an_alert_and_gets_its_downtime() {
     let (site, icinga) = start_icinga_with_failed_fan().await;
     ask_lab(&icinga, "fan", &["unknown"]);
     let is_unknown = |alerts: &Vec<Value>| alerts.first().is_some_and(|alert| alert["firing"]["is_unknown"] == true);
@@ -140,8 +140,8 @@ async fn icinga_raises_and_ends_an_alert_and_gets_its_downtime() {
 }
 
 #[test]
-#[ignore = "needs Zabbix; the stage monitoring_systems runs it"]
-fn zabbixs_media_type_finds_kind_and_part_in_the_problems_of_the_stock_templates() {
+#[ignore = "needs Zabbix: tests/run monitoring_systems"]
+fn long_zabbixs_media_type_finds_kind_and_part_in_the_problems_of_the_stock_templates() {
     let media_type = include_str!("../../../src/assets/monitoring/zabbix-media-type.yaml");
     let script = media_type.split_once("script: |").expect("a script").1;
     let functions = script.split_once("var event = ").expect("the main part").0;

@@ -56,6 +56,7 @@ async fn list_kinds_and_parts(site: &TestSite) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn checkmks_script_raises_and_ends_an_alert_and_takes_no_load_for_hardware() {
     let mut site = prepare_site("").await;
     let unreachable = notify_as_checkmk(&site, "redfish_fans", "Fan 3", "PROBLEM", "CRIT", "1").await;
@@ -94,6 +95,7 @@ async fn checkmks_script_raises_and_ends_an_alert_and_takes_no_load_for_hardware
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn icingas_script_takes_no_load_or_downtime_for_hardware() {
     let mut site = prepare_site("").await;
     site.start_service().await;

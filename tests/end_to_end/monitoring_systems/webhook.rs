@@ -26,6 +26,7 @@ fn bad_fan(key: &str, host: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn an_alert_fires_once_survives_a_kill_and_ends_by_its_key_or_by_hand() {
     let mut site = prepare_site("mapping: {node_labels: [hostname], map: {rack7-ilo: pve3}}").await;
     site.start_service().await;
@@ -110,6 +111,7 @@ async fn send_unfinished_body(site: &TestSite, chunks: usize) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn bad_bodies_are_refused_and_kept_while_other_reports_are_stored() {
     let mut site = prepare_site("").await;
     site.start_service().await;
@@ -138,6 +140,7 @@ async fn bad_bodies_are_refused_and_kept_while_other_reports_are_stored() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_fleet_finds_the_cluster_of_a_report_and_never_guesses() {
     let mut site = TestSite::new(small_cluster(1), 1.0).await;
     let other = TestSite::new(small_cluster(2), 1.0).await;

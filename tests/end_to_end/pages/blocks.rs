@@ -95,6 +95,7 @@ fn matches_parts(line: &str, parts: &[String]) -> bool {
 }
 
 #[test]
+#[ignore = "part of the end-to-end tests: tests/run end_to_end.services"]
 fn documented_output_is_compared_line_by_line() {
     let block = |text: &str| DocBlock { location: String::new(), kind: DocBlockKind::Output, text: text.to_owned() };
     let output = "pve1  YES\npve2  NO   container 302 has to restart\n";

@@ -58,16 +58,19 @@ const BY_HAND: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn from_nothing_to_the_service_and_back() {
     run_in_sandbox(follow_guides(WITH_THE_PACKAGE));
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn access_by_hand() {
     run_in_sandbox(follow_guides(BY_HAND));
 }
 
 #[test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn every_command_block_of_the_start_pages_is_run() {
     let followed = WITH_THE_PACKAGE.iter().chain(BY_HAND).flat_map(|place| blocks::read_doc_blocks(place));
     let followed: BTreeSet<String> = followed.map(|block| block.location).collect();

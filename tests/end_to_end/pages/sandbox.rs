@@ -29,7 +29,7 @@ pub fn run_in_sandbox(test: impl Future<Output = ()>) {
     let machine = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/end_to_end/pages/machine");
     let mut inside = Command::new(machine);
     inside.arg(dir.path()).arg(std::env::current_exe().expect("this test"));
-    inside.args(["--nocapture", "--exact", &current_test_name()]).env(IN_SANDBOX_ENV, "yes");
+    inside.args(["--nocapture", "--exact", &current_test_name(), "--include-ignored"]).env(IN_SANDBOX_ENV, "yes");
     inside.env("PITLANE_PROGRAM", env!("CARGO_BIN_EXE_pitlane")).env("PITLANE_SOURCE", env!("CARGO_MANIFEST_DIR"));
     inside.env("PITLANE_VERSION", env!("CARGO_PKG_VERSION"));
     inside.env("CARGO", std::env::var_os("CARGO").unwrap_or_else(|| env!("CARGO").into()));

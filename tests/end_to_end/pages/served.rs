@@ -10,7 +10,7 @@ const SERVE_ENV: &str = "PITLANE_TEST_SERVE";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "serves only: tests/run package.first_drain"]
-async fn the_cluster_stays_safe_until_the_input_ends() {
+async fn long_the_cluster_stays_safe_until_the_input_ends() {
     if std::env::var_os(SERVE_ENV).is_none() {
         return;
     }

@@ -104,6 +104,7 @@ impl PageShell {
         bash.args(["300", "bash", "-c", &format!("exec 2>&1\nset -eu -o pipefail\n{script}")]);
         bash.env_clear().env("PATH", format!("{}:/usr/bin:/bin", root.join("bin").display()));
         bash.env("HOME", root.join("home")).env("PITLANE_CONFIG", root.join("demo/pitlane.yaml"));
+        bash.env("TZ", "UTC");
         bash.envs(self.demo.iter().flat_map(ServingDemo::environment));
         let log = root.join("output");
         bash.current_dir(root.join("work")).stdin(Stdio::null()).stdout(fs::File::create(&log).expect("writable"));

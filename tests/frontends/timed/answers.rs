@@ -41,6 +41,7 @@ fn last_command(answer: &str) -> &str {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn each_answer_says_what_is_true_and_ends_with_the_next_command() {
     let site = start_site().await;
     let run = async |line: &str| run_in_berlin(&site, line, 0).await;
@@ -84,6 +85,7 @@ async fn each_answer_says_what_is_true_and_ends_with_the_next_command() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn planned_work_is_shown_in_the_zone_in_which_it_was_typed() {
     let site = start_site().await;
     let planned = run_in_berlin(&site, "pitlane drain pve1 --at tomorrow_at_10pm --yes", 0).await;
@@ -93,6 +95,7 @@ async fn planned_work_is_shown_in_the_zone_in_which_it_was_typed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn a_suggested_command_keeps_the_typed_options_and_works_when_pasted() {
     let site = start_site().await;
     std::fs::copy(site.path("pitlane.yaml"), site.path("v5.yaml")).expect("a copy");
@@ -108,6 +111,7 @@ async fn a_suggested_command_keeps_the_typed_options_and_works_when_pasted() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn the_status_page_is_shown_in_the_callers_zone_and_within_the_width() {
     let world = SimCluster::builder(3).starting_at(Time::now()).build();
     let mut site = TestSite::new(world, 1.0).await;
@@ -125,6 +129,7 @@ async fn the_status_page_is_shown_in_the_callers_zone_and_within_the_width() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn the_answer_to_retire_promises_no_return_to_service() {
     let site = start_site().await;
     let run = async |line: &str| run_in_berlin(&site, line, 0).await;
@@ -144,6 +149,7 @@ async fn the_answer_to_retire_promises_no_return_to_service() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn a_date_without_customers_mentions_none_and_is_given_up_with_drain() {
     let site = start_site().await;
     let mut answers = run_in_berlin(&site, "pitlane drain pve1 --at +2d --dry-run", 0).await;
@@ -160,6 +166,7 @@ async fn a_date_without_customers_mentions_none_and_is_given_up_with_drain() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn in_observe_mode_a_refused_update_leads_to_its_plan() {
     let mut site = TestSite::new(SimCluster::builder(3).starting_at(Time::now()).build(), 1.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);

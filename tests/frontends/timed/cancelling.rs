@@ -14,6 +14,7 @@ prove: {soak: 2s, checks: [alerts_clear, node_services]}
 "#;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn cancelling_at_a_terminal_names_the_fault_and_needs_a_yes() {
     let site = start_site_with_drained_faulty_node().await;
     for (answer, expected_code) in [("", 3), ("n", 3), ("y", 0)] {

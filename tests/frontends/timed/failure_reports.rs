@@ -15,6 +15,7 @@ const QUESTION: &str = "Give up that backup? [y/N]";
 const UNDO: &str = "To undo that: pitlane ";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn a_repeated_report_needs_a_yes_at_a_terminal_and_can_be_undone() {
     let site = start_site_with_dead_node().await;
     let Transcript { code, shown } = Terminal::start(&site, REPORT).wait_for_end().await;

@@ -10,6 +10,7 @@ use crate::frontends::test_service::TestService;
 const MAX_GROWTH_MIB: u64 = 48;
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn a_connection_flood_uses_bounded_memory_and_the_service_recovers() {
     let service = TestService::start("");
     let at = service.url.trim_start_matches("http://").to_owned();

@@ -65,6 +65,7 @@ fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
 }
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn one_of_two_instances_leads_and_the_other_takes_over() {
     let database = shared_database();
     let name = unique_cluster_name().0;
@@ -130,6 +131,7 @@ impl Clock for RealClock {
 }
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn a_state_directory_moves_into_the_database_once() {
     let database = shared_database();
     let name = unique_cluster_name().0;
@@ -187,6 +189,7 @@ fn fetch_cluster_list(service: &TestService) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn every_cluster_of_a_fleet_has_one_leader_and_fails_over() {
     let database = shared_database();
     let names = [unique_cluster_name().0, unique_cluster_name().0];
@@ -221,6 +224,7 @@ fn every_cluster_of_a_fleet_has_one_leader_and_fails_over() {
 }
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn a_reload_takes_no_lease_and_counts_for_whoever_leads_later() {
     let database = shared_database();
     let name = unique_cluster_name().0;

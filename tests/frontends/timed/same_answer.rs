@@ -6,6 +6,7 @@ use pitlane::sim::SimCluster;
 use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn a_node_that_is_handed_over_counts_everywhere_until_hands_are_off() {
     let mut site = TestSite::new(SimCluster::builder(5).starting_at(Time::now()).build(), 1.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);

@@ -6,6 +6,7 @@ use crate::frontends::run_pitlane;
 use crate::frontends::test_service::{TestService, wait_until};
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn an_unreachable_cluster_is_refused_within_fifteen_seconds() {
     let service = TestService::start("");
     let began = Instant::now();
@@ -33,6 +34,7 @@ fn an_unreachable_cluster_is_refused_within_fifteen_seconds() {
 }
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn an_alert_for_an_unreachable_cluster_is_listed_as_unplaced() {
     let service = TestService::start("");
     let alert = serde_json::json!({"version": "4", "receiver": "pitlane", "status": "firing", "alerts": [{
@@ -56,6 +58,7 @@ fn an_alert_for_an_unreachable_cluster_is_listed_as_unplaced() {
 }
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn requests_are_answered_and_debts_are_listed_without_the_service() {
     let mut service = TestService::start("");
     let (code, _, err) = service.run_cli("wrong", &["check", "pve1"]);
@@ -83,6 +86,7 @@ fn requests_are_answered_and_debts_are_listed_without_the_service() {
 }
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn the_service_uses_configured_tls_and_the_cli_verifies_it() {
     let mut service = TestService::start(", tls: {cert: cert.pem, key: key.pem}");
     service.url = service.url.replace("http://127.0.0.1", "https://localhost");

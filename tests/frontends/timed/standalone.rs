@@ -6,6 +6,7 @@ use super::piped::interrupt_once_printed;
 use crate::end_to_end::site::{EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite, small_cluster};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn a_trial_leaves_no_case_for_a_later_command_to_start() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
@@ -20,6 +21,7 @@ async fn a_trial_leaves_no_case_for_a_later_command_to_start() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn a_fault_is_named_without_the_service_and_after_its_case_is_cancelled() {
     let mut world = small_cluster(1);
     let faulty = NodeName::from("pve3");
@@ -51,6 +53,7 @@ async fn a_fault_is_named_without_the_service_and_after_its_case_is_cancelled() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn hardware_that_cannot_be_read_is_named_without_the_service() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let address = listener.local_addr().expect("an address");

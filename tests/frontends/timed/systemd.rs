@@ -7,6 +7,7 @@ use crate::frontends::interactive_command;
 use crate::frontends::test_service::{TestService, create_config_dir};
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn the_service_manager_is_told_when_it_is_ready_alive_reading_and_stopping() {
     let dir = create_config_dir("");
     let socket = UnixDatagram::bind(dir.path().join("notify")).expect("a socket");

@@ -9,6 +9,7 @@ use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite, free_port};
 use crate::frontends::run_pitlane;
 
 #[test]
+#[ignore = "needs an idle machine: tests/run timed"]
 fn a_misleading_time_is_refused_before_anything_is_sent() {
     let dir = tempfile::tempdir().expect("a directory");
     for (words, time, expected) in [
@@ -25,6 +26,7 @@ fn a_misleading_time_is_refused_before_anything_is_sent() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn every_command_takes_the_same_times_and_a_new_page_has_one_observed_day() {
     let world = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").build();
     let mut site = TestSite::new(world, 1.0).await;
@@ -73,6 +75,7 @@ public: {{provider: A, url: 'http://{public}', listen: '{public}', mail: help@ex
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn a_date_needs_a_duration_if_the_soak_fills_the_time_limit() {
     let mut site = TestSite::new(SimCluster::builder(3).starting_at(Time::now()).build(), 1.0).await;
     site.write_file("policies/manual.yaml", &MANUAL_POLICY.replace("soak: 3s", "soak: 4h"));

@@ -68,6 +68,7 @@ async fn run_to_completion(mut command: Command) -> Output {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
     let site = start_site().await;
     open_case_and_wait_for_reason(&site, &["drain", "pve1", "--reason", "fan", "--yes"], "move-fails").await;
@@ -97,6 +98,7 @@ async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn a_drain_that_may_not_begin_says_which_guest_stands_in_the_way() {
     let site = start_site().await;
     open_case_and_wait_for_reason(&site, &["drain", "pve2", "--when-clear"], "verdict").await;
@@ -115,6 +117,7 @@ async fn a_drain_that_may_not_begin_says_which_guest_stands_in_the_way() {
 
 /// Tests tab completion in bash.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
 async fn tab_offers_the_nodes_and_cases_of_the_service() {
     let site = start_site().await;
     let opened = site.run_cli("alice", &["drain", "pve1", "--reason", "fan"]).await;

@@ -42,6 +42,7 @@ mod timed {
     use super::*;
 
     #[test]
+    #[ignore = "needs an idle machine: tests/run timed"]
     fn an_idle_month_passes_quickly_and_keeps_ha_timestamps_fresh() {
         let mut world = SimCluster::builder(5).with_vm(101, "pve1").with_ha_guests(&[101]).with_ceph(2).build();
         let began = std::time::Instant::now();

@@ -3,6 +3,7 @@
 use super::*;
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
     let database = shared_database();
     let cluster = unique_cluster_name();
@@ -70,6 +71,7 @@ async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_lease_goes_on_while_it_is_renewed_and_is_free_at_once_when_given_up() {
     let database = shared_database();
     let cluster = unique_cluster_name();
@@ -95,6 +97,7 @@ async fn a_lease_goes_on_while_it_is_renewed_and_is_free_at_once_when_given_up()
 }
 
 #[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
 async fn a_store_without_a_lease_decides_nothing() {
     let database = shared_database();
     let fleet = database.connect_instance(LONG_LEASE).await;

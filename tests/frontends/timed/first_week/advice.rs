@@ -121,6 +121,7 @@ impl Situation {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn every_suggested_command_works() {
     let rows = Situation::ALL.into_iter().flat_map(|it| [(it, Service::Absent), (it, Service::Running)]);
     check_rows(rows, async |(situation, service)| paste_all_advice(situation, service).await).await;

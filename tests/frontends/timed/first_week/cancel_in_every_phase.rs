@@ -24,6 +24,7 @@ enum State {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn cancel_leaves_nothing_behind() {
     use State::*;
     // The slowest come first.

@@ -15,6 +15,7 @@ enum Work {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn cancel_ends_every_kind_of_work() {
     let rows = [Work::SomebodyIsWorking, Work::OpenReport, Work::NodeIsGone, Work::FailedNode, Work::Schedule];
     check_rows(rows, async |work| match work {

@@ -9,6 +9,7 @@ async fn plan_drain(command: &str) -> Homelab {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn drain_offers_to_start_before_the_date() {
     let lab = plan_drain("drain pve3 --at +2d").await;
     let mut declined = lab.start_at_terminal("drain pve3");
@@ -26,6 +27,7 @@ async fn drain_offers_to_start_before_the_date() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn the_answer_at_a_terminal_approves_a_drain_with_a_date() {
     let lab = Homelab::with_service(Equipment::Plain).await;
     for (reply, is_approved) in [("n", false), ("y", true)] {
@@ -40,6 +42,7 @@ async fn the_answer_at_a_terminal_approves_a_drain_with_a_date() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_script_keeps_the_date_unless_it_says_now() {
     let lab = plan_drain("drain pve3 --at +2d --yes").await;
     lab.run("drain pve3 --yes").await;

@@ -5,6 +5,7 @@ use pitlane::model::ids::GuestId;
 use super::homelab::{Equipment, Homelab, STATE_TIMEOUT};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_refusal_names_the_command_that_brings_the_other_node_back() {
     let lab = Homelab::new(Equipment::Plain).await;
     lab.lengthen_soak();
@@ -22,6 +23,7 @@ async fn a_refusal_names_the_command_that_brings_the_other_node_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_second_terminal_sees_that_the_first_one_works() {
     let lab = Homelab::new(Equipment::Plain).await;
     let mut drain = lab.begin_slow_drain().await;
@@ -39,6 +41,7 @@ async fn a_second_terminal_sees_that_the_first_one_works() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_script_can_wait_for_a_soak_that_has_begun() {
     let mut lab = Homelab::new(Equipment::Plain).await;
     lab.lengthen_soak();
@@ -53,6 +56,7 @@ async fn a_script_can_wait_for_a_soak_that_has_begun() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn the_status_begins_with_a_node_that_went_off_and_its_guests() {
     let lab = Homelab::new(Equipment::Ceph).await;
     lab.world().node_dies(&"pve3".into());
@@ -69,6 +73,7 @@ async fn the_status_begins_with_a_node_that_went_off_and_its_guests() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn show_follows_a_guest_that_does_not_move_through_the_power_off_and_the_boot() {
     let lab = Homelab::with_service(Equipment::Plain).await;
     let wait_for_show = async |words: &str| {
@@ -90,6 +95,7 @@ async fn show_follows_a_guest_that_does_not_move_through_the_power_off_and_the_b
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_missing_backup_is_reported_by_the_plan_and_later_by_the_service() {
     let mut lab = Homelab::new(Equipment::Plain).await;
     lab.world().backups.custom_backups.insert(GuestId(301), Vec::new());

@@ -6,6 +6,7 @@ use super::homelab::{Equipment, Homelab};
 use super::table::check_rows;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_no_offers_the_shutdown_that_cures_it() {
     check_rows([false, true], async |has_service| {
         let mut lab = Homelab::new(Equipment::Plain).await;
@@ -32,6 +33,7 @@ async fn a_no_offers_the_shutdown_that_cures_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn leaving_the_guests_names_those_that_ha_moves_back() {
     let lab = Homelab::new(Equipment::Full).await;
     lab.drain().await;

@@ -12,6 +12,7 @@ enum Interruption {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_drain_without_the_service_can_be_interrupted() {
     use Interruption::*;
     check_rows([CtrlC, Pause, Cancel, DrainOfAnotherNode], async |interruption| match interruption {

@@ -13,6 +13,7 @@ mod real {
     const SERVICE_USER: u32 = 65534;
 
     #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
     async fn the_service_starts_after_a_drain_by_root() {
         let lab = Homelab::new(Equipment::Plain).await;
         fs::create_dir(lab.site.path("state")).expect("our own directory");

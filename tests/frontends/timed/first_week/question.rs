@@ -12,6 +12,7 @@ async fn set_up_lab(has_service: bool) -> Homelab {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_no_leaves_no_case_and_no_change() {
     check_rows([false, true], async |has_service| {
         let lab = set_up_lab(has_service).await;
@@ -27,6 +28,7 @@ async fn a_no_leaves_no_case_and_no_change() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn mode_observe_shows_the_plan_and_asks_nothing() {
     check_rows([false, true], async |has_service| {
         let lab = set_up_lab(has_service).await;
@@ -41,6 +43,7 @@ async fn mode_observe_shows_the_plan_and_asks_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_plan_that_changes_during_the_question_is_asked_for_again() {
     check_rows([false, true], async |has_service| {
         let lab = set_up_lab(has_service).await;
@@ -61,6 +64,7 @@ async fn a_plan_that_changes_during_the_question_is_asked_for_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_yes_stands_if_no_guest_is_affected_more() {
     check_rows([false, true], async |has_service| {
         let lab = set_up_lab(has_service).await;
@@ -78,6 +82,7 @@ async fn a_yes_stands_if_no_guest_is_affected_more() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn without_a_terminal_and_without_yes_nothing_moves() {
     check_rows([false, true], async |has_service| {
         let lab = set_up_lab(has_service).await;
@@ -92,6 +97,7 @@ async fn without_a_terminal_and_without_yes_nothing_moves() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_no_names_the_case_that_was_open_before() {
     let lab = Homelab::new(Equipment::Plain).await;
     assert_eq!(lab.run("drain pve3").await.code, 5);

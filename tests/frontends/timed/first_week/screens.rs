@@ -48,6 +48,7 @@ async fn read_screen(lab: &Homelab, words: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn one_node_out_and_back_takes_few_lines_which_the_manual_shows() {
     let lab = set_up_small_site(Equipment::Full).await;
     // Long enough for the command to see it on a busy machine.
@@ -76,6 +77,7 @@ async fn one_node_out_and_back_takes_few_lines_which_the_manual_shows() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn the_manual_shows_a_no_and_the_status() {
     let mut lab = set_up_small_site(Equipment::Plain).await;
     lab.start_service().await;

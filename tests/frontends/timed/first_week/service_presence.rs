@@ -17,6 +17,7 @@ fn read_state_files(lab: &Homelab) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn looking_and_refused_commands_change_nothing() {
     let lab = Homelab::new(Equipment::Plain).await;
     for command in &LOOKING_COMMANDS[..4] {
@@ -39,6 +40,7 @@ async fn looking_and_refused_commands_change_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn status_fails_only_if_a_service_is_in_use_and_down() {
     let mut lab = Homelab::new(Equipment::Plain).await;
     lab.run_ok("pause").await;
@@ -51,6 +53,7 @@ async fn status_fails_only_if_a_service_is_in_use_and_down() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_mistake_in_the_configuration_is_not_blamed_on_the_missing_service() {
     let lab = Homelab::new(Equipment::Plain).await;
     let path = lab.site.path("pitlane.yaml");
@@ -62,6 +65,7 @@ async fn a_mistake_in_the_configuration_is_not_blamed_on_the_missing_service() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn standalone_beside_the_service_is_refused_without_a_way_around_the_lock() {
     let lab = Homelab::with_service(Equipment::Plain).await;
     let drain = lab.run("drain pve3 --standalone --yes").await;
@@ -72,6 +76,7 @@ async fn standalone_beside_the_service_is_refused_without_a_way_around_the_lock(
 
 /// Whoever stops the service wants the work to stop. The command began with its own loop, so it could go back to one.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_command_does_not_take_over_from_a_stopped_service() {
     let mut lab = Homelab::new(Equipment::Plain).await;
     lab.slow_down_migrations();
@@ -94,6 +99,7 @@ async fn a_command_does_not_take_over_from_a_stopped_service() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn an_unknown_token_gives_no_rights_without_the_service() {
     let lab = Homelab::new(Equipment::Plain).await;
     lab.site.write_file("revoked", "revoked\n");
@@ -105,6 +111,7 @@ async fn an_unknown_token_gives_no_rights_without_the_service() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_suspended_command_is_named_and_hides_nothing() {
     let lab = Homelab::new(Equipment::Plain).await;
     let _drain = lab.begin_slow_drain().await;
@@ -125,6 +132,7 @@ async fn a_suspended_command_is_named_and_hides_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_node_that_failed_in_its_drain_and_is_back_can_be_taken_back() {
     let mut lab = Homelab::with_service(Equipment::Plain).await;
     lab.let_node_die_during_drain().await;
@@ -138,6 +146,7 @@ async fn a_node_that_failed_in_its_drain_and_is_back_can_be_taken_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn no_command_goes_on_with_the_drain_of_a_rolling_update() {
     let mut lab = Homelab::with_service(Equipment::Full).await;
     lab.slow_down_migrations();
@@ -155,6 +164,7 @@ async fn no_command_goes_on_with_the_drain_of_a_rolling_update() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn the_configuration_of_another_cluster_cannot_use_the_state_or_the_service() {
     let mut lab = Homelab::new(Equipment::Plain).await;
     lab.run_ok("pause").await;

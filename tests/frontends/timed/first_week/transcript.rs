@@ -17,6 +17,7 @@ const WORDS_BEFORE_QUESTION_MAX: usize = 90;
 const SSH_STUB: &str = "#!/bin/sh\nexec sh -s\n";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn init_asks_briefly_and_leads_to_a_drain() {
     let mut world = small_cluster(1);
     // Use an address at which SSH connections fail immediately.
@@ -58,6 +59,7 @@ enum ServiceStart {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn drain_and_done_work_whenever_the_service_starts() {
     check_rows([ServiceStart::Never, ServiceStart::WhileGuestsMove, ServiceStart::BeforeDone], drain_and_return).await;
 }

@@ -6,6 +6,7 @@ use pitlane::model::on_off::OnOff;
 use super::homelab::{Equipment, Homelab};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn nothing_is_set_again_and_one_done_closes_the_case() {
     let lab = Homelab::new(Equipment::Ceph).await;
     lab.drain().await;
