@@ -126,7 +126,7 @@ pub(crate) fn describe_phase(view: &CaseView) -> String {
         Phase::GivingBack { .. } => format!("{node} is being returned to service{moved}"),
         Phase::Stranded { .. } => format!("{node} failed with guests on it"),
         Phase::Closed { ending: CaseEnding::Returned, .. } => format!("{node} is back in service"),
-        Phase::Closed { ending: ending @ CaseEnding::Aborted { .. }, .. } if case.took.is_some() => {
+        Phase::Closed { ending: ending @ CaseEnding::Aborted { .. }, .. } if case.drain_timer.is_some() => {
             join_into_one_line(&format!("{node} is back in service; the work was {ending}"))
         }
         Phase::Closed { ending, .. } => join_into_one_line(&format!("closed for {node}: {ending}")),

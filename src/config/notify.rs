@@ -90,7 +90,7 @@ impl NotifySettings {
         let downtimes = self.channels.iter().filter(|(_, channel)| channel.is_for_downtimes());
         let incidents = self.channels.iter().filter(|(_, channel)| opens(channel));
         NotifyRules {
-            homes: homes.collect(),
+            channels_in_cluster: homes.collect(),
             incidents: incidents.map(|(name, _)| name.clone()).collect(),
             downtimes: downtimes.map(|(name, _)| name.clone()).collect(),
             page: self.page.clone(),

@@ -229,9 +229,9 @@ pub(crate) fn draining_phase(start_secs: u64, plan: Plan) -> Phase {
     let verdict =
         Verdict { node: plan.node.clone(), at: secs_after_noon(start_secs), checks: vec![pass], cards: Vec::new() };
     let clearance = DrainClearance::from_verdict(&verdict, plan, None).expect("nothing stands in the way");
-    let course = Vec::new();
+    let replanned_moves = Vec::new();
     let failed_at = BTreeMap::new();
-    Phase::Draining { since: secs_after_noon(start_secs), clearance, empty: None, course, failed_at }
+    Phase::Draining { since: secs_after_noon(start_secs), clearance, empty: None, replanned_moves, failed_at }
 }
 
 /// A firing alert about a part of `pve2`, received at `start_secs`. `origin` is empty for one of Alertmanager.

@@ -55,8 +55,8 @@ fn build_customer_list() -> anyhow::Result<CustomerList> {
             language: "en".into(),
             zone: NamedTimeZone::utc(),
             country: None,
-            notice: None,
-            all_work: false,
+            promised_notice_period: None,
+            wants_letters_for_all_work: false,
         };
         list.customers.insert(id, customer);
     }

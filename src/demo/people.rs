@@ -100,7 +100,7 @@ impl DemoActors {
             Phase::HandedOver { claim: None, since, .. } => {
                 self.play_technician_returning_skippable_secs(case, *since, ports, snapshot, narrator).await
             }
-            Phase::Proving { good_since: Some(_), .. } => Ok(Some(SOAK_SKIP_SECS)),
+            Phase::Proving { soaking_since: Some(_), .. } => Ok(Some(SOAK_SKIP_SECS)),
             _ => Ok(None),
         }
     }

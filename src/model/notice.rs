@@ -169,7 +169,8 @@ pub struct NotifyRules {
     pub page: Vec<ChannelName>,
     pub tell: Vec<ChannelName>,
     /// The channels that depend on a node or guest of this cluster.
-    pub homes: BTreeMap<ChannelName, ChannelHost>,
+    #[serde(rename = "homes")]
+    pub channels_in_cluster: BTreeMap<ChannelName, ChannelHost>,
     /// Channels where a notice opens an incident, which has to be closed again.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub incidents: BTreeSet<ChannelName>,

@@ -139,8 +139,8 @@ pub struct Observed {
     #[serde(default)]
     pub jumped: Option<i64>,
     /// The total seconds by which pitlane's clock has jumped since it last matched the clock of a member.
-    #[serde(default)]
-    pub clock_off: i64,
+    #[serde(rename = "clock_off", default)]
+    pub own_clock_jump_secs: i64,
     /// How `at` relates to the machine's clock.
     #[serde(default, skip_serializing_if = "ClockStatus::is_default")]
     pub clock: ClockStatus,
@@ -203,7 +203,7 @@ impl Observed {
             blind_since: None,
             ran: Period::secs(0),
             jumped: None,
-            clock_off: 0,
+            own_clock_jump_secs: 0,
             clock: ClockStatus::default(),
             machine_clock_changed: false,
         }
@@ -224,7 +224,8 @@ pub struct ReadPlan {
     /// Nodes to be read in detail: guests, tasks and services.
     pub nodes: BTreeSet<NodeName>,
     /// Nodes that are under maintenance or being assessed. API calls are never sent through them.
-    pub avoid: BTreeSet<NodeName>,
+    #[serde(rename = "avoid")]
+    pub avoided_members: BTreeSet<NodeName>,
     /// Guests to be read in detail, on whichever node they are.
     pub guests: BTreeSet<GuestId>,
     /// Those of `guests` for which QEMU's run state is needed. A node's list shows a hung VM as running.

@@ -55,8 +55,8 @@ pub struct StoredState {
     pub next_case: u64,
     /// The IDs of the notices that were already issued. The set covers open cases, and otherwise goes back as far as
     /// faults are retained.
-    #[serde(default)]
-    pub told: BTreeSet<NoticeId>,
+    #[serde(rename = "told", default)]
+    pub issued_notices: BTreeSet<NoticeId>,
     /// What operators were paged for. A need may have ended since the last turn; see [`PagedNeed::lasts`].
     #[serde(skip)]
     pub needs: Vec<PagedNeed>,
@@ -155,13 +155,13 @@ impl StoredState {
     /// What was taken from the outage's node, if it is offline and operators were paged that it is alive.
     pub(crate) fn takeover_of_answering_node(&self, outage: &Outage) -> Option<&GuestTakeover> {
         let takeover = self.takeovers.iter().find(|takeover| takeover.node == outage.node);
-        takeover.filter(|one| one.signs == SignsOfLife::Paged && outage.is_node_offline())
+        takeover.filter(|one| one.signs == SignsOfLife::PagedAsAlive && outage.is_node_offline())
     }
 
     /// The guests that were taken from the node, if it has rejoined without a reboot.
     pub fn guests_that_may_run_twice(&self, node: &NodeName) -> Option<&BTreeSet<GuestId>> {
         let takeover = self.takeovers.iter().find(|takeover| &takeover.node == node)?;
-        (takeover.rejoined_at.is_some() && takeover.paged_uptime_secs.is_some()).then_some(&takeover.guests)
+        (takeover.rejoined_at.is_some() && takeover.uptime_secs_when_paged.is_some()).then_some(&takeover.guests)
     }
 }
 
@@ -192,7 +192,8 @@ pub struct ArchivedCase {
     /// When the drain began, if there was one.
     pub drained_at: Option<Time>,
     /// The part was repaired, and the proof passed.
-    pub served: bool,
+    #[serde(rename = "served")]
+    pub was_repair_verified: bool,
     /// An alarm opened the case, not a person.
     pub by_alarm: bool,
 }

@@ -43,7 +43,7 @@ async fn correct_clock_from_members(ports: &Ports, timeout: Duration) {
     let state = ports.store.load_state_read_only().await.unwrap_or_default();
     let asked_at = (ports.clock.now(), ports.clock.monotonic_elapsed());
     let members_ahead =
-        ports.pve.read_member_clock_offsets_secs(&pitlane_decide::plan_reads(&state).avoid, timeout).await;
+        ports.pve.read_member_clock_offsets_secs(&pitlane_decide::plan_reads(&state).avoided_members, timeout).await;
     // Discard the answers if another caller corrected the time meanwhile, or the correction would be applied twice.
     let passed = ports.clock.monotonic_elapsed().saturating_sub(asked_at.1);
     let by_clock = ports.clock.now().duration_since(asked_at.0).as_secs();

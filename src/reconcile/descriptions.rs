@@ -65,7 +65,7 @@ fn is_complete(reading: &DescriptionReading) -> bool {
 async fn read_description(ports: &Ports, read_plan: &ReadPlan, node: NodeName) -> (NodeName, DescriptionReading) {
     let asked_at = ports.clock.now();
     let (capabilities, links) = tokio::join!(
-        tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_node_capabilities(&node, &read_plan.avoid)),
+        tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_node_capabilities(&node, &read_plan.avoided_members)),
         read_node_links(ports, &node),
     );
     let capabilities = match capabilities {

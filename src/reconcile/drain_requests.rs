@@ -12,10 +12,10 @@ pub(super) fn add_requested_nodes(mut read_plan: ReadPlan, requests: &[OperatorR
         _ => None,
     });
     let new: Vec<&NodeName> = drains.filter(|node| !read_plan.nodes.contains(*node)).collect();
-    if read_plan.avoid.is_empty() {
+    if read_plan.avoided_members.is_empty() {
         // Do not send API calls through the node that is to be drained. Avoid only the first such node, so that a small
         // cluster still has a second member to ask.
-        read_plan.avoid.extend(new.first().map(|node| (*node).clone()));
+        read_plan.avoided_members.extend(new.first().map(|node| (*node).clone()));
     }
     for node in new {
         read_plan.nodes.insert(node.clone());
@@ -48,8 +48,8 @@ mod tests {
         };
         let read_plan = add_requested_nodes(ReadPlan::default(), &[drain("pve2"), drain("pve3")]);
         assert_eq!(read_plan.nodes, ["pve2", "pve3"].map(NodeName::from).into());
-        assert_eq!((read_plan.avoid, read_plan.surveys), ([NodeName::from("pve2")].into(), read_plan.nodes));
-        let busy = ReadPlan { avoid: [NodeName::from("pve1")].into(), ..ReadPlan::default() };
-        assert_eq!(add_requested_nodes(busy, &[drain("pve2")]).avoid, [NodeName::from("pve1")].into());
+        assert_eq!((read_plan.avoided_members, read_plan.surveys), ([NodeName::from("pve2")].into(), read_plan.nodes));
+        let busy = ReadPlan { avoided_members: [NodeName::from("pve1")].into(), ..ReadPlan::default() };
+        assert_eq!(add_requested_nodes(busy, &[drain("pve2")]).avoided_members, [NodeName::from("pve1")].into());
     }
 }

@@ -36,7 +36,7 @@ impl FailureReasons {
         let unread = failed.into_iter().map(|task| &task.upid).filter(|task| !self.0.contains_key(*task));
         let unread: Vec<Upid> = unread.take(LOGS_PER_TURN_MAX).cloned().collect();
         if !unread.is_empty() {
-            let avoid = pitlane_decide::plan_reads(state).avoid;
+            let avoid = pitlane_decide::plan_reads(state).avoided_members;
             let until = tokio::time::Instant::now() + READ_TIMEOUT;
             for task in unread {
                 let Ok(log) = tokio::time::timeout_at(until, ports.pve.read_task_log(&task, &avoid)).await else {

@@ -45,11 +45,11 @@ pub(super) async fn read_inventories(
         let mut seen = match known {
             Some(seen) if !is_read_pending(&seen.bmc, seen.asked_at) => seen.clone(),
             Some(seen) => NodeInventories { bmc: read_bmc_inventory(ports, node, timeout).await, ..seen.clone() },
-            None => read_node_inventories(ports, node, &read_plan.avoid, off, now, timeout).await,
+            None => read_node_inventories(ports, node, &read_plan.avoided_members, off, now, timeout).await,
         };
         if !off && known.is_some_and(|known| is_read_pending(&known.proxmox, known.asked_at)) {
             seen.proxmox =
-                read_with_timeout("Proxmox", timeout, ports.pve.read_inventory(node, &read_plan.avoid)).await;
+                read_with_timeout("Proxmox", timeout, ports.pve.read_inventory(node, &read_plan.avoided_members)).await;
         }
         if let Some(previous) = previous.inventory.get(node) {
             keep_list_until_next_is_read(&mut seen.proxmox, &previous.proxmox);

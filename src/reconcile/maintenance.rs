@@ -37,7 +37,7 @@ pub(super) async fn read_maintenance_api(
     for node in read_plan.nodes.iter().filter(|node| !was_offline(node)) {
         probes.push(reuse_or_probe_call(ports, node, previous.maintenance.calls.get(node)));
     }
-    let requests = read_with_timeout(ports, ports.pve.read_maintenance_requests(&read_plan.avoid));
+    let requests = read_with_timeout(ports, ports.pve.read_maintenance_requests(&read_plan.avoided_members));
     let (calls, requests) = tokio::join!(join_all(probes), requests);
     MaintenanceApiView { calls: calls.into_iter().collect(), requests }
 }

@@ -80,7 +80,7 @@ async fn log_readability_and_migration_measurement(
     snapshot: &TurnSnapshot,
     task: &PveTask,
 ) -> (bool, Option<MeasuredMigration>) {
-    let under_maintenance = pitlane_decide::plan_reads(&snapshot.state).avoid;
+    let under_maintenance = pitlane_decide::plan_reads(&snapshot.state).avoided_members;
     let log = tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_task_log(&task.upid, &under_maintenance)).await;
     match log.unwrap_or_else(|_| Err(PortError::TooSlow("Proxmox did not answer in time".to_owned()))) {
         Ok(log) => {

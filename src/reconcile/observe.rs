@@ -50,7 +50,7 @@ pub(crate) async fn observe_all(
     let machine_was_ahead = previous.clock.machine_ahead;
     let jumped = clock_jump_secs(ports, previous);
     let nothing = Observed::empty_at(ports.clock.now());
-    let clock_off = previous.clock_off.saturating_add(jumped.unwrap_or(0));
+    let own_clock_jump_secs = previous.own_clock_jump_secs.saturating_add(jumped.unwrap_or(0));
     // The age of readings from before a clock jump is unknown, so none of them is reused.
     let previous = if jumped.is_some() { &nothing } else { previous };
     let relaxed_plan = allow_one_member_if_all_are_avoided(ports, read_plan, state, previous).await;
@@ -169,13 +169,13 @@ pub(crate) async fn observe_all(
         blind_since: None,
         ran: Period(ports.clock.monotonic_elapsed()),
         jumped,
-        clock_off,
+        own_clock_jump_secs,
         clock,
         machine_clock_changed: (clock.machine_ahead == 0) != (machine_was_ahead == 0),
     };
     let mut read = observed.pve.nodes.values().filter_map(|seen| seen.last_value());
     if read.any(|detail| detail.clock_ahead.unsigned_abs() < JUMP_SECS_MIN) {
-        observed.clock_off = 0;
+        observed.own_clock_jump_secs = 0;
     }
     if observed.cluster_read_error().is_some() {
         observed.blind_since = previous.blind_since.or(Some(at));
@@ -228,17 +228,20 @@ async fn allow_one_member_if_all_are_avoided(
 ) -> Option<ReadPlan> {
     // Without quorum, a member cannot tell which of the others work.
     let are_all_avoided = |cluster: &ClusterSnapshot| {
-        cluster.nodes.iter().all(|(node, row)| read_plan.avoid.contains(node) || (cluster.quorate && !row.online))
+        cluster
+            .nodes
+            .iter()
+            .all(|(node, row)| read_plan.avoided_members.contains(node) || (cluster.quorate && !row.online))
     };
-    let avoids_several = read_plan.avoid.len() > 1;
+    let avoids_several = read_plan.avoided_members.len() > 1;
     let may_lack_member = previous.cluster_read_error().is_some()
         || previous.pve.first.last_value().map_or(avoids_several, are_all_avoided);
-    if read_plan.avoid.is_empty() || !may_lack_member {
+    if read_plan.avoided_members.is_empty() || !may_lack_member {
         return None;
     }
     let timeout = if avoids_several { SOURCE_TIMEOUT } else { MEMBER_SEARCH_TIMEOUT };
     let nothing = ReadPlan::default();
-    let through_any_member = ports.pve.observe_cluster(&nothing.nodes, &nothing.guests, &nothing.avoid);
+    let through_any_member = ports.pve.observe_cluster(&nothing.nodes, &nothing.guests, &nothing.avoided_members);
     let view = tokio::time::timeout(timeout, through_any_member).await.ok()?;
     let cluster = view.first.last_value().filter(|cluster| are_all_avoided(cluster))?;
     let is_draining = |node: &NodeName| {
@@ -248,17 +251,17 @@ async fn allow_one_member_if_all_are_avoided(
     let mut candidates = std::iter::once(&cluster.member).chain(cluster.nodes.keys());
     let member = candidates.find(|node| cluster.is_online(node) && !is_draining(node)).unwrap_or(&cluster.member);
     let mut relaxed = read_plan.clone();
-    relaxed.avoid.remove(member);
+    relaxed.avoided_members.remove(member);
     Some(relaxed)
 }
 
 async fn observe_proxmox(ports: &Ports, read_plan: &ReadPlan, state: &StoredState) -> PveView {
     let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
-    let usual = ports.pve.observe_by_plan(read_plan, &read_plan.avoid);
+    let usual = ports.pve.observe_by_plan(read_plan, &read_plan.avoided_members);
     let Ok(view) = tokio::time::timeout_at(deadline, usual).await else {
         return PveView { first: timed_out_reading("Proxmox"), ha: timed_out_reading("Proxmox"), ..PveView::default() };
     };
-    let only_waits = !read_plan.avoid.is_empty() && !state.cases.iter().any(Case::is_holding_node);
+    let only_waits = !read_plan.avoided_members.is_empty() && !state.cases.iter().any(Case::is_holding_node);
     if view.first.last_value().is_some() || !only_waits {
         return view;
     }
@@ -282,7 +285,7 @@ async fn observe_if_one_member_online(ports: &Ports, read_plan: &ReadPlan) -> Op
 
 async fn read_customers(ports: &Ports, state: &StoredState) -> Seen<Arc<CustomerList>> {
     let has_round = state.unfinished_rounds().next().is_some();
-    let has_outage = state.outages.iter().any(|outage| outage.over_at.is_none());
+    let has_outage = state.outages.iter().any(|outage| outage.guests_settled_at.is_none());
     let needed = !state.cases.is_empty() || !state.requests.is_empty() || has_round || has_outage;
     let Some(mailing) = ports.mailing.as_ref().filter(|_| needed) else { return Seen::NotAsked };
     match tokio::time::timeout(SOURCE_TIMEOUT, mailing.customers.load_customers()).await {
@@ -361,7 +364,7 @@ async fn observe_helper(
     match (&ports.helper, rules.helper) {
         (Some(_), HelperSetup::Installed) if read_plan.nodes.is_empty() => Seen::NotAsked,
         (Some(helper), HelperSetup::Installed) => {
-            match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_helper_status(&read_plan.avoid)).await {
+            match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_helper_status(&read_plan.avoided_members)).await {
                 Ok(seen) => seen,
                 Err(_) => timed_out_reading("the root helper"),
             }

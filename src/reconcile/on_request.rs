@@ -32,7 +32,7 @@ impl Reconciler {
             // Send no API calls through the node that is being assessed. Avoid it instead of the node that the loop would
             // avoid, so that a three-node cluster still has two members to ask.
             if !state.cases.iter().any(|case| case.is_holding_node()) {
-                read_plan.avoid = [node.clone()].into();
+                read_plan.avoided_members = [node.clone()].into();
             }
             let before = Arc::clone(&self.snapshot.borrow());
             let mut observed = observe::observe_all(ports, rules, &read_plan, state, &before.observed).await?;
@@ -40,7 +40,11 @@ impl Reconciler {
             more.extend(pitlane_decide::guests_to_read_for_huge_pages(&observed, rules));
             // A new process learns only from its first observation that no other member can be asked.
             let has_found_no_other_member = before.observed.pve.first.last_value().is_none()
-                && observed.pve.first.last_value().is_some_and(|cluster| read_plan.avoid.contains(&cluster.member));
+                && observed
+                    .pve
+                    .first
+                    .last_value()
+                    .is_some_and(|cluster| read_plan.avoided_members.contains(&cluster.member));
             if !more.is_empty() || has_found_no_other_member {
                 read_plan.guests.extend(more);
                 observed = observe::observe_all(ports, rules, &read_plan, state, &observed).await?;

@@ -299,7 +299,7 @@ pub(super) async fn add_recovery_catalog(
         return;
     }
     let read = async {
-        let public = rules.public && state.outages.iter().any(|outage| !outage.posted.is_empty());
+        let public = rules.public && state.outages.iter().any(|outage| !outage.published_estimates.is_empty());
         let posts: Vec<StatusPost> =
             if public { ports.records.read_published_status_posts().await? } else { Vec::new() };
         let has_last_reading = previous

@@ -78,7 +78,7 @@ pub(super) async fn read_running_tasks(ports: &Ports, read_plan: &ReadPlan) -> S
     if !read_plan.running_tasks && !may_place_guests {
         return Seen::NotAsked;
     }
-    match tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_running_tasks(&read_plan.avoid)).await {
+    match tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_running_tasks(&read_plan.avoided_members)).await {
         Ok(answer) => answer.map_or_else(Seen::from, |tasks| Seen::known(tasks, ports.clock.now())),
         Err(_) => timed_out_reading("Proxmox"),
     }

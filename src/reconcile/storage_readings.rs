@@ -36,17 +36,18 @@ pub(super) async fn read_pve_and_storages(
     if read_plan.nodes.is_empty() {
         return (pve_read.await, StorageReadings::default());
     }
-    let reader = StorageReader { ports, avoid: &read_plan.avoid, previous, deadline: Instant::now() + SOURCE_TIMEOUT };
+    let reader =
+        StorageReader { ports, avoid: &read_plan.avoided_members, previous, deadline: Instant::now() + SOURCE_TIMEOUT };
     let (pve, layout) = tokio::join!(
         pve_read,
-        reader.reuse_or_read(Some(&previous.layout), ports.pve.read_cluster_layout(&read_plan.avoid))
+        reader.reuse_or_read(Some(&previous.layout), ports.pve.read_cluster_layout(&read_plan.avoided_members))
     );
     let mut readings = StorageReadings { layout, ..StorageReadings::default() };
     let Some(cluster) = pve.first.last_value() else { return (pve, readings) };
     // The cluster is read through an avoided member only if that member is the last one online. In that case, read the
     // storages through it too.
     let nobody = BTreeSet::new();
-    let reader = if read_plan.avoid.contains(&cluster.member) {
+    let reader = if read_plan.avoided_members.contains(&cluster.member) {
         let reader = StorageReader { avoid: &nobody, ..reader };
         readings.layout = reader.reuse_or_read(Some(&previous.layout), ports.pve.read_cluster_layout(&nobody)).await;
         reader

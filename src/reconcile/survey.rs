@@ -75,7 +75,7 @@ pub(super) async fn read_surveys(
         let recent = recent.filter(|survey| !lacks_member_that_came_online(survey, previous));
         let survey = match recent {
             Some(survey) => with_current_condition(survey.clone(), ports, read_plan).await,
-            None => read_survey_within_turn(ports, lister, node, &read_plan.avoid, previous, timeout).await,
+            None => read_survey_within_turn(ports, lister, node, &read_plan.avoided_members, previous, timeout).await,
         };
         (node.clone(), survey)
     });
@@ -131,8 +131,11 @@ async fn with_current_condition(mut survey: NodeSurvey, ports: &Ports, read_plan
             // Skip a node if too little time is left: a time-out would wrongly suggest that its storages hang.
             if tokio::time::Instant::now() + STORAGES_TIMEOUT / 2 < until {
                 let (down, condition) = tokio::join!(
-                    tokio::time::timeout_at(until, ports.pve.read_inactive_storages(node, &read_plan.avoid)),
-                    tokio::time::timeout_at(until, ports.pve.read_network_and_services(node, &read_plan.avoid)),
+                    tokio::time::timeout_at(until, ports.pve.read_inactive_storages(node, &read_plan.avoided_members)),
+                    tokio::time::timeout_at(
+                        until,
+                        ports.pve.read_network_and_services(node, &read_plan.avoided_members)
+                    ),
                 );
                 machine.update_storages(down.unwrap_or_else(|_| Err(PortError::TooSlow(format!("{node}'s storages")))));
                 machine.update_network_and_services(condition.unwrap_or_default());

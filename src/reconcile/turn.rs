@@ -70,7 +70,7 @@ impl Reconciler {
         let round_files = state.unfinished_rounds().map(|round| &round.file).collect();
         let (observed, token, precedents) = tokio::join!(
             observe::observe_all(ports, rules, &read_plan, state, previous),
-            token_expiry::refresh_token_expiry_if_due(ports, &read_plan.avoid, &previous.pve.token),
+            token_expiry::refresh_token_expiry_if_due(ports, &read_plan.avoided_members, &previous.pve.token),
             self.fleet_records.read_precedents(round_files, previous, ports.clock.now()),
         );
         let mut observed = observed.map_err(TurnError::Load)?;

@@ -152,8 +152,8 @@ fn add_customer(name: &str, details: &[String], list: &mut CustomerList) -> Resu
         language: "en".into(),
         zone: NamedTimeZone::utc(),
         country: None,
-        notice: None,
-        all_work: false,
+        promised_notice_period: None,
+        wants_letters_for_all_work: false,
     };
     let mut rest = details.iter();
     while let Some(key) = rest.next() {
@@ -165,8 +165,8 @@ fn add_customer(name: &str, details: &[String], list: &mut CustomerList) -> Resu
                     .split_once(':')
                     .map(|(channel, to)| CustomerRoute { channel: channel.into(), address: to.into() }),
             ),
-            "notice" => customer.notice = Some(parse_word(&value()?)?),
-            "all-work" => customer.all_work = true,
+            "notice" => customer.promised_notice_period = Some(parse_word(&value()?)?),
+            "all-work" => customer.wants_letters_for_all_work = true,
             "speaks" => customer.language = value()?,
             "in" => {
                 customer.country = Some(value()?);

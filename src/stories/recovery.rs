@@ -53,7 +53,7 @@ pub(crate) fn apply_recovery_rule(words: &[&str], rules: &mut RecoveryRules) -> 
     match words {
         [] => {}
         ["first", guest] => rules.first.push(parse_guest_id(guest)?),
-        ["accept", guest] => drop(rules.accept.insert(parse_guest_id(guest)?)),
+        ["accept", guest] => drop(rules.guests_with_accepted_loss.insert(parse_guest_id(guest)?)),
         ["serves", storage, guest] => drop(rules.served_by.insert((*storage).into(), parse_guest_id(guest)?)),
         ["promised", customer, within] => drop(rules.promised.insert((*customer).into(), parse_period(within)?)),
         ["rate", from, mib] => {

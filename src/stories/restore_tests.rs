@@ -31,7 +31,7 @@ pub(crate) fn apply_test_settings(words: &[&str], rules: &mut Rules) -> Result<(
             ["time-per-day", time] => tests.time_per_day = period(time)?,
             ["keep-free-space", gib] => tests.keep_free_space = parse_number(gib)? << 30,
             ["keep-free-memory", gib] => tests.keep_free_memory = parse_number(gib)? << 30,
-            ["skip", guest] => drop(tests.skip.insert(parse_guest_id(guest)?)),
+            ["skip", guest] => drop(tests.tested_only_on_request.insert(parse_guest_id(guest)?)),
             ["first-id", id] => tests.first_id = parse_guest_id(id)?.0,
             ["last-id", id] => tests.last_id = parse_guest_id(id)?.0,
             ["time-limit", time] => tests.time_limit = period(time)?,

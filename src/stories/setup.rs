@@ -239,7 +239,7 @@ fn apply_setup_line(
             builder
         }
         ["channel", name, "in", guest] => {
-            rules.notify.homes.insert((*name).into(), ChannelHost::Guest(GuestId(id(guest)?)));
+            rules.notify.channels_in_cluster.insert((*name).into(), ChannelHost::Guest(GuestId(id(guest)?)));
             builder
         }
         ["action", action] => {

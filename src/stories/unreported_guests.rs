@@ -77,5 +77,5 @@ fn is_unexpectedly_down(world: &SimCluster, id: GuestId, debt: &GuestDebt) -> bo
     let stopped = guest.template || world.tasks.iter().any(|task| task.guest == Some(id) && task.by == SimActor::Human);
     let moves = world.running_migration(id).is_some();
     let down = guest.run == SimRunState::Postmigrate || guest.run == SimRunState::Stopped && !stopped;
-    down && lives && debt.was == PowerState::Running && !debt.is_settled() && !planned && wanted && !moves
+    down && lives && debt.power_to_restore == PowerState::Running && !debt.is_settled() && !planned && wanted && !moves
 }

@@ -39,7 +39,7 @@ fn sample_phases() -> Vec<Phase> {
             since: time_after_noon(0),
             handover: handover(),
             claim: claim(),
-            good_since: Some(time_after_noon(0)),
+            soaking_since: Some(time_after_noon(0)),
             cancelled: None,
         },
         Phase::GivingBack {
@@ -47,7 +47,7 @@ fn sample_phases() -> Vec<Phase> {
             why: CaseEnding::Aborted { by: "bob".into(), reason: "later".into() },
             clean_since: None,
             handover: None,
-            course: Vec::new(),
+            return_moves: Vec::new(),
         },
     ]
 }

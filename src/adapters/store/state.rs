@@ -112,7 +112,7 @@ pub(super) fn load_state(
         paused: meta.get(PAUSE_KEY).map(|doc| from_json("the pause", doc)).transpose()?,
         ledger: steps::parse_attempts(steps)?,
         next_case: meta.next_case_number()?,
-        told: notices::parse_notice_ids(known)?,
+        issued_notices: notices::parse_notice_ids(known)?,
         needs: records::parse_records(recovery)?,
         silent: notices::parse_failing_deliveries(failing)?,
         rates: MigrationRates::default(),
@@ -235,7 +235,7 @@ fn parse_archived_cases(rows: &[SqlRow]) -> Result<Vec<ArchivedCase>, StoreError
             faults,
             closed_at: parse_timestamp(&what, row.get_text(2)?)?,
             drained_at: row.get_optional_text(3)?.map(|text| parse_timestamp(&what, text)).transpose()?,
-            served: matches!(ending.as_deref(), Some("returned" | "served")),
+            was_repair_verified: matches!(ending.as_deref(), Some("returned" | "served")),
             by_alarm: origin.origin.as_deref() == Some("alarm"),
         })
     };

@@ -126,8 +126,8 @@ impl CustomerListReader {
             language: details.language.unwrap_or_else(|| self.texts.language_or_default("").language_code().to_owned()),
             zone: details.zone.unwrap_or_else(|| self.zone.clone()),
             country: details.country,
-            notice: details.notice,
-            all_work: details.all_work == Some(true),
+            promised_notice_period: details.notice,
+            wants_letters_for_all_work: details.all_work == Some(true),
         }
     }
 }
@@ -149,7 +149,7 @@ fn assign_guests(id: &CustomerId, row: &mut RowReader, list: &mut CustomerList) 
 
 fn describe_contents(list: &CustomerList) -> String {
     let customers = || list.customers.values();
-    let promised = customers().filter(|customer| customer.notice > Some(Period::default())).count();
+    let promised = customers().filter(|customer| customer.promised_notice_period > Some(Period::default())).count();
     format!(
         "{}, {} with an address{}, {}",
         format_count(list.customers.len(), "customer"),

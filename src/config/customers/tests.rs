@@ -100,8 +100,8 @@ fn describe_list(bytes: &[u8]) -> String {
         words.extend(customer.phone.clone());
         words.extend([customer.language.clone(), customer.zone.to_string()]);
         words.extend(customer.country.clone());
-        words.extend(customer.notice.map(|notice| notice.to_string()));
-        words.extend(customer.all_work.then(|| "all work".to_owned()));
+        words.extend(customer.promised_notice_period.map(|notice| notice.to_string()));
+        words.extend(customer.wants_letters_for_all_work.then(|| "all work".to_owned()));
         let guests = list.guests.iter().filter(|(_, owners)| owners.contains(&customer.id));
         words.extend(guests.map(|(guest, _)| guest.to_string()));
         words.join("|")

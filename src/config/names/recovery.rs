@@ -31,8 +31,10 @@ pub(super) fn find_unknown_guests(rules: &RecoveryRules, reported: &ReportedName
     let Some(guests) = &reported.guests else { return Vec::new() };
     let mut named: Vec<_> = rules.first.iter().map(|id| ("recovery.first", *id)).collect();
     named.extend(rules.served_by.values().map(|id| ("recovery.served_by", *id)));
-    named.extend(rules.accept.iter().map(|id| ("recovery.accept", *id)));
-    named.extend(rules.tests.iter().flat_map(|tests| &tests.skip).map(|id| ("recovery.tests.skip", *id)));
+    named.extend(rules.guests_with_accepted_loss.iter().map(|id| ("recovery.accept", *id)));
+    named.extend(
+        rules.tests.iter().flat_map(|tests| &tests.tested_only_on_request).map(|id| ("recovery.tests.skip", *id)),
+    );
     named.retain(|(_, id)| !guests.contains(id));
     let mismatch =
         Mismatch { reason: "is not a guest that the cluster lists".to_owned(), nearest: None, is_certain: false };

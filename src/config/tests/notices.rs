@@ -28,7 +28,7 @@ fn a_template_is_named_or_a_file() {
     let names = config.notify.channels.values().map(|channel| channel.template.as_ref().expect("one").service.as_str());
     assert_eq!(names.collect::<Vec<_>>(), ["ntfy", "the gateway", "PagerDuty"]);
     assert_eq!(config.rules.notify.incidents, ["pager".into()].into());
-    assert_eq!(config.rules.notify.homes[&"ops".into()], ChannelHost::Guest(GuestId(105)));
+    assert_eq!(config.rules.notify.channels_in_cluster[&"ops".into()], ChannelHost::Guest(GuestId(105)));
 }
 
 #[test]

@@ -34,9 +34,9 @@ pub(crate) struct CaseContext<'a> {
     /// Whether this turn's plan has all the approvals that it needs.
     pub approved: bool,
     /// Why the case's round, or the recovery of its node, keeps it from beginning in this turn.
-    pub held_back: Option<Wait>,
+    pub reason_not_to_start: Option<Wait>,
     /// The guests that have not recovered yet, while the node or one of its storages is down.
-    pub down_guests: Option<BTreeSet<GuestId>>,
+    pub guests_down_in_ongoing_outage: Option<BTreeSet<GuestId>>,
 }
 
 impl<'a> CaseContext<'a> {
@@ -53,14 +53,14 @@ impl<'a> CaseContext<'a> {
             queue_position: 0,
             verdict_with_plan: None,
             approved: false,
-            held_back: None,
-            down_guests: None,
+            reason_not_to_start: None,
+            guests_down_in_ongoing_outage: None,
         }
     }
 
     /// Returns a `GivingBack` phase that begins in this turn.
     pub(crate) fn giving_back_phase(&self, ending: CaseEnding, handover: Option<Handover>) -> Phase {
-        Phase::GivingBack { since: self.view.now, why: ending, clean_since: None, handover, course: Vec::new() }
+        Phase::GivingBack { since: self.view.now, why: ending, clean_since: None, handover, return_moves: Vec::new() }
     }
 
     /// Returns a `HandedOver` phase that begins in this turn.
@@ -94,7 +94,7 @@ impl<'a> CaseContext<'a> {
     }
 
     pub(crate) fn has_outage_with_guests_down(&self) -> bool {
-        self.down_guests.as_ref().is_some_and(|down| !down.is_empty())
+        self.guests_down_in_ongoing_outage.as_ref().is_some_and(|down| !down.is_empty())
     }
 
     /// Fails with the gate's reason if it has refused the step in this turn.

@@ -77,8 +77,8 @@ fn ensure_case_has_begun(intent: &Intent, _: &DecisionView) -> Result<(), Wait> 
 fn ensure_job_is_part_of_update(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
     let ActionDetail::HelperJob(job) = &intent.detail else { return Err(not_approved()) };
     let work = intent.case.and_then(Case::active_helper_work).ok_or_else(not_approved)?;
-    // `in_place` is set if the node keeps its guests. A full upgrade and a reboot need an empty node.
-    let is_drained = work.in_place.is_none();
+    // A full upgrade and a reboot need an empty node.
+    let is_drained = work.in_place_update.is_none();
     let is_covered = match job {
         HelperJob::Upgrade { .. } => is_drained && work.work == RoundWork::Upgrade,
         HelperJob::InPlace { .. } => work.work == RoundWork::Upgrade,

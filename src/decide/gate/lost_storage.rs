@@ -28,8 +28,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
 
 fn ensure_migration_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     let outages = &view.state.outages;
-    // `declared` holds the storages that were declared lost. Without any, no guest's details are needed.
-    if outages.iter().all(|outage| outage.declared.is_empty()) {
+    // Unless a storage was declared lost, no guest's details are needed.
+    if outages.iter().all(|outage| outage.storages_declared_lost.is_empty()) {
         return Ok(());
     }
     for (guest, target) in &intent.guests {
@@ -46,7 +46,8 @@ fn ensure_migration_avoids_lost_storages(intent: &Intent, view: &DecisionView) -
 /// An operator orders this failback once the case for the lost storage has ended. After a repair without a reboot, the
 /// declaration lasts until the recovery is closed, which would end the failback too.
 fn is_failback_after_repair(intent: &Intent) -> bool {
-    matches!(intent.detail, ActionDetail::Script(_, ScriptPurpose::Failback(outage)) if !outage.declared.is_empty())
+    let ActionDetail::Script(_, ScriptPurpose::Failback(outage)) = intent.detail else { return false };
+    !outage.storages_declared_lost.is_empty()
 }
 
 fn ensure_job_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {

@@ -73,8 +73,8 @@ pub(crate) fn why_snapshots_block_failback(
     has_snapshots: bool,
     node: &NodeName,
 ) -> Option<String> {
-    // `without` lists the disks that were not recovered. A guest from a backup has no snapshots that refer to them.
-    let left_out = &restore.restore_plan.without;
+    // A guest from a backup has no snapshots that refer to the unrecovered disks.
+    let left_out = &restore.restore_plan.unrecovered_disks;
     let is_blocked = has_snapshots && !restore.is_from_backup() && !left_out.is_empty();
     is_blocked.then(|| format!("its snapshots include {}, which {node} lacks", format_list(left_out)))
 }

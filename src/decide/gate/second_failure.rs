@@ -65,9 +65,9 @@ fn has_died_unforeseen(other: &Case, case: &Case) -> bool {
         | Phase::GivingBack { .. }
         | Phase::Closed { .. } => return false,
     };
-    // `took.since` is when guests began to leave. While the case is draining, the start of its phase is earlier, and
-    // counts. In later phases only `took` remembers when the drain was.
-    let drain_began = case.took.map_or(case.phase.since(), |took| took.since.min(case.phase.since()));
+    // The timer starts when guests begin to leave. While the case is draining, the start of its phase is earlier, and
+    // counts. In later phases only the timer remembers when the drain was.
+    let drain_began = case.drain_timer.map_or(case.phase.since(), |timer| timer.since.min(case.phase.since()));
     died_at >= drain_began
 }
 
@@ -107,7 +107,7 @@ pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Op
             _ => worked_on.contains(&osd.host),
         };
         // Ignore an OSD that was already out before the node left.
-        let old = |id: &OsdId, osd: &Osd| !osd.r#in && case.parts.osds_out.contains(id);
+        let old = |id: &OsdId, osd: &Osd| !osd.r#in && case.parts.osds_out_before_drain.contains(id);
         let down: Vec<_> =
             ceph.osds.iter().filter(|(id, osd)| !osd.up && !expected(id, osd) && !old(id, osd)).collect();
         if !down.is_empty() {

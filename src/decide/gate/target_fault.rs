@@ -53,8 +53,7 @@ pub(crate) fn ensure_no_fault_since_abort(guest: GuestId, case: &Case, view: &De
 /// The firing faults that drain the node of an aborted case, and that the abort does not cover.
 pub(crate) fn find_faults_since_abort<'v>(case: &Case, view: &'v DecisionView) -> Result<Vec<&'v Fault>, Wait> {
     let Phase::GivingBack { why: CaseEnding::Aborted { .. }, since, .. } = &case.phase else { return Ok(Vec::new()) };
-    // `aborted_at` is stored only if the abort came before `GivingBack` began.
-    let aborted_at = case.owed.aborted_at.unwrap_or(*since);
+    let aborted_at = case.owed.abort_before_giving_back.unwrap_or(*since);
     let mut faults = view.blocking_faults(case)?;
     faults.retain(|fault| {
         view.does_fault_drain(fault)

@@ -20,14 +20,13 @@ use crate::view::{ConversionResult, DecisionView, Reading, is_same_fault};
 pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<RecurringFault> {
     let one = |fault: &FaultKey| {
         let memory = &view.fault_policy(case, fault).for_display()?.memory;
-        // `served` means that the part was repaired and passed its health checks.
-        let served = |earlier: &&ArchivedCase| {
-            earlier.served
+        let is_recent_repair = |earlier: &&ArchivedCase| {
+            earlier.was_repair_verified
                 && earlier.faults.iter().any(|repaired| is_same_fault(repaired, fault))
                 && is_within_window(view, earlier.closed_at, memory.within.0)
         };
         let cases: Vec<CaseId> =
-            view.state.earlier.iter().filter(|e| e.case != case.id).filter(served).map(|e| e.case).collect();
+            view.state.earlier.iter().filter(|e| e.case != case.id).filter(is_recent_repair).map(|e| e.case).collect();
         let times = u32::try_from(cases.len()).or_fallback(u32::MAX).saturating_add(1);
         let needs_replacement = times >= memory.returns;
         (times > 1).then(|| RecurringFault {

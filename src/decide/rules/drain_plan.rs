@@ -36,7 +36,7 @@ pub(crate) struct PlanWithProblems {
     /// The guests that `stuck` and `unplaced` are about.
     pub guests_in_the_way: BTreeSet<GuestId>,
     /// Nodes whose loss could not be absorbed afterwards, with the guests that would find no place.
-    pub fragile: Vec<(NodeName, Vec<GuestId>)>,
+    pub nodes_without_spare: Vec<(NodeName, Vec<GuestId>)>,
     /// Guests on other nodes that might make room, and whose details have not been read yet.
     pub guests_to_read: BTreeSet<GuestId>,
     /// Warnings for the person who approves the plan.
@@ -241,7 +241,7 @@ fn build_plan(
         stuck,
         unplaced,
         guests_in_the_way,
-        fragile: placement.fragile,
+        nodes_without_spare: placement.nodes_without_spare,
         guests_to_read,
         warnings,
     })
@@ -267,7 +267,7 @@ fn apply_prior_plan(
         let mut never: BTreeMap<NodeName, String> = failed.map(|node| (node.clone(), MOVE_FAILED.to_owned())).collect();
         match prior.lost.get(&m.guest) {
             Some(why) => drop(never.insert(m.to.clone(), why.clone())),
-            None => drop(request.keep.insert(m.guest, m.to.clone())),
+            None => drop(request.earlier_targets.insert(m.guest, m.to.clone())),
         }
         if !never.is_empty() {
             request.lost.insert(m.guest, never);
@@ -495,7 +495,11 @@ mod tests {
         };
         let within = request_of(TargetScope::Approved);
         assert_eq!(within.targets, Some(["pve3".into(), "pve4".into()].into()));
-        assert_eq!(within.keep, [(GuestId(7), "pve3".into())].into(), "a guest that has not arrived goes on");
+        assert_eq!(
+            within.earlier_targets,
+            [(GuestId(7), "pve3".into())].into(),
+            "a guest that has not arrived goes on"
+        );
         assert_eq!(within.lost.keys().copied().collect::<Vec<_>>(), [GuestId(8)]);
         assert_eq!(request_of(TargetScope::Anywhere).targets, None);
     }

@@ -110,7 +110,7 @@ pub(crate) fn stranded_guests(snapshot: &ClusterSnapshot, case: &Case) -> BTreeS
     let there = |id: &GuestId| snapshot.guests.get(id).is_some_and(|guest| guest.node == case.node);
     let ran = case.owed.guests.iter().filter(|(id, debt)| {
         let stopped_by_us = debt.at.is_shut_down_by_plan();
-        debt.was == PowerState::Running && !debt.is_settled() && !stopped_by_us && there(id)
+        debt.power_to_restore == PowerState::Running && !debt.is_settled() && !stopped_by_us && there(id)
     });
     let mut all = active_guests_on(snapshot, &case.node);
     all.extend(ran.map(|(id, _)| *id));

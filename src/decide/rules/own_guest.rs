@@ -59,5 +59,5 @@ pub(crate) fn channels_hosted_on_node<'a>(
         // A channel in a guest is interrupted while the guest moves, or goes down with the node if it stays.
         ChannelHost::Guest(guest) => cluster.guests.get(guest).is_some_and(|row| &row.node == node),
     };
-    Ok(view.rules.notify.homes.iter().filter(|(_, home)| here(home)).map(|(name, _)| name).collect())
+    Ok(view.rules.notify.channels_in_cluster.iter().filter(|(_, home)| here(home)).map(|(name, _)| name).collect())
 }

@@ -34,9 +34,8 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
         if is_pool_place_outdated(&fault, &place, &found, seen) {
             place = found;
             case.parts.places.remove(&fault);
-            // `moves` lists the changes of place since the work order was written.
             if case.owed.work_order.is_some() && !place.is_empty() {
-                case.parts.moves.push((fault.clone(), place.clone()));
+                case.parts.moved_since_work_order.push((fault.clone(), place.clone()));
             }
         } else if found.serial == place.serial {
             let bays = place.bay.as_deref().zip(found.bay.as_deref());
@@ -45,7 +44,7 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
                 place = found;
             }
             if has_moved && case.owed.work_order.is_some() {
-                case.parts.moves.push((fault.clone(), place.clone()));
+                case.parts.moved_since_work_order.push((fault.clone(), place.clone()));
             }
         } else if place.is_empty() || is_corrected {
             place = found;
@@ -202,7 +201,7 @@ mod tests {
             why: String::new(),
             warning: None,
             warned: 0,
-            names: case.faults.clone(),
+            mentioned_faults: case.faults.clone(),
         });
         (case, fault)
     }
@@ -228,7 +227,7 @@ mod tests {
             record_part_places(&mut case, &seen);
             record_part_places(&mut case, &seen);
             assert_eq!(case.parts.place_of(&fault).describe_part("rpool"), shown, "{listed:?}, {device:?}");
-            assert_eq!(case.parts.moves.len(), corrections, "{listed:?}, {device:?}");
+            assert_eq!(case.parts.moved_since_work_order.len(), corrections, "{listed:?}, {device:?}");
 
             pool.is_rebuilding = false;
             pool.device = Some("/dev/sda3".into());
@@ -256,7 +255,7 @@ mod tests {
             set_monitor_readings(&mut seen, MonitorSource::ZfsPools, 0, vec![pool]);
             record_part_places(&mut case, &seen);
             assert_eq!(case.parts.place_of(&fault).serial.as_deref(), named, "{device:?}");
-            assert_eq!(case.parts.moves.len(), corrections, "{device:?}");
+            assert_eq!(case.parts.moved_since_work_order.len(), corrections, "{device:?}");
         }
     }
 }

@@ -23,10 +23,9 @@ pub(crate) fn targets_planned_by_other_cases(
     let Ok(cluster) = view.cluster() else { return BTreeMap::new() };
     let mut all = BTreeMap::new();
     for case in view.state.cases.iter().filter(|case| &case.node != leaving_node) {
-        let Phase::Draining { clearance, course, .. } = &case.phase else { continue };
+        let Phase::Draining { clearance, replanned_moves, .. } = &case.phase else { continue };
         let plan = clearance.plan();
-        // `course` holds the replanned moves, and is empty while the approved plan applies.
-        let moves = if course.is_empty() { &plan.moves } else { course };
+        let moves = if replanned_moves.is_empty() { &plan.moves } else { replanned_moves };
         let at = |id: &GuestId, home: &NodeName| cluster.guests.get(id).is_some_and(|g| &g.node == home);
         let ours = moves.iter().filter(|m| at(&m.guest, m.from.as_ref().unwrap_or(&plan.node)));
         all.extend(ours.map(|m| (m.guest, m.to.clone())));

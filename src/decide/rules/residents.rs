@@ -47,7 +47,7 @@ pub(crate) fn guests_movable_to_make_room(
 /// The guests without a target and, if N+1 is required, those that one more failure would leave without a node.
 pub(crate) fn guests_wanting_room<'a>(placement: &'a GuestPlacement, view: &DecisionView) -> Vec<&'a GuestId> {
     let needs_spare = view.rules.packing.n_plus_one == NPlusOne::Required;
-    let lost = placement.fragile.iter().filter(|_| needs_spare).flat_map(|(_, guests)| guests);
+    let lost = placement.nodes_without_spare.iter().filter(|_| needs_spare).flat_map(|(_, guests)| guests);
     placement.left.keys().chain(lost).collect()
 }
 

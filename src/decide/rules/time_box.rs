@@ -69,9 +69,9 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
         home: match &case.phase {
             _ if stuck => None,
             Phase::GivingBack { .. } => Some(time_after(now, home)),
-            Phase::Proving { good_since, cancelled, .. } => {
+            Phase::Proving { soaking_since, cancelled, .. } => {
                 let soak = if cancelled.is_some() { soak.min(MAX_SOAK_AFTER_ABORT) } else { soak };
-                Some(time_after(time_after(good_since.unwrap_or(now), soak).max(now), boot + home))
+                Some(time_after(time_after(soaking_since.unwrap_or(now), soak).max(now), boot + home))
             }
             _ => None,
         },
@@ -94,7 +94,7 @@ fn expected_drain_end_time(case: &Case, now: Time) -> Option<Time> {
     let Phase::Draining { since, clearance, .. } = &case.phase else { return None };
     let plan = clearance.plan();
     // `took.since` is when guests began to leave. One from before this phase belongs to an earlier plan.
-    let began = case.took.map(|took| took.since).filter(|began| began >= since).unwrap_or(now);
+    let began = case.drain_timer.map(|timer| timer.since).filter(|began| began >= since).unwrap_or(now);
     let at = |secs| time_after(began, Duration::from_secs(secs));
     let on_node = case.owed.guests.iter().filter(|(_, debt)| debt.at == GuestLocation::OnNode);
     let late = on_node.filter_map(|(id, _)| Some(age_at(now, at(plan.expected_timing(*id)?.begins)))).max();
@@ -184,7 +184,8 @@ mod tests {
         let forecast = Some(DrainForecast { secs: 300, stream: 1, basis: ForecastBasis::Default });
         let ha_expected = [(GuestId(7), MoveTiming { begins: 100, ends: 300 })].into();
         let mut case = case_in_phase(draining_phase(0, Plan { forecast, ha_expected, ..empty_test_plan() }));
-        case.took = Some(DrainTimes { since: secs_after_noon(20), until: None, planned: forecast, total_secs: None });
+        case.drain_timer =
+            Some(DrainTimes { since: secs_after_noon(20), until: None, planned: forecast, total_secs: None });
         let leaving = GuestLocation::Leaving { to: None, since: secs_after_noon(120) };
         for (whereabouts, now, empty) in [
             (GuestLocation::OnNode, 60, Some(320)),
@@ -196,9 +197,9 @@ mod tests {
                 name: "shop".into(),
                 kind: GuestKind::Qemu,
                 home: "pve2".into(),
-                was: PowerState::Running,
+                power_to_restore: PowerState::Running,
                 ha: true,
-                native: false,
+                uses_host_cpu: false,
                 no_failback: false,
                 first_home: None,
                 at: whereabouts,

@@ -29,9 +29,8 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
         {
             read_plan.osds.insert(case.node.clone(), parts.osds.clone());
         }
-        // `avoid` has the members to which no query is sent.
         if case.is_holding_node() {
-            read_plan.avoid.insert(case.node.clone());
+            read_plan.avoided_members.insert(case.node.clone());
         }
         let untouched_or_out = matches!(
             case.phase,
@@ -55,17 +54,19 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
             read_plan.surveys.insert(case.node.clone());
         }
         // The reboot would apply network changes that were staged since the verdict.
-        if case.active_helper_work().is_some_and(|work| work.stage == WorkStage::Installed && work.in_place.is_none()) {
+        if case
+            .active_helper_work()
+            .is_some_and(|work| work.stage == WorkStage::Installed && work.in_place_update.is_none())
+        {
             read_plan.surveys.insert(case.node.clone());
         }
         if matches!(case.phase, Phase::HandedOver { .. }) || !case.owed.locate.is_empty() {
             read_plan.bmc.insert(case.node.clone());
         }
-        // `room` has the guests on other nodes that might be moved to make room.
-        if let Phase::Preparing { room, .. } = &case.phase
+        if let Phase::Preparing { displaceable_guests, .. } = &case.phase
             && !queued
         {
-            read_plan.guests.extend(room.iter().copied());
+            read_plan.guests.extend(displaceable_guests.iter().copied());
         }
         // The work may have changed the node's processor, version, bridges or storages.
         if matches!(case.phase, Phase::GivingBack { .. }) && case.owed.guests_to_return().next().is_some() {
@@ -99,11 +100,11 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
         }
     }
     read_plan.silences = newest_owed_silence_step_time(state);
-    if read_plan.avoid.is_empty() {
+    if read_plan.avoided_members.is_empty() {
         // No node is out yet. Do not send queries to the first node that may be drained. Only one node is avoided,
         // because a small cluster still needs two members to confirm the state of the drained node.
         let first = state.cases.iter().find(|case| read_plan.nodes.contains(&case.node));
-        read_plan.avoid.extend(first.map(|case| case.node.clone()));
+        read_plan.avoided_members.extend(first.map(|case| case.node.clone()));
     }
     read_plan
 }

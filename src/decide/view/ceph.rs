@@ -108,8 +108,7 @@ impl<'a> DecisionView<'a> {
         let Some(host) = self.crush_host(&case.node)? else { return Ok(Vec::new()) };
         let missing = self.ceph_status()?.osds_on_host(host).filter(|(id, osd)| {
             let works = osd.up && osd.r#in;
-            // `osds_out` are the OSDs that were out when the drain began.
-            !works && (osd.r#in || !case.parts.osds_out.contains(id))
+            !works && (osd.r#in || !case.parts.osds_out_before_drain.contains(id))
         });
         Ok(missing.map(|(id, _)| *id).collect())
     }

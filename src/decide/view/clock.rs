@@ -34,7 +34,7 @@ const MAX_CLOCK_SKEW_SECS: i64 = 60;
 /// broken part.
 pub(crate) fn is_clock_trusted(view: &DecisionView) -> bool {
     // In seconds: how far pitlane's clock has jumped since a member confirmed it, and how far the machine's is from it.
-    let off = view.seen.clock_off.unsigned_abs().max(view.seen.clock.machine_ahead.unsigned_abs());
+    let off = view.seen.own_clock_jump_secs.unsigned_abs().max(view.seen.clock.machine_ahead.unsigned_abs());
     let set = off > MAX_CLOCK_SKEW_SECS.unsigned_abs();
     let repaired = |node: &NodeName| {
         let with_technician = |case: &&Case| matches!(case.phase, Phase::HandedOver { .. } | Phase::Proving { .. });

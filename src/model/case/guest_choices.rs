@@ -41,7 +41,7 @@ impl Case {
     pub fn describe_guests_that_ha_returns(&self) -> Option<Message> {
         let is_returned_by_ha = |(id, debt): &(GuestId, &GuestDebt)| {
             debt.ha
-                && debt.was == PowerState::Running
+                && debt.power_to_restore == PowerState::Running
                 && !debt.no_failback
                 && !self.owed.held_by_ha_rules.contains(id)
                 && matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. })

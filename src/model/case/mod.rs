@@ -61,13 +61,14 @@ pub struct Case {
     /// Whether the journal already records that the maintenance exceeded its time limit.
     pub overran: bool,
     /// Whether the journal already records that a cancellation can no longer restore everything within the time box.
-    #[serde(default)]
-    pub late: bool,
+    #[serde(rename = "late", default)]
+    pub is_late_abort_journaled: bool,
     /// A person chose to let Ceph heal: noout is released although OSDs are down.
-    pub heal: bool,
+    #[serde(rename = "heal")]
+    pub may_ceph_heal: bool,
     /// The planned and the actual duration of the drain.
-    #[serde(default)]
-    pub took: Option<DrainTimes>,
+    #[serde(rename = "took", default)]
+    pub drain_timer: Option<DrainTimes>,
     /// The machine's inventory of parts before the work.
     #[serde(default)]
     pub parts: CaseHardware,
@@ -136,8 +137,8 @@ pub enum Phase {
         approval: Option<PlanApproval>,
         shown: Option<PlanHash>,
         /// Guests on other nodes that might be moved to make room. Their details are therefore read.
-        #[serde(default)]
-        room: BTreeSet<GuestId>,
+        #[serde(rename = "room", default)]
+        displaceable_guests: BTreeSet<GuestId>,
     },
     /// The node is being drained: the Ceph manager is moved, HA maintenance and noout are set, and the guests are
     /// migrated.
@@ -146,8 +147,8 @@ pub enum Phase {
         clearance: DrainClearance,
         empty: Option<EmptyObservation>,
         /// The moves as replanned during the drain. Empty if the approved plan still applies.
-        #[serde(default)]
-        course: Vec<PlannedMigration>,
+        #[serde(rename = "course", default)]
+        replanned_moves: Vec<PlannedMigration>,
         /// The targets to which a guest's migration failed. Other targets are tried first.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         failed_at: BTreeMap<GuestId, BTreeSet<NodeName>>,
@@ -164,7 +165,8 @@ pub enum Phase {
         since: Time,
         handover: Handover,
         claim: DoneClaim,
-        good_since: Option<Time>,
+        #[serde(rename = "good_since")]
+        soaking_since: Option<Time>,
         cancelled: Option<CaseCancellation>,
     },
     /// Everything that is owed is restored. Successful, aborted and false-alarm cases all pass through this phase.
@@ -174,8 +176,8 @@ pub enum Phase {
         clean_since: Option<Time>,
         handover: Option<Handover>,
         /// The moves that return the guests which pitlane migrates itself. Empty until they are planned.
-        #[serde(default)]
-        course: Vec<PlannedMigration>,
+        #[serde(rename = "course", default)]
+        return_moves: Vec<PlannedMigration>,
     },
     /// The node failed while guests were on it. No new debts are taken.
     Stranded {
@@ -206,7 +208,8 @@ pub enum Handover {
     InPlace {
         osds: BTreeSet<OsdId>,
         /// All OSDs of the host at the handover. The same number must exist afterwards, though their IDs may differ.
-        beside: BTreeSet<OsdId>,
+        #[serde(rename = "beside")]
+        host_osds_at_handover: BTreeSet<OsdId>,
     },
     /// The drain was cancelled while a technician had a work order and may be working on the machine. Guests may still
     /// be on the node. No new debts are taken, and existing ones are kept until the work is over.
@@ -299,10 +302,10 @@ impl Case {
             schedule: Default::default(),
             guest_choices: Default::default(),
             work: None,
-            late: false,
-            heal: false,
+            is_late_abort_journaled: false,
+            may_ceph_heal: false,
             in_place: None,
-            took: None,
+            drain_timer: None,
             parts: Default::default(),
             last_decision: None,
             revision: 0,
@@ -388,7 +391,7 @@ impl Case {
     /// Whether a person still has to approve the work. An approval for a date stands while the plan is made again, unless
     /// the case asks for a new one.
     pub fn lacks_approval(&self) -> bool {
-        self.needs_approval() || (self.approvable_plan().is_some() && self.schedule.approved.is_none())
+        self.needs_approval() || (self.approvable_plan().is_some() && self.schedule.approval_for_date.is_none())
     }
 
     /// Whether a missing approval is what blocks the case. This is false for a case that waits for its date or for
@@ -442,7 +445,7 @@ impl Case {
 impl Phase {
     /// A new `Preparing` phase without an approval.
     pub fn new_preparing(since: Time) -> Self {
-        Self::Preparing { since, approval: None, shown: None, room: BTreeSet::new() }
+        Self::Preparing { since, approval: None, shown: None, displaceable_guests: BTreeSet::new() }
     }
 
     /// The phase without its data.

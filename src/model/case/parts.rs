@@ -26,8 +26,8 @@ pub struct CaseHardware {
     #[serde(default, with = "pairs")]
     pub accepted: BTreeMap<PartKey, AcceptedDifference>,
     /// Sources that an operator excluded from the comparison, for example because the controller was replaced too.
-    #[serde(default)]
-    pub given_up: BTreeMap<PartSource, AcceptedDifference>,
+    #[serde(rename = "given_up", default)]
+    pub excluded_sources: BTreeMap<PartSource, AcceptedDifference>,
     /// Replacements already recorded in the journal: the new serial number in each slot.
     #[serde(default, with = "pairs")]
     pub replaced: BTreeMap<PartKey, String>,
@@ -35,8 +35,8 @@ pub struct CaseHardware {
     #[serde(default)]
     pub osds: BTreeSet<OsdId>,
     /// OSDs anywhere in the cluster that were already out when the drain began. The case does not wait for them.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub osds_out: BTreeSet<OsdId>,
+    #[serde(rename = "osds_out", default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub osds_out_before_drain: BTreeSet<OsdId>,
     /// Storages that were active on the node when the drain began.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub storages: BTreeSet<String>,
@@ -47,8 +47,8 @@ pub struct CaseHardware {
     #[serde(default)]
     pub osds_given_up: Option<AcceptedDifference>,
     /// Whether the journal already records the baseline.
-    #[serde(default)]
-    pub told: bool,
+    #[serde(rename = "told", default)]
+    pub is_baseline_journaled: bool,
     /// Other names under which a second source reported a fault of the case, each with that fault.
     #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
     pub aliases: BTreeMap<FaultKey, FaultKey>,
@@ -56,8 +56,8 @@ pub struct CaseHardware {
     #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
     pub places: BTreeMap<FaultKey, PartPlace>,
     /// Each change of place since the work order was written, as the fault with its new place.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub moves: Vec<(FaultKey, PartPlace)>,
+    #[serde(rename = "moves", default, skip_serializing_if = "Vec::is_empty")]
+    pub moved_since_work_order: Vec<(FaultKey, PartPlace)>,
     /// Faults whose repair a person has accepted for the case that no sensor reads the part.
     #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
     pub accepted_without_sensor: BTreeMap<FaultKey, AcceptedDifference>,

@@ -48,7 +48,7 @@ impl Case {
     fn has_approval(&self) -> bool {
         match &self.phase {
             Phase::Confirming { .. } => false,
-            Phase::Preparing { approval, .. } => approval.is_some() || self.schedule.approved.is_some(),
+            Phase::Preparing { approval, .. } => approval.is_some() || self.schedule.approval_for_date.is_some(),
             _ => true,
         }
     }

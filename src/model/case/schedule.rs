@@ -23,11 +23,12 @@ pub struct WorkSchedule {
     /// The known faults that were confirmed after an operator last set the date.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub undecided_faults: BTreeSet<FaultKey>,
-    pub approved: Option<ApprovedEffect>,
+    #[serde(rename = "approved")]
+    pub approval_for_date: Option<ApprovedEffect>,
     /// New warnings that are judged only shortly before the date: each one's sentence, by its deduplication key.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deferred_warnings: BTreeMap<String, String>,
-    /// Why `approved` does not cover the current plan, as phrases for the person who is asked again.
+    /// Why `approval_for_date` does not cover the current plan, as phrases for the person who is asked again.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unapproved_changes: Vec<String>,
     /// When an operator allowed the work to proceed although some customers had not answered yet.

@@ -23,9 +23,11 @@ pub struct Customer {
     /// The two-letter country code, in upper case. It selects the holidays.
     pub country: Option<String>,
     /// The minimum notice period that the customer was promised.
-    pub notice: Option<Period>,
+    #[serde(rename = "notice")]
+    pub promised_notice_period: Option<Period>,
     /// The customer was promised a letter even for work that does not affect them.
-    pub all_work: bool,
+    #[serde(rename = "all_work")]
+    pub wants_letters_for_all_work: bool,
 }
 
 /// A channel and an address by which a customer can be reached.

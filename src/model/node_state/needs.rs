@@ -116,7 +116,7 @@ pub(super) fn collect_needs(
 /// pitlane first tries to start a guest itself, except in mode `observe`.
 fn has_guest_that_stays_down(case: &Case) -> bool {
     let only_observes = matches!(case.wait, Some(Wait::Approval(ApprovalWait::ObserveOnly)));
-    case.owed.unhealthy.values().any(|guest| guest.told || (only_observes && guest.how == GuestProblem::Down))
+    case.owed.unhealthy.values().any(|guest| guest.is_reported || (only_observes && guest.how == GuestProblem::Down))
 }
 
 impl StoredState {

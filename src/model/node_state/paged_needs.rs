@@ -51,7 +51,7 @@ impl PagedNeed {
         match self.cause {
             PageCause::LostQuorum | PageCause::Unreadable => observed.cluster_read_error().is_some(),
             PageCause::MayRunTwice => {
-                state.takeovers.iter().any(|taken| is_node(&taken.node) && taken.signs == SignsOfLife::Paged)
+                state.takeovers.iter().any(|taken| is_node(&taken.node) && taken.signs == SignsOfLife::PagedAsAlive)
             }
             PageCause::Outage => self.find_outage(state).is_some(),
             PageCause::UpdateDisturbed => is_update_disturbed(state, observed),

@@ -40,8 +40,8 @@ pub struct UnhealthyGuest {
     pub node: NodeName,
     pub how: GuestProblem,
     /// A notice about this guest was sent.
-    #[serde(default)]
-    pub told: bool,
+    #[serde(rename = "told", default)]
+    pub is_reported: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,7 +63,7 @@ impl Owed {
     /// Names the guests that should run and do not: `guest 101 does not run`.
     pub fn describe_down_guests(&self) -> Option<String> {
         // Every migration freezes its guest for a moment.
-        let down = self.unhealthy.iter().filter(|(_, guest)| guest.told || guest.how == GuestProblem::Down);
+        let down = self.unhealthy.iter().filter(|(_, guest)| guest.is_reported || guest.how == GuestProblem::Down);
         let guests: Vec<_> = down.map(|(id, _)| *id).collect();
         let verb = if guests.len() == 1 { "does" } else { "do" };
         (!guests.is_empty()).then(|| format!("{} {verb} not run", format_guest_ids(&guests)))

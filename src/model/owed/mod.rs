@@ -69,8 +69,8 @@ pub struct Owed {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_undone_by_hand: bool,
     /// When the case was aborted, if that was before `GivingBack` began.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub aborted_at: Option<Time>,
+    #[serde(rename = "aborted_at", default, skip_serializing_if = "Option::is_none")]
+    pub abort_before_giving_back: Option<Time>,
 }
 
 /// The health checks that a node has to pass again before more guests return to it.
@@ -104,11 +104,12 @@ pub struct GuestDebt {
     pub kind: GuestKind,
     pub home: NodeName,
     /// The power state before the case, which is to be restored.
-    pub was: PowerState,
+    #[serde(rename = "was")]
+    pub power_to_restore: PowerState,
     pub ha: bool,
     /// The guest uses `cpu: host`, so it can migrate live only to a node with the same CPU features.
-    #[serde(default)]
-    pub native: bool,
+    #[serde(rename = "native", default)]
+    pub uses_host_cpu: bool,
     /// The guest's failback is off, so HA leaves it where maintenance mode put it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_failback: bool,
@@ -180,8 +181,8 @@ pub struct WorkOrderDebt {
     #[serde(default)]
     pub warned: u32,
     /// Faults that the work order names.
-    #[serde(default)]
-    pub names: BTreeSet<FaultKey>,
+    #[serde(rename = "names", default)]
+    pub mentioned_faults: BTreeSet<FaultKey>,
 }
 
 impl WorkOrderDebt {
@@ -237,7 +238,8 @@ pub struct SilenceDebt {
     /// The end that Alertmanager last reported.
     pub shown_until: Option<Time>,
     /// The journal already records that the silence cannot be set.
-    pub told: bool,
+    #[serde(rename = "told")]
+    pub is_failure_journaled: bool,
     /// A person ended or edited the silence, so pitlane neither sets it again nor ends it.
     pub left: bool,
 }

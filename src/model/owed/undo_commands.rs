@@ -92,7 +92,7 @@ pub fn command_to_return_guest(guest: GuestId, debt: &GuestDebt) -> String {
     let name = sanitize_name(&debt.name);
     let home = quote_for_shell(debt.home.as_str());
     match known_location(debt) {
-        KnownLocation::Home if debt.was == PowerState::Running => {
+        KnownLocation::Home if debt.power_to_restore == PowerState::Running => {
             let start = quote_for_shell(&format!("{}/status/start", guest_api_path(&debt.home, debt.kind, guest)));
             format!("pvesh create {start}    # {name}; \"already running\" is good, too")
         }
@@ -156,9 +156,9 @@ mod tests {
             name: "web".into(),
             kind,
             home: "pve2".into(),
-            was: power_before,
+            power_to_restore: power_before,
             ha: is_ha_managed,
-            native: false,
+            uses_host_cpu: false,
             no_failback: false,
             first_home: None,
             at: location,

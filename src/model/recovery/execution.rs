@@ -41,7 +41,8 @@ pub struct GuestExecution {
     pub is_offer_announced: bool,
     pub run: Option<JobRun>,
     /// True once a job has moved the guest to its target or restored it there, so that only the last steps remain.
-    pub has_arrived: bool,
+    #[serde(rename = "has_arrived")]
+    pub was_placed_by_job: bool,
     /// True if a job may have started the guest since it arrived. The script adjusts no such guest again.
     pub was_started: bool,
     pub finished_at: Option<Time>,
@@ -100,7 +101,8 @@ pub struct ParkedConfig {
     pub node: NodeName,
     pub suffix: String,
     /// The node on which pitlane's restore may have created a guest with the ID, whole or not.
-    pub replacement_on: Option<NodeName>,
+    #[serde(rename = "replacement_on")]
+    pub possible_replacement_node: Option<NodeName>,
     /// The list of guests is trusted only from this time on. In the turn that sees a job end, it may be older than that.
     pub not_before: Time,
     pub failed_put_backs: usize,
@@ -191,7 +193,7 @@ impl Outage {
 
 impl RestorePlan {
     fn effect(&self) -> (&RestoreMethod, Option<&NodeName>, &[String]) {
-        (&self.way, self.target.as_ref(), &self.without)
+        (&self.way, self.target.as_ref(), &self.unrecovered_disks)
     }
 
     /// Whether an approval of one plan covers the other. Times and notes do not count.

@@ -68,7 +68,8 @@ pub struct KnownGuest {
     pub created_at: Option<Time>,
     pub history: GuestHistory,
     /// When the guest disappeared; `None` while it exists.
-    pub gone_at: Option<Time>,
+    #[serde(rename = "gone_at")]
+    pub disappeared_at: Option<Time>,
 }
 
 impl GuestHistory {
@@ -94,7 +95,7 @@ impl From<&GuestRecoveryInfo> for KnownGuest {
             identity: recovery_info.setup.identity.clone(),
             created_at: recovery_info.created_at,
             history: recovery_info.history.clone(),
-            gone_at: None,
+            disappeared_at: None,
         }
     }
 }

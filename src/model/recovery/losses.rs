@@ -77,7 +77,7 @@ impl GuestRestore {
         let DataState::AsOf(planned_at) = self.data_state_after_recovery() else { return false };
         self.is_from_backup()
             && self.recovered_at().is_some()
-            && !self.execution.has_arrived
+            && !self.execution.was_placed_by_job
             && self.recovery_info.backups.iter().any(|copy| copy.backup.at < planned_at)
     }
 

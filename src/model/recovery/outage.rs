@@ -29,7 +29,7 @@ pub struct Outage {
     /// The storages of the node's guests that the node cannot use.
     pub storages: BTreeSet<String>,
     /// The storages that an operator declared lost. They count as lost even if Proxmox lists them as working.
-    pub declared: BTreeSet<String>,
+    pub storages_declared_lost: BTreeSet<String>,
     pub response: OutageResponse,
     /// When a failure was first seen for which nobody has been paged yet.
     pub unpaged_since: Option<Time>,
@@ -43,9 +43,9 @@ pub struct Outage {
     /// When this outage requested a new reading of the backups. Restores that depend on backups wait for that reading.
     pub backups_requested_at: Option<Time>,
     /// The end estimates published on the status page, oldest first.
-    pub posted: Vec<(EtaStatus, Time)>,
+    pub published_estimates: Vec<(EtaStatus, Time)>,
     /// Since when all guests that were running before the outage have been recovered or skipped.
-    pub over_at: Option<Time>,
+    pub guests_settled_at: Option<Time>,
     /// Since when the node and its storage have been working again.
     pub returned_at: Option<Time>,
     /// The latest order to switch the node through its BMC.
@@ -85,7 +85,7 @@ pub struct GuestRestore {
     /// When a further failure hit the guest, if it could still write data after the outage began.
     pub joined_at: Option<Time>,
     /// The node whose directory held the guest's configuration file when the restore was planned.
-    pub folder: NodeName,
+    pub config_node: NodeName,
     pub failed: FailedAttempts,
     pub chosen_backup: Option<OperatorBackupChoice>,
     /// The guest's expected downtime, as estimated when operators were first allowed to run its restore commands.
@@ -150,7 +150,7 @@ impl Outage {
             since,
             availability: NodeAvailability::Online,
             storages: BTreeSet::new(),
-            declared: BTreeSet::new(),
+            storages_declared_lost: BTreeSet::new(),
             response: OutageResponse::Unreported,
             unpaged_since: None,
             seen_at: since,
@@ -158,8 +158,8 @@ impl Outage {
             lines: Vec::new(),
             earlier_outcomes: Vec::new(),
             backups_requested_at: None,
-            posted: Vec::new(),
-            over_at: None,
+            published_estimates: Vec::new(),
+            guests_settled_at: None,
             returned_at: None,
             power_order: None,
             execution: OutageExecution::default(),
@@ -196,6 +196,10 @@ impl Outage {
         self.is_node_offline() || !self.storages.is_empty()
     }
 
+    pub fn has_status_page_incident(&self) -> bool {
+        !self.published_estimates.is_empty()
+    }
+
     /// Whether the outage prevents this guest from running on the node.
     pub fn affects_guest(&self, recovery_info: &GuestRecoveryInfo) -> bool {
         self.is_node_offline() || recovery_info.has_disk_on(&self.storages)
@@ -204,7 +208,7 @@ impl Outage {
     /// Whether the only remaining work is to return the guests to their home node (the failback). If the node fails
     /// again in this state, a new outage begins.
     pub fn only_failback_remains(&self) -> bool {
-        self.over_at.is_some() && self.returned_at.is_some()
+        self.guests_settled_at.is_some() && self.returned_at.is_some()
     }
 
     pub fn is_reported_or_in_recovery(&self) -> bool {
@@ -213,7 +217,7 @@ impl Outage {
 
     /// The guests that were running at the failure. Only they are counted as down or as back.
     pub fn guests_that_ran(&self) -> impl Iterator<Item = &GuestRestore> {
-        self.lines.iter().filter(|restore| restore.recovery_info.runs)
+        self.lines.iter().filter(|restore| restore.recovery_info.was_running)
     }
 
     /// The guests that were running and are not yet recovered.
@@ -289,7 +293,7 @@ impl Outage {
 impl GuestRestore {
     pub fn new(recovery_info: GuestRecoveryInfo) -> Self {
         Self {
-            folder: recovery_info.node.clone(),
+            config_node: recovery_info.node.clone(),
             was_ha: recovery_info.ha,
             is_visitor: false,
             joined_at: None,
@@ -341,7 +345,7 @@ impl GuestRestore {
 
     /// Whether only an operator's word says that the guest runs again. It may do so outside the cluster.
     pub fn is_recovery_unconfirmed(&self) -> bool {
-        self.recovery_info.runs
+        self.recovery_info.was_running
             && self.progress.result() == Some(RestoreResult::Marked)
             && self.progress.running_since().is_none()
     }
@@ -382,8 +386,8 @@ impl GuestRestore {
     /// Describes what this guest loses with its data in the state `data`. A guest that was off had no memory to lose.
     pub fn describe_loss(&self, data: DataState, outage_start: Time, lost_disk_keys: &[String]) -> Message {
         match data {
-            DataState::Whole if !self.recovery_info.runs && lost_disk_keys.is_empty() => message!("nothing"),
-            DataState::Whole if !self.recovery_info.runs => message!("all of {}", format_list(lost_disk_keys)),
+            DataState::Whole if !self.recovery_info.was_running && lost_disk_keys.is_empty() => message!("nothing"),
+            DataState::Whole if !self.recovery_info.was_running => message!("all of {}", format_list(lost_disk_keys)),
             _ => data.describe_loss(self.failure_time(outage_start), lost_disk_keys),
         }
     }

@@ -29,7 +29,8 @@ pub struct GuestRecoveryInfo {
     pub name: String,
     pub kind: GuestKind,
     pub node: NodeName,
-    pub runs: bool,
+    #[serde(rename = "runs")]
+    pub was_running: bool,
     /// When the guest was seen to stop.
     pub stopped_at: Option<Time>,
     pub ha: bool,
@@ -122,7 +123,7 @@ impl GuestRecoveryInfo {
             name: sanitize_name(&row.name),
             kind: row.kind,
             node: row.node.clone(),
-            runs: row.power != PowerState::Stopped,
+            was_running: row.power != PowerState::Stopped,
             stopped_at: None,
             ha: row.ha,
             template: row.template,

@@ -23,12 +23,12 @@ pub struct RestorePlan {
     pub data: DataState,
     /// The keys of the disks whose data is not recovered at all. The field is serialized even when it is empty, because
     /// readers expect it in a plan that recovers from a replica.
-    #[serde(default)]
-    pub without: Vec<String>,
-    /// For each key in `without` whose disk a usable backup still holds, the volume ID of that backup.
+    #[serde(rename = "without", default)]
+    pub unrecovered_disks: Vec<String>,
+    /// For each key in `unrecovered_disks` whose disk a usable backup still holds, the volume ID of that backup.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub backups_of_lost_disks: BTreeMap<String, String>,
-    /// The keys in `without` whose volume survives, but cannot be attached in its old place.
+    /// The keys in `unrecovered_disks` whose volume survives, but cannot be attached in its old place.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unattached_disks: Vec<String>,
     /// The keys of the disks that stay behind on a working local storage of a node that has lost another storage.
@@ -97,7 +97,7 @@ impl RestorePlan {
             takes: duration,
             basis: None,
             data,
-            without: Vec::new(),
+            unrecovered_disks: Vec::new(),
             backups_of_lost_disks: BTreeMap::new(),
             unattached_disks: Vec::new(),
             intact_at_home: Vec::new(),
@@ -127,7 +127,7 @@ impl RestorePlan {
         match &self.way {
             RestoreMethod::Replica { job, .. } => Some(job),
             RestoreMethod::Restore { from, volume, .. } => volume.as_ref().or(Some(from)),
-            RestoreMethod::Move => self.without.first(),
+            RestoreMethod::Move => self.unrecovered_disks.first(),
             RestoreMethod::Ha | RestoreMethod::None { .. } => None,
         }
     }

@@ -101,7 +101,7 @@ fn add_guests_to_start(facts: SubjectFacts, node: &NodeName, outages: &[Outage])
     let restores = newest_of_node(node, outages).into_iter().flat_map(|outage| &outage.lines);
     let starting = restores.filter(|restore| {
         let info = &restore.recovery_info;
-        !has_left_node(restore) && (info.setup.onboot || (restore.was_ha && info.runs))
+        !has_left_node(restore) && (info.setup.onboot || (restore.was_ha && info.was_running))
     });
     let mut marks: Vec<_> = starting.map(|restore| (restore.recovery_info.guest, restore.progress.result())).collect();
     marks.sort_by_key(|(guest, _)| *guest);

@@ -19,7 +19,8 @@ pub struct GuestTakeover {
     /// When the node was first seen online again with its old uptime; `None` while it is offline.
     pub rejoined_at: Option<Time>,
     /// The node's uptime when operators were paged; `None` until then.
-    pub paged_uptime_secs: Option<u64>,
+    #[serde(rename = "paged_uptime_secs")]
+    pub uptime_secs_when_paged: Option<u64>,
     #[serde(default)]
     pub signs: SignsOfLife,
 }
@@ -38,12 +39,13 @@ pub enum SignsOfLife {
     /// The node has answered, and may be about to join after a boot.
     Answered { at: Time, was_powered_off: bool },
     /// Operators were paged that the node is alive. Silence alone does not end this.
-    Paged,
+    #[serde(rename = "paged")]
+    PagedAsAlive,
 }
 
 impl SignsOfLife {
     pub fn may_run_guests(self) -> bool {
-        matches!(self, Self::Answered { .. } | Self::Paged)
+        matches!(self, Self::Answered { .. } | Self::PagedAsAlive)
     }
 }
 

@@ -53,7 +53,7 @@ impl GuestRecoveryInfo {
     ) -> Vec<(&GuestDisk, VolumeFate)> {
         let backup = self.content_of_planned_backup(plan);
         let fate_of = |disk: &GuestDisk| match (&backup, &plan.way) {
-            _ if plan.without.contains(&disk.key) => VolumeFate::Lost,
+            _ if plan.unrecovered_disks.contains(&disk.key) => VolumeFate::Lost,
             (Some(backup), _) => self.fate_in_restore(disk, backup, plan.data, is_reachable(disk)),
             _ if is_reachable(disk) => VolumeFate::Intact,
             (_, RestoreMethod::Replica { .. } | RestoreMethod::Ha) if disk.replicated => VolumeFate::Replicated,

@@ -34,7 +34,8 @@ impl RoundReport {
         let mut out = BTreeMap::new();
         let mut packages = BTreeMap::<String, Vec<NodeName>>::new();
         for node in &round.nodes {
-            let took = node.done_at().zip(node.left_at).map(|(done, left)| Period::secs(age_at(done, left).as_secs()));
+            let took =
+                node.done_at().zip(node.work_began_at).map(|(done, left)| Period::secs(age_at(done, left).as_secs()));
             out.extend(took.filter(|_| !node.result.in_place).map(|took| (node.node.clone(), took)));
             for (name, version) in &node.result.installed {
                 packages.entry(format!("{name} {version}")).or_default().push(node.node.clone());

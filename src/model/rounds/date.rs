@@ -103,7 +103,7 @@ impl Round {
 
     /// Whether any node has been drained or finished.
     pub fn has_begun(&self) -> bool {
-        self.nodes.iter().any(|node| node.left_at.or(node.done_at()).is_some())
+        self.nodes.iter().any(|node| node.work_began_at.or(node.done_at()).is_some())
     }
 
     /// Whether the nodes have been planned, and none that was not skipped has anything to do.

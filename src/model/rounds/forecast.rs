@@ -36,7 +36,7 @@ impl Round {
             .filter(|done| done.result.in_place == in_place)
             .filter(|done| done.result.failure.is_none() && done.result.back_after.is_some() == reboots);
         let measured = alike.filter_map(|done| {
-            Some(age_at(done.done_at()?, done.left_at?).saturating_sub(guests_round_trip_time(done)))
+            Some(age_at(done.done_at()?, done.work_began_at?).saturating_sub(guests_round_trip_time(done)))
         });
         // Ignore outliers, such as a node that waited hours for an operator.
         measured.filter(|took| *took < 3 * guess).max().unwrap_or(guess) + guests_round_trip_time(node)
@@ -64,7 +64,7 @@ impl Round {
     pub fn expected_timeline(&self, calendar: Option<&Calendar>, cases: &[Case], now: Time) -> Option<Vec<NodeSlot>> {
         let mut slots = self.finished_slots();
         let mut left = self.nodes_with_work_left();
-        left.retain(|node| !self.status.has_ended() && (!self.status.is_stopping() || node.left_at.is_some()));
+        left.retain(|node| !self.status.has_ended() && (!self.status.is_stopping() || node.work_began_at.is_some()));
         let forecast = Forecast::new(self, calendar, cases.iter(), now);
         let mut free_at = self.earliest_next_start(now);
         let mut done = self.completion_times().len();
@@ -83,7 +83,7 @@ impl Round {
     pub fn finished_slots(&self) -> Vec<NodeSlot> {
         let slot = |node: &RoundNode| {
             let ends = node.done_at()?;
-            Some(NodeSlot { node: node.node.clone(), begins: node.left_at.unwrap_or(ends), ends })
+            Some(NodeSlot { node: node.node.clone(), begins: node.work_began_at.unwrap_or(ends), ends })
         };
         let mut slots: Vec<NodeSlot> = self.nodes.iter().filter_map(slot).collect();
         slots.sort_by_key(|slot| slot.begins);
@@ -111,7 +111,7 @@ impl Round {
     /// The node that is out, if it takes so much longer than expected that its end is unknown.
     pub(crate) fn find_overdue_node(&self, now: Time) -> Option<&RoundNode> {
         self.remaining_nodes().find(|node| {
-            node.left_at.is_some_and(|left| age_at(now, left) > self.expected_node_duration(node) + LATENESS_MAX)
+            node.work_began_at.is_some_and(|left| age_at(now, left) > self.expected_node_duration(node) + LATENESS_MAX)
         })
     }
 
@@ -162,8 +162,9 @@ impl<'a> Forecast<'a> {
     /// Which of these nodes comes next: the first, unless it has to wait for its planned maintenance and a later one
     /// may pass it.
     fn position_of_next_node(&self, left: &[&RoundNode], earliest: Time) -> usize {
-        let is_under_way =
-            |node: &&RoundNode| node.left_at.is_some() || self.own_case.is_some_and(|case| case.node == node.node);
+        let is_under_way = |node: &&RoundNode| {
+            node.work_began_at.is_some() || self.own_case.is_some_and(|case| case.node == node.node)
+        };
         let has_case = |node: &RoundNode| self.other_cases.iter().any(|case| case.node == node.node);
         let is_passable = |pair: &&[&RoundNode]| has_case(pair[0]) && self.round.may_pass_node(pair[1], pair[0]);
         left.iter().position(is_under_way).unwrap_or_else(|| match left.windows(2).take_while(is_passable).count() {
@@ -175,13 +176,13 @@ impl<'a> Forecast<'a> {
     }
 
     fn slot_of_node(&self, node: &RoundNode, earliest: Time) -> Option<NodeSlot> {
-        let begins = match node.left_at {
+        let begins = match node.work_began_at {
             Some(_) if self.round.find_overdue_node(self.now).is_some() => return None,
-            Some(left_at) => left_at,
+            Some(work_began_at) => work_began_at,
             None => self.expected_start(node, earliest)?,
         };
         let mut ends = time_after(begins, self.round.expected_node_duration(node));
-        if node.left_at.is_some() {
+        if node.work_began_at.is_some() {
             ends = ends.max(earliest_node_finish_time(node, self.case_of_node(node), self.now));
         }
         Some(NodeSlot { node: node.node.clone(), begins, ends })
@@ -249,7 +250,7 @@ fn expected_end_of_wait(wait: &Wait, earliest: Time) -> Option<Time> {
 fn earliest_node_finish_time(node: &RoundNode, case: Option<&Case>, now: Time) -> Time {
     let soak = case.and_then(|case| case.work.as_ref()).map(|work| work.soak.0).unwrap_or_default();
     let soaked = match case.map(|case| &case.phase) {
-        Some(Phase::Proving { good_since: Some(since), .. }) => time_after(*since, soak).max(now),
+        Some(Phase::Proving { soaking_since: Some(since), .. }) => time_after(*since, soak).max(now),
         Some(Phase::GivingBack { .. }) | None => return now,
         Some(_) => time_after(now, soak),
     };

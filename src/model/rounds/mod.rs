@@ -61,7 +61,7 @@ pub struct Round {
     pub by: Person,
     pub started_at: Time,
     /// The person who started the round approves its first plan in advance.
-    pub yes: bool,
+    pub is_approved_in_advance: bool,
     /// The nodes, in the order of the work once the round is planned.
     pub nodes: Vec<RoundNode>,
     pub plan: RoundPlanState,
@@ -90,7 +90,8 @@ pub struct RoundNode {
     /// The node's cases in this round, oldest first.
     pub cases: Vec<CaseId>,
     /// When the node's guests began to migrate, or its update in place began.
-    pub left_at: Option<Time>,
+    #[serde(rename = "left_at")]
+    pub work_began_at: Option<Time>,
     /// Every member's uptime in seconds when this node was done.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub uptimes_when_done: BTreeMap<NodeName, u64>,

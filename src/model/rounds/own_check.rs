@@ -62,8 +62,9 @@ impl Round {
     /// The node that was worked on last, once its turn is over. It may have been skipped after it had left, or
     /// after a case that was aborted had done its work.
     pub fn previous_node(&self) -> Option<&RoundNode> {
-        let was_worked_on =
-            |entry: &&RoundNode| entry.left_at.is_some() || entry.result.job_done || entry.result.rebooted_at.is_some();
+        let was_worked_on = |entry: &&RoundNode| {
+            entry.work_began_at.is_some() || entry.result.job_done || entry.result.rebooted_at.is_some()
+        };
         let over = self.nodes.iter().filter(|entry| entry.state != RoundNodeState::Waiting);
         over.filter(was_worked_on).max_by_key(|entry| entry.cases.last().copied())
     }

@@ -163,7 +163,7 @@ impl Round {
 impl RoundNode {
     /// A node that an earlier release drained has no record, so its plan stands in.
     fn recorded_or_planned_guest_outcome(&self) -> Option<GuestOutcome> {
-        let plan = self.plan.as_ref().filter(|_| self.left_at.is_some() && !self.cases.is_empty());
+        let plan = self.plan.as_ref().filter(|_| self.work_began_at.is_some() && !self.cases.is_empty());
         self.guest_outcome.clone().or_else(|| {
             let downtime = plan?.downtime.clone();
             Some(GuestOutcome { downtime, ..GuestOutcome::default() })

@@ -159,7 +159,7 @@ mod tests {
             name: String::new(),
             kind: GuestKind::Lxc,
             node: "pve3".into(),
-            runs: true,
+            was_running: true,
             stopped_at: None,
             ha: false,
             template: false,

@@ -64,7 +64,7 @@ async fn render_case_page(
         (render_request_result(web_state, query.request).await?)
         div.head { h1 { (words::case_heading(case)) }
             span.dim { @if case.schedule.date.is_some() { "opened " } @else { "began " } (formatting::render_time_and_age(now, case.opened_at)) @if let CaseOrigin::Person { by, .. } = &case.origin { ", asked for by " (by) }
-                @if let Some(took) = case.took.filter(|took| took.until.is_some()) { ". Drain " (took) } } }
+                @if let Some(took) = case.drain_timer.filter(|timer| timer.until.is_some()) { ". Drain " (took) } } }
         @if let Some(banner) = &paused { (banner) } @else if !conversation.replaces_case_banner(case_view.situation.as_ref()) { (case_banner::render_case_banner(&base, caller, &case_view, plan, &last, now)) }
         (conversation.render_banner())
         @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_reported_or_in_recovery() && outage.only_failback_remains()) {

@@ -162,7 +162,7 @@ fn may_accept_difference(case: &Case) -> bool {
 fn may_let_ceph_heal(case: &Case, is_offline: bool, observed: &Observed) -> bool {
     let Some((host, _)) = &case.owed.noout else { return false };
     let has_down_osds = observed.ceph.last_value().is_some_and(|ceph| ceph.osds_on_host(host).any(|(_, osd)| !osd.up));
-    !case.heal && case.is_node_out_for_ceph(is_offline, has_down_osds)
+    !case.may_ceph_heal && case.is_node_out_for_ceph(is_offline, has_down_osds)
 }
 
 fn may_retire_node(case: &Case, is_offline: bool) -> bool {

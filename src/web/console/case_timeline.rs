@@ -101,7 +101,7 @@ fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case: &Case, now: T
         }
         _ => Vec::new(),
     };
-    let drain = case.took.filter(|_| timeline_phase.phase == PhaseName::Draining);
+    let drain = case.drain_timer.filter(|_| timeline_phase.phase == PhaseName::Draining);
     let moved = drain.and_then(|took| Some(age_at(took.until?, took.since).as_secs()));
     let planned = drain.and_then(|took| took.planned);
     let cut = timeline_phase.entries.len().saturating_sub(LINES_MAX);

@@ -74,7 +74,7 @@ fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, n
                 td { (render_open_case_tag(case, &snapshot.node_situation(&case.node, Some(case)))) @if let Some(wait) = &case.wait { br; small { (words::truncate_line(&messages::format_sentence(&wait.message(), None, now), 160)) } } }
                 td { small { (formatting::render_time_and_age(now, case.phase.since())) } }
                 td { small {
-                    @if let Some(took) = &case.took { (messages::format_phrase(now, &message!("{took}"))) }
+                    @if let Some(took) = &case.drain_timer { (messages::format_phrase(now, &message!("{took}"))) }
                     @if let Some(time_box) = snapshot.display.time_boxes.get(&case.id) { br; @if case.belongs_to_round() { "time limit " } @else { "back by " } (formatting::render_time(now, time_box.ends)) }
                 } }
             } } }

@@ -126,7 +126,7 @@ fn secs_since_node_left_and_returned(case: &Case, now: Time) -> Option<(u64, u64
     // A case that was opened for a failed node has no drain. Its node was out from the start.
     let was_out = matches!(case.phase, Phase::Closed { ending: CaseEnding::Returned | CaseEnding::Retired { .. }, .. })
         || case.is_holding_node() && case.in_place.is_none();
-    let left_at = case.took.map(|took| took.since).or(was_out.then(|| case.active_since()))?;
+    let left_at = case.drain_timer.map(|timer| timer.since).or(was_out.then(|| case.active_since()))?;
     let from = age_at(now, left_at).as_secs();
     let until = match &case.phase {
         Phase::Closed { at, .. } => age_at(now, *at).as_secs(),

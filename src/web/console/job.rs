@@ -304,7 +304,7 @@ impl JobSheet<'_> {
     fn render_nothing_to_do_card(&self) -> Markup {
         html! {
             @match self.seen.case.phase {
-                Phase::Proving { good_since: Some(_), .. } | Phase::GivingBack { .. } => {
+                Phase::Proving { soaking_since: Some(_), .. } | Phase::GivingBack { .. } => {
                     section.card { h2 { "Before you go" } p { "Is the rack closed, and are your tools with you?" } }
                 }
                 Phase::Preparing { .. } | Phase::Draining { .. } => {

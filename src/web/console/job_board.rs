@@ -100,12 +100,12 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
             None => no("it is not known which disk it is"),
         },
         Phase::HandedOver { .. } => safe(&case_view.safe_to_power_off, "SAFE TO POWER OFF", only),
-        Phase::Proving { good_since: None, .. } => {
+        Phase::Proving { soaking_since: None, .. } => {
             let good = case_view.proof.iter().filter(|line| line.why.is_none()).count();
             let text = html! { @if !case_view.proof.is_empty() { (good) " of " (case_view.proof.len()) " checks are good. " } "If the server is off, switch it on." };
             new_banner(StatusMark::Working, "PLEASE WAIT", text)
         }
-        Phase::Proving { good_since: Some(since), .. } => {
+        Phase::Proving { soaking_since: Some(since), .. } => {
             let until = soak_period(&case_view.story).map(|soak| time_after(*since, soak.0));
             technician_may_leave_banner(
                 html! { "pitlane watches " (node) @if let Some(until) = until { " until " (formatting::render_time(case_view.now, until)) } ", and calls if something fails." },

@@ -59,7 +59,7 @@ pub(crate) fn render_date_and_letters(case: &Case, letters_on_approval: Option<u
 /// Says why the approval is asked for again, or which new warnings it outlasts for the present.
 fn render_changes_since_approval(case: &Case) -> Markup {
     let schedule = &case.schedule;
-    let Some(approved) = &schedule.approved else { return html! {} };
+    let Some(approved) = &schedule.approval_for_date else { return html! {} };
     let deferred: Vec<&str> = schedule.deferred_warnings.values().map(String::as_str).collect();
     html! {
         @if case.needs_approval() && !schedule.unapproved_changes.is_empty() {
@@ -201,7 +201,7 @@ mod tests {
         let mut case = fixture.app.last_turn.borrow().state.cases[0].clone();
         let approval = json!({"by": "day", "at": "2027-01-12T09:00:00Z", "hash": "0123"});
         let approved = json!({"approval": approval, "harm": {}, "warnings": []});
-        case.schedule.approved = serde_json::from_value(approved).expect("an approval");
+        case.schedule.approval_for_date = serde_json::from_value(approved).expect("an approval");
         case.schedule.deferred_warnings.insert("key".into(), "pve4 has a fault".into());
         let text = render_date_and_letters(&case, None).into_string();
         assert!(text.contains("Note: pve4 has a fault. The approval stands"), "{text}");

@@ -148,8 +148,11 @@ async fn find_last_sequence_before(web_state: &WebState, time: Time) -> Result<u
 fn outcomes_of_lasting_outages(web_state: &WebState) -> Vec<(Option<Time>, GuestOutcome)> {
     let snapshot = web_state.last_turn.borrow().clone();
     let mut outcomes = Vec::new();
-    for outage in
-        snapshot.state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery() && outage.over_at.is_none())
+    for outage in snapshot
+        .state
+        .outages
+        .iter()
+        .filter(|outage| outage.is_reported_or_in_recovery() && outage.guests_settled_at.is_none())
     {
         let of_outage = outage.guest_outcomes(|guest| web_state.rules.recovery.promised_recovery_time(guest));
         outcomes.extend(of_outage.into_iter().map(|outcome| (None, outcome)));

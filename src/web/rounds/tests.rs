@@ -103,9 +103,9 @@ fn running_round() -> Round {
     round.date = None;
     round.file.when = None;
     round.file.first.soak = Period::secs(0);
-    round.nodes[0].left_at = Some(time_before_noon(2_820));
+    round.nodes[0].work_began_at = Some(time_before_noon(2_820));
     round.nodes[0].state = RoundNodeState::Done { at: time_before_noon(600), watched: true };
-    round.nodes[1].left_at = Some(time_before_noon(540));
+    round.nodes[1].work_began_at = Some(time_before_noon(540));
     round.nodes[1].cases = vec![CaseId(7)];
     round
 }

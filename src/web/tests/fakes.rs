@@ -220,7 +220,7 @@ impl WebFixture {
             since: time_after_noon(0),
             approval: None,
             shown: Some(plan.approval_hash()),
-            room: Default::default(),
+            displaceable_guests: Default::default(),
         };
         *self.store.phase.lock().expect("no test panics holding it") = Some(phase);
         self.snapshot_sender.send_modify(|snapshot| {
@@ -234,7 +234,12 @@ impl WebFixture {
         let mut plan = self.app.last_turn.borrow().display.plans["pve2"].clone();
         plan.stops.insert(guest, "a local disc".into());
         let shown = Some(plan.approval_hash());
-        self.set_phase(Phase::Preparing { since: time_after_noon(0), approval: None, shown, room: Default::default() });
+        self.set_phase(Phase::Preparing {
+            since: time_after_noon(0),
+            approval: None,
+            shown,
+            displaceable_guests: Default::default(),
+        });
         self.snapshot_sender.send_modify(|snapshot| {
             Arc::make_mut(snapshot).display.plans.insert("pve2".into(), plan);
         });

@@ -203,7 +203,7 @@ async fn the_page_keeps_its_length_with_a_thousand_guests() {
     let mut view = view_with_guests(120, 880);
     let rare = RecoveryFinding { kind: FindingKind::RateUnknown, text: "the rare cause".into(), remedy: "".into() };
     view.cards[..5].iter_mut().for_each(|card| card.findings.push(rare.clone()));
-    view.cards[0].way_back.without = vec!["scsi1".into()];
+    view.cards[0].way_back.unrecovered_disks = vec!["scsi1".into()];
     let fixture = fixture_showing(view);
     let page = open_page(&fixture, "/recovery").await;
     assert!(count_rows(&page) == 50 && page.len() < 70_000, "{} rows, {} bytes", count_rows(&page), page.len());

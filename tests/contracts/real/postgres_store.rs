@@ -109,7 +109,7 @@ async fn clusters_do_not_see_each_other() {
     .await
     .expect("holds it");
     let nothing = other.load_state().await.expect("loads");
-    assert_eq!((nothing.told.len(), nothing.next_case), (0, 1));
+    assert_eq!((nothing.issued_notices.len(), nothing.next_case), (0, 1));
     assert!(other.load_alert_episodes(Time::MIN).await.expect("reads").is_empty());
     assert!(other.read_journal(None, 0, 9).await.expect("reads").is_empty());
     assert_eq!(

@@ -92,7 +92,7 @@ async fn an_approval_for_a_date_is_shown_while_the_plan_is_made_again() {
     let approval = json!({"by": "alice", "at": noon(), "hash": "fedcba9876543210"});
     let approved = json!({"approval": approval, "harm": {}, "warnings": []});
     let case = &mut state_of(&mut turn).cases[0];
-    case.schedule.approved = Some(serde_json::from_value(approved).expect("an approval"));
+    case.schedule.approval_for_date = Some(serde_json::from_value(approved).expect("an approval"));
     let asks_again = ServedTurn::start(turn.clone(), SERIAL).await;
     assert_says(&asks_again.page("operate", "/").await, &["not approved yet"], &[]);
 

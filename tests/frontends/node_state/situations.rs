@@ -57,7 +57,7 @@ fn add_case(turn: &mut TurnSnapshot, node: &str, reason: &str, phase: Phase, wai
         since: noon(),
         round: 1,
         ticket: None,
-        names: Default::default(),
+        mentioned_faults: Default::default(),
         why: Default::default(),
     });
     let case = json!({
@@ -127,7 +127,7 @@ pub fn guests_recovered() -> TurnSnapshot {
     let mut turn = proved_off();
     let state = state_of(&mut turn);
     state.outages[0].lines.iter_mut().for_each(|line| line.progress.end_with(RestoreResult::Elsewhere, noon()));
-    state.outages[0].over_at = Some(noon());
+    state.outages[0].guests_settled_at = Some(noon());
     state.cases[0].phase = handed_over();
     state.cases[0].wait = Some(Wait::Repair(RepairWait::Technician));
     turn
@@ -156,7 +156,7 @@ pub fn with_technician() -> TurnSnapshot {
 pub fn guest_down_in_observe() -> TurnSnapshot {
     let mut turn = quiet();
     add_case(&mut turn, "pve2", "new fan", Phase::new_preparing(noon()), Wait::Approval(ApprovalWait::ObserveOnly));
-    let down = UnhealthyGuest { since: noon(), node: "pve2".into(), how: GuestProblem::Down, told: false };
+    let down = UnhealthyGuest { since: noon(), node: "pve2".into(), how: GuestProblem::Down, is_reported: false };
     state_of(&mut turn).cases[0].owed.unhealthy.insert(GuestId(101), down);
     turn
 }
@@ -196,7 +196,8 @@ fn with_dated_case(phase: Phase, wait: Wait) -> TurnSnapshot {
 
 pub fn awaiting_approval() -> TurnSnapshot {
     let hash = PlanHash("0123456789abcdef".into());
-    let phase = Phase::Preparing { since: noon(), approval: None, shown: Some(hash.clone()), room: [].into() };
+    let phase =
+        Phase::Preparing { since: noon(), approval: None, shown: Some(hash.clone()), displaceable_guests: [].into() };
     let mut turn = with_dated_case(phase, Wait::Approval(ApprovalWait::Approval { hash }));
     let drafts = ["bakery", "clinic", "school"].map(letter_to).to_vec();
     turn.display.outlooks.insert(CaseId(1), CustomerOutlook { drafts, ..CustomerOutlook::default() });

@@ -68,7 +68,7 @@ impl RecoveryStatements<'_> {
         }
         let stated = ways.into_iter().map(|(property, way)| StatedLoss {
             property,
-            disk_keys: way.without.clone(),
+            disk_keys: way.unrecovered_disks.clone(),
             data: way.data,
         });
         stated.chain(self.loss_in_last_letter(line.guest)).collect()

@@ -88,7 +88,7 @@ impl AssessmentWatch {
             self.open_pages.clear();
         }
         self.open_pages.retain(|(page, cause)| describe_cause(page, teller, turn).as_ref() == Some(cause));
-        if turn.state.told.is_subset(&self.known_notices) {
+        if turn.state.issued_notices.is_subset(&self.known_notices) {
             return;
         }
         for notice in teller.store.recorded_notices() {

@@ -49,7 +49,7 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } => {
             context.record_event(ReturnEvent::ReturnBegins { why: ending.clone() });
             // The stop of a round reaches its case only after a pause has ended.
-            context.case.owed.aborted_at = Some(cancellation.at).filter(|at| *at < context.view.now);
+            context.case.owed.abort_before_giving_back = Some(cancellation.at).filter(|at| *at < context.view.now);
             context.case.phase = context.giving_back_phase(ending, None);
             Ok(())
         }

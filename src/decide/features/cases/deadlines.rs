@@ -64,8 +64,8 @@ pub(crate) fn abort_if_late(context: &mut CaseContext) {
     let since = context.view.now;
     let clean_since = None;
     let handover = None;
-    let course = Vec::new();
-    context.case.phase = Phase::GivingBack { since, why, clean_since, handover, course };
+    let return_moves = Vec::new();
+    context.case.phase = Phase::GivingBack { since, why, clean_since, handover, return_moves };
 }
 
 /// Writes one journal entry for each deadline of the case that has passed.
@@ -85,8 +85,7 @@ pub(crate) fn report_passed_deadlines(context: &mut CaseContext) {
 }
 
 fn report_safe_abort_deadline_passed(context: &mut CaseContext, time_box: &TimeBox) {
-    // `late` says that the journal has this entry already.
-    if std::mem::replace(&mut context.case.late, true) {
+    if std::mem::replace(&mut context.case.is_late_abort_journaled, true) {
         return;
     }
     let handed_over = match &context.case.phase {

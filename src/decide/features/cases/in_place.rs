@@ -71,7 +71,7 @@ pub(crate) fn escalate_to_drain_if_required(context: &mut CaseContext) {
 pub(crate) fn escalate_to_drain(context: &mut CaseContext, why: &str) {
     context.case.in_place = None;
     // A request to let Ceph heal applied only to the disk. The drain takes the whole host down, so it needs noout.
-    context.case.heal = false;
+    context.case.may_ceph_heal = false;
     context.case.phase = Phase::new_preparing(context.view.now);
     if let Some(order) = &mut context.case.owed.work_order {
         order.record_reopening(&format!("{why}; before you switch it off, ask: pitlane show {}", context.case.id));

@@ -64,8 +64,8 @@ pub(crate) fn tolerate_refusal_before_scheduled_date(
     let whole = planned
         .as_ref()
         .is_known_and("the refusal stands", |planned| planned.stuck.is_empty() && planned.unplaced.is_empty());
-    // `approved` is the approval for the date. Approved work far from its date shows only that it waits for the date.
-    match context.case.schedule.approved {
+    // Approved work far from its date shows only that it waits for the date.
+    match context.case.schedule.approval_for_date {
         _ if left.is_zero() || refusal.needs_detailed_read() => Err(refusal),
         None if whole => Ok(()),
         Some(_) if left > VERDICT_LEAD_TIME || is_round_updating_a_node(context.view) => {
@@ -100,17 +100,17 @@ pub(crate) fn store_approved_effects(context: &mut CaseContext, plan: &Plan, app
         && earlier_approval_covering_plan(&context.case, plan, context.view).is_none();
     let Some(approval) = approval.filter(|_| needed).cloned() else { return };
     let harm = harm_by_guest(plan, context.view);
-    if schedule.approved.as_ref().is_none_or(|before| exceeds_approved_harm(&harm, &before.harm)) {
+    if schedule.approval_for_date.as_ref().is_none_or(|before| exceeds_approved_harm(&harm, &before.harm)) {
         context.case.schedule.waived_guests.clear();
     }
     let warnings = plan.warnings.iter().map(|wait| wait.name().to_owned()).collect();
-    context.case.schedule.approved = Some(ApprovedEffect { approval, harm, warnings });
+    context.case.schedule.approval_for_date = Some(ApprovedEffect { approval, harm, warnings });
     context.case.schedule.unapproved_changes.clear();
 }
 
 /// Records that the drain begins with this plan.
 pub(crate) fn record_drain_start(context: &mut CaseContext, plan: &Plan) {
-    if let Some(ApprovedEffect { approval, .. }) = context.case.schedule.approved.take()
+    if let Some(ApprovedEffect { approval, .. }) = context.case.schedule.approval_for_date.take()
         && approval.hash != plan.approval_hash()
     {
         context.record_event(CustomerEvent::ApprovalCarried {
@@ -129,7 +129,7 @@ pub(crate) fn record_drain_start(context: &mut CaseContext, plan: &Plan) {
 }
 
 fn earlier_approval_covering_plan<'c>(case: &'c Case, plan: &Plan, view: &DecisionView) -> Option<&'c PlanApproval> {
-    let approved = case.schedule.approved.as_ref()?;
+    let approved = case.schedule.approval_for_date.as_ref()?;
     let known = plan.warnings.iter().all(|warning| approved.covers_warning(warning));
     (known && !exceeds_approved_harm(&harm_by_guest(plan, view), &approved.harm)).then_some(&approved.approval)
 }
@@ -180,7 +180,7 @@ fn escalate_new_faults(context: &mut CaseContext) {
             context.case.origin = CaseOrigin::Alarm { fault: key.clone() };
             context.case.policy = policy.name.clone();
             context.case.schedule.date = None;
-            context.case.schedule.approved = None;
+            context.case.schedule.approval_for_date = None;
             context.case.work = None;
             context.case.phase = Phase::new_preparing(view.now);
         } else {

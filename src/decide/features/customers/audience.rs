@@ -76,9 +76,8 @@ impl<'a> AffectedCustomers<'a> {
     /// The owners who get letters.
     pub(crate) fn recipients(&self) -> impl Iterator<Item = &GuestOwner<'a>> {
         self.owners.values().filter(|GuestOwner { customer, guests, rule }| {
-            // `notice` is the notice period that the customer was promised. `all_work` asks for letters about any work.
-            let promised = customer.notice.is_some() && worst_harm(guests) > GuestHarm::Nothing;
-            !rule.announce.is_empty() || customer.all_work || promised
+            let promised = customer.promised_notice_period.is_some() && worst_harm(guests) > GuestHarm::Nothing;
+            !rule.announce.is_empty() || customer.wants_letters_for_all_work || promised
         })
     }
 }

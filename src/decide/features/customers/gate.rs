@@ -167,7 +167,8 @@ fn why_customer_holds_work(
 /// Whether the customer's letter was accepted for delivery early enough before the work. It must meet two deadlines:
 /// the notice period promised to the customer, and the time at which the last reminder is due.
 fn was_notified_in_time(owner: &GuestOwner, correspondence: &Correspondence) -> bool {
-    let Period(notice) = owner.customer.notice.max(owner.rule.announce.iter().min().copied()).unwrap_or_default();
+    let Period(notice) =
+        owner.customer.promised_notice_period.max(owner.rule.announce.iter().min().copied()).unwrap_or_default();
     correspondence
         .current_announcement_accepted_at()
         .is_some_and(|at| time_after(at, notice) <= correspondence.newest.update.begins)

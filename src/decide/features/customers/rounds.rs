@@ -21,7 +21,7 @@ impl<'a> AnnouncedWork<'a> {
         remaining_guests: Option<GuestEffects>,
         view: &DecisionView<'a>,
     ) -> Self {
-        let node_out = round.nodes_to_drain().find(|entry| entry.left_at.is_some() && !entry.result.in_place);
+        let node_out = round.nodes_to_drain().find(|entry| entry.work_began_at.is_some() && !entry.result.in_place);
         Self {
             number: announcement.number,
             scope: WorkScope::Round { remaining_guests },

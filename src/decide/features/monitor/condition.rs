@@ -82,7 +82,7 @@ impl NodeMonitor {
         self.waiting_phase = waiting_phase;
         self.accepted_parts =
             case.iter().flat_map(|case| case.parts.accepted.keys()).map(|key| key.slot.clone()).collect();
-        self.given_up_lists = case.iter().flat_map(|case| case.parts.given_up.keys().copied()).collect();
+        self.given_up_lists = case.iter().flat_map(|case| case.parts.excluded_sources.keys().copied()).collect();
         self.forget_explained_parts(state, time.elapsed);
         needs_all_reads
     }

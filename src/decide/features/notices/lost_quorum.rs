@@ -48,10 +48,10 @@ fn is_confirmed(lost: &LostQuorum, view: &DecisionView) -> bool {
 
 /// The ID, without its last segment, of the page that was not taken back. It outlasts a restart of the process.
 fn find_open_page(state: &StoredState) -> Option<&str> {
-    let told = &state.told;
-    let about_quorum = told.range(NoticeId(ID_PREFIX.to_owned())..).take_while(|id| id.0.starts_with(ID_PREFIX));
+    let issued = &state.issued_notices;
+    let about_quorum = issued.range(NoticeId(ID_PREFIX.to_owned())..).take_while(|id| id.0.starts_with(ID_PREFIX));
     let mut stems = about_quorum.filter_map(|id| id.0.strip_suffix(LOST));
-    stems.find(|stem| !told.contains(&NoticeId(format!("{stem}{BACK}"))))
+    stems.find(|stem| !issued.contains(&NoticeId(format!("{stem}{BACK}"))))
 }
 
 fn page_operator(lost: &LostQuorum, view: &DecisionView, decision: &mut TurnDecision) {

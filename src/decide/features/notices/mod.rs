@@ -65,8 +65,8 @@ pub(crate) fn add_notice(
     let NoticeDraft { text, node, case, recipients, mode, over } = draft;
     let id = NoticeId(text.subject.clone());
     let mut ends = if over { related_notice_ids(&id, view, decision) } else { Vec::new() };
-    // `told` has the IDs of the notices of earlier turns.
-    let is_sent = |id: &NoticeId| view.state.told.contains(id) || decision.notices.iter().any(|n| &n.id == id);
+    let is_sent =
+        |id: &NoticeId| view.state.issued_notices.contains(id) || decision.notices.iter().any(|n| &n.id == id);
     let numbered = (2..=REPEATS_MAX).map(|n| NoticeId(format!("{id}/{n}")));
     let Some(id) = std::iter::once(id.clone()).chain(numbered.filter(|_| may_repeat)).find(|id| !is_sent(id)) else {
         return NoticeOutcome::SentBefore;
@@ -140,8 +140,9 @@ pub(crate) enum NoticeOutcome {
 /// The ids of all notices sent about the same case or outage. They differ only in their last segment.
 fn related_notice_ids(id: &NoticeId, view: &DecisionView, decision: &TurnDecision) -> Vec<NoticeId> {
     let all = NoticeId(id.0.trim_end_matches(|c| c != '/').to_owned());
-    let told = view.state.told.range(all.clone()..).take_while(|id| id.0.starts_with(&all.0));
-    told.chain(decision.notices.iter().map(|notice| &notice.id).filter(|id| id.0.starts_with(&all.0)))
+    let issued = view.state.issued_notices.range(all.clone()..).take_while(|id| id.0.starts_with(&all.0));
+    issued
+        .chain(decision.notices.iter().map(|notice| &notice.id).filter(|id| id.0.starts_with(&all.0)))
         .cloned()
         .collect()
 }

@@ -9,8 +9,7 @@ use crate::rules::own_guest::channels_hosted_on_node;
 
 /// `None` if no channel depends on this cluster.
 pub(super) fn check_channels(context: &CheckContext) -> Option<VerdictCheck> {
-    // `homes` has the channels that run on a node or guest of this cluster.
-    let homes = &context.view.rules.notify.homes;
+    let homes = &context.view.rules.notify.channels_in_cluster;
     (!homes.is_empty())
         .then(|| context.finish_check(CheckName::Channels, &context.view.seen.pve.first, evaluate_channels(context)))
 }
@@ -19,7 +18,10 @@ fn evaluate_channels(context: &CheckContext) -> Result<CheckResult, Wait> {
     let rules = &context.view.rules.notify;
     let lost = channels_hosted_on_node(context.node, context.view)?;
     if lost.is_empty() {
-        return Ok(CheckResult::new(format!("none of {} runs on it", format_count(rules.homes.len(), "channel"))));
+        return Ok(CheckResult::new(format!(
+            "none of {} runs on it",
+            format_count(rules.channels_in_cluster.len(), "channel")
+        )));
     }
     let mut result = CheckResult::new(format!("{} on it", format_list(&lost)));
     let loses_all_pagers = !rules.page.is_empty() && rules.page.iter().all(|name| lost.contains(&name));

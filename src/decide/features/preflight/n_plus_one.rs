@@ -25,8 +25,7 @@ fn evaluate_n_plus_one(context: &CheckContext) -> Result<CheckResult, Wait> {
     let (open, _) = free_capacity_of_targets(context.node, context.view)?;
     let mut result =
         CheckResult::new(format!("the loss of each of {} checked", format_count(open.len(), "other node")));
-    // `fragile` has each node whose loss would leave guests without a place.
-    for (lost, guests) in &planned.fragile {
+    for (lost, guests) in &planned.nodes_without_spare {
         let no_spare = Wait::Drain(DrainWait::NoSpareCapacity { lost: lost.clone(), guests: guests.clone() });
         match context.view.rules.packing.n_plus_one {
             NPlusOne::Required => result.add_blocker(no_spare),

@@ -119,9 +119,8 @@ pub(crate) fn add_outage_notice(
                 format!("give the order again, or use the server's BMC or button; see {plan}"),
             ),
         },
-        // `posted` is empty unless the outage has an incident on the status page.
         JournalEvent::Recovery(RecoveryEvent::OutageOver { .. })
-            if !outage.posted.is_empty() && has_skipped_guest_down(outage, view) =>
+            if outage.has_status_page_incident() && has_skipped_guest_down(outage, view) =>
         {
             let does = "does not resolve the incident on the status page while a skipped guest is down.";
             let todo =
@@ -137,8 +136,8 @@ pub(crate) fn add_outage_notice(
     let title = match (event, ensure_node_is_silent(node, view)) {
         // The error says that the node answers, and at which address. That is more urgent than a mere lack of proof.
         (JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }), Err(answer)) => answer.to_string(),
-        // With `over_at`, all guests are recovered or skipped, so the usual "its plan stops" would mislead.
-        (JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }), _) if outage.over_at.is_some() => {
+        // All guests are recovered or skipped, so the usual "its plan stops" would mislead.
+        (JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }), _) if outage.guests_settled_at.is_some() => {
             format!("{node} works again")
         }
         _ => event.to_string().trim_end_matches('.').to_owned(),

@@ -74,7 +74,7 @@ fn publish_progress(
     // A round without a date stops before a node that customers would notice, so it must not tell them that it begins.
     let is_cleared = |entry: &RoundNode| {
         round.date.is_some()
-            || entry.left_at.is_some()
+            || entry.work_began_at.is_some()
             || entry.plan.as_ref().is_some_and(|plan| !plan.needs_announcement)
     };
     let guests = is_approved.then(|| outline.guest_effects(is_cleared));

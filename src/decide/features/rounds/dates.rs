@@ -84,7 +84,7 @@ pub(super) fn ensure_date_has_come(turn: &RoundContext) -> Result<(), Wait> {
 /// Whether no node has begun on the round's date. `own_case` is the round's open case.
 fn is_date_missed(round: &Round, own_case: Option<&Case>, view: &DecisionView) -> bool {
     let Some(date) = round.date else { return false };
-    let has_begun = round.nodes.iter().any(|node| node.left_at.max(node.done_at()) >= Some(date.begins));
+    let has_begun = round.nodes.iter().any(|node| node.work_began_at.max(node.done_at()) >= Some(date.begins));
     // A case with a date of its own was announced for that date.
     let case_goes_on =
         own_case.is_some_and(|case| !matches!(case.phase, Phase::Preparing { .. }) || case.schedule.date.is_some());

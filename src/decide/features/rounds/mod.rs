@@ -70,7 +70,7 @@ fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a
     let result = match own {
         Some(own) => {
             let result = own_case::continue_or_withdraw_round_case(turn, cases, own);
-            cases[own].held_back = result.clone().err();
+            cases[own].reason_not_to_start = result.clone().err();
             in_place_update::drain_if_approved_plan_does(&mut turn.round, &mut cases[own]);
             result
         }
@@ -145,8 +145,7 @@ fn make_first_plan(turn: &mut RoundContext) -> Result<(), Wait> {
         return preparation::keep_plan_current(turn);
     }
     planning::plan_round(turn)?;
-    // `yes` means that the round was started with `--yes`.
-    if turn.round.yes && !turn.round.status.has_ended() {
+    if turn.round.is_approved_in_advance && !turn.round.status.has_ended() {
         turn.record_approval_given_in_advance();
     }
     Ok(())
@@ -164,7 +163,7 @@ fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeW
     case.record_event(CaseEvent::PersonOpened { node: node.clone(), by, reason });
     // Hold the new case back for this turn, because the node's details have not been read yet. From the next turn on,
     // the round checks whether the case may begin.
-    case.held_back = Some(unread_source_wait(ReadingSource::Node));
+    case.reason_not_to_start = Some(unread_source_wait(ReadingSource::Node));
     if let Some(entry) = round.node_mut(node) {
         entry.cases.push(id);
     }
@@ -192,12 +191,12 @@ fn new_node_work(
         old_kernel: software.kernel.clone(),
         bridges: software.bridges.clone(),
         since,
-        newer: versions::nodes_with_new_hypervisor(round),
+        nodes_with_new_hypervisor: versions::nodes_with_new_hypervisor(round),
         silent_since: None,
         was_job_listed: false,
         reported: false,
         result: WorkResult { failure: None, lines: Vec::new(), in_place, ..earlier_result },
-        in_place: in_place.then(Default::default),
+        in_place_update: in_place.then(Default::default),
     }
 }
 

@@ -78,8 +78,9 @@ fn short_notice_warning(round: &Round, view: &DecisionView) -> Option<String> {
         AffectedCustomers::from_guests(&guests, view.state.owner_hints_of(round), &work, view)?.for_display()?;
     let told = work.current_correspondences(view);
     let interrupted = audience.recipients().filter(|owner| worst_harm(&owner.guests) > GuestHarm::Nothing);
-    let promises =
-        interrupted.filter(|owner| !told.contains_key(&owner.customer.id)).filter_map(|owner| owner.customer.notice);
+    let promises = interrupted
+        .filter(|owner| !told.contains_key(&owner.customer.id))
+        .filter_map(|owner| owner.customer.promised_notice_period);
     let broken: Vec<Period> = promises.filter(|notice| notice.0 > work.time_until_start(view.now)).collect();
     let longest = format_in_days(*broken.iter().max()?);
     let remedy = match &round.schedule {

@@ -100,14 +100,14 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     entry.result.clone_from(&work.result);
     record_guest_outcome(entry, case);
     if case.case.is_working_on_node() {
-        entry.left_at.get_or_insert(turn.view.now);
-    } else if work.in_place.is_some() && matches!(case.case.phase, Phase::Preparing { .. }) {
+        entry.work_began_at.get_or_insert(turn.view.now);
+    } else if work.in_place_update.is_some() && matches!(case.case.phase, Phase::Preparing { .. }) {
         // The installation was postponed, so the node's time has not begun.
-        entry.left_at = None;
+        entry.work_began_at = None;
     }
     // Failed health checks of an update in place are followed by its failure, which halts the round.
     let is_repeated = |event: &JournalEvent| {
-        work.in_place.is_some() && matches!(event, JournalEvent::Repair(RepairEvent::ProofBroken { .. }))
+        work.in_place_update.is_some() && matches!(event, JournalEvent::Repair(RepairEvent::ProofBroken { .. }))
     };
     let mut halts = case
         .journal
@@ -133,10 +133,10 @@ fn halt_if_case_became_repair(turn: &mut RoundContext, context: &CaseContext) {
     if !was_in_round || case.belongs_to_round() {
         return;
     }
-    let left_at = turn.round.node_mut(&case.node).and_then(|entry| entry.left_at.take());
+    let work_began_at = turn.round.node_mut(&case.node).and_then(|entry| entry.work_began_at.take());
     turn.round.known_faults.insert(fault.clone());
-    // `left_at` is set once the work on the node has begun. Before that, the round just waits for the repair.
-    if left_at.is_some() && !turn.round.status.is_stopping() {
+    // Before the work on the node has begun, the round just waits for the repair.
+    if work_began_at.is_some() && !turn.round.status.is_stopping() {
         turn.halt_round(format!("{fault} fails, so {} needs a repair", case.node), Some(case.node.clone()));
     }
 }
@@ -204,7 +204,7 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
         }
         CaseEnding::Retired { .. } => turn.mark_node_skipped(&node, ending.to_string()),
         _ => {
-            entry.left_at = None;
+            entry.work_began_at = None;
             if !turn.round.status.is_stopping() {
                 turn.halt_round(format!("the case of {node} closed with the work unfinished ({ending})"), Some(node));
             }

@@ -51,8 +51,7 @@ pub(super) fn poll_node_software_until_overdue<'a>(
     let since = record_silence(&mut work.silent_since, view.now);
     let is_down = member.is_none() && !over_ssh;
     let is_off = is_down && read_power_state(context) == Some(OnOff::Off);
-    // `heal` means that an operator has released noout, so that Ceph rebuilds the node's copies elsewhere.
-    let holds_no_noout = context.case.owed.noout.is_none() || context.case.heal;
+    let holds_no_noout = context.case.owed.noout.is_none() || context.case.may_ceph_heal;
     if let Some(during) = find_interrupted_work(work).filter(|_| is_down && age_at(view.now, since) >= DOWN_AFTER) {
         let wait = WorkWait::WentDownInWork { node: node.clone(), during, is_off, holds_no_noout };
         return Err(record_work_failure(work, wait.into()));
@@ -62,7 +61,7 @@ pub(super) fn poll_node_software_until_overdue<'a>(
     if !is_overdue || (member.is_some() && !settled && work.reported) {
         return context.case.wait.clone().filter(|_| work.is_stuck()).map_or(Ok(None), Err);
     }
-    if work.in_place.is_some() {
+    if work.in_place_update.is_some() {
         let at = "pitlane-work does not answer".to_owned();
         return Err(record_work_failure(work, WorkWait::WorkHangs { node: node.clone(), at }.into()));
     }
@@ -86,7 +85,7 @@ pub(super) fn poll_node_software_until_overdue<'a>(
 /// failure that of any other node.
 fn find_interrupted_work(work: &NodeWork) -> Option<InterruptedWork> {
     match work.stage {
-        _ if work.in_place.is_some() => None,
+        _ if work.in_place_update.is_some() => None,
         WorkStage::Rebooting { .. } | WorkStage::Failed { at_reboot: true, .. } | WorkStage::Over => None,
         WorkStage::Running { job: HelperJob::Script { .. }, .. } => Some(InterruptedWork::Script),
         WorkStage::Running { .. } => Some(InterruptedWork::Installation),

@@ -71,7 +71,7 @@ fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext)
     let installed = work.stage == WorkStage::Installed;
     let is_reboot_part_of_job = work.result.job_done && matches!(work.stage, WorkStage::Rebooting { .. });
     // A node that keeps its guests has nothing to wait for when its round is stopped.
-    let has_failed_in_place = work.in_place.is_some() && matches!(work.stage, WorkStage::Failed { .. });
+    let has_failed_in_place = work.in_place_update.is_some() && matches!(work.stage, WorkStage::Failed { .. });
     let seen = turn
         .view
         .node_software(&case.case.node)
@@ -81,7 +81,7 @@ fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext)
         work.result.hypervisor = hypervisor.clone();
         entry.result.hypervisor = hypervisor;
     }
-    work.newer = nodes_with_new_hypervisor(&turn.round);
+    work.nodes_with_new_hypervisor = nodes_with_new_hypervisor(&turn.round);
     let has_no_technician = case.case.owed.work_order.is_none();
     let goes_on = has_no_technician
         && case.case.pending_cancellation().is_none()
@@ -137,7 +137,7 @@ fn try_convert_to_alarm_case(turn: &mut RoundContext, case: &mut CaseContext) ->
     case.case.work = None;
     case.record_event(RepairEvent::HandedOver { node: node.clone() });
     if let Some(entry) = turn.round.node_mut(&node) {
-        entry.left_at = None;
+        entry.work_began_at = None;
     }
     turn.halt_round(format!("{fault} fails, so {node} is handed over for repair"), Some(node));
     turn.round.known_faults.insert(fault);

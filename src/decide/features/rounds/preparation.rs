@@ -149,7 +149,7 @@ fn offer_unless_approved(turn: &mut RoundContext, plan: RoundPlan, was_planned: 
         if !was_planned {
             turn.note_event(RoundEvent::NothingToDo { begins });
         }
-    } else if round.yes && !was_planned && matches!(round.plan, RoundPlanState::Offered(_)) {
+    } else if round.is_approved_in_advance && !was_planned && matches!(round.plan, RoundPlanState::Offered(_)) {
         turn.record_approval_given_in_advance();
     } else if let Some(begins) = begins.filter(|_| is_reminder) {
         turn.note_event(RoundEvent::StillUnapproved { begins });

@@ -52,8 +52,7 @@ fn plan_reads_for_work(round: &Round, state: &StoredState, read_plan: &mut ReadP
         return read_plan.software.extend(next.map(|entry| (entry.node.clone(), MAX_AGE_WAITING)));
     };
     let failed = matches!(work.stage, WorkStage::Failed { .. }) && state.requests.is_empty();
-    // `newer` are the nodes that already have the round's QEMU version.
-    let older = !work.newer.is_empty() && !work.newer.contains(&case.node);
+    let older = !work.nodes_with_new_hypervisor.is_empty() && !work.nodes_with_new_hypervisor.contains(&case.node);
     let age_max = match case.phase {
         Phase::HandedOver { .. } if !failed && work.stage != WorkStage::Over => MAX_AGE_WORKING,
         Phase::Preparing { .. } | Phase::HandedOver { .. } => MAX_AGE_CASE_OPEN,

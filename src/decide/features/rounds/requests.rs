@@ -162,7 +162,7 @@ fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a Decisio
         nodes: round.nodes.len(),
         begins: date.map(|date| date.begins),
     });
-    let mut turn = RoundContext::new(view, Round { yes, date, schedule, ..round });
+    let mut turn = RoundContext::new(view, Round { is_approved_in_advance: yes, date, schedule, ..round });
     turn.record_event(started);
     match date {
         Some(_) => rounds.upcoming.push(turn),
@@ -273,7 +273,7 @@ fn retry_node(
     if let Some(entry) = turn.round.node_mut(node) {
         entry.state = RoundNodeState::Waiting;
         entry.retries += 1;
-        entry.left_at = entry.left_at.filter(|_| is_out);
+        entry.work_began_at = entry.work_began_at.filter(|_| is_out);
         if !is_out {
             entry.result.job_done = false;
             entry.result.rebooted_at = None;

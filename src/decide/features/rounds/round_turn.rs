@@ -135,7 +135,7 @@ impl<'a> RoundContext<'a> {
         let starter = self.round.by.clone();
         if self.record_approval(&starter).is_err() {
             // The plan stays on offer, and waits for a new yes.
-            self.round.yes = false;
+            self.round.is_approved_in_advance = false;
         }
     }
 

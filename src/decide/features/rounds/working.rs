@@ -47,7 +47,7 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
         *cancelled = None;
     }
     // A node that keeps its guests is never silenced: its alerts are about production.
-    let in_place = work.in_place.is_some();
+    let in_place = work.in_place_update.is_some();
     if work.is_stuck() || in_place {
         // The work does not wait for the silence to end. It stays owed, and the next turn tries again.
         drop(release_silence(context));
@@ -75,7 +75,7 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     } else if cancelled.is_none() {
         context.record_event(WorkEvent::InPlaceUpdate { node, step: InPlaceUpdateEvent::HealthChecksBegin });
     }
-    Ok(Phase::Proving { since: context.view.now, handover, claim, good_since: None, cancelled })
+    Ok(Phase::Proving { since: context.view.now, handover, claim, soaking_since: None, cancelled })
 }
 
 /// Advances the work by at most one stage, so that each stage is decided on an observation that began after the
@@ -98,7 +98,7 @@ fn advance_work_stage(
         WorkStage::Back => node.enter_stage(WorkStage::Over),
         _ if called_off => node.enter_stage(WorkStage::Over),
         WorkStage::NotBegun => node.start_work(),
-        WorkStage::Installed if node.work.in_place.is_some() => node.enter_stage(WorkStage::Back),
+        WorkStage::Installed if node.work.in_place_update.is_some() => node.enter_stage(WorkStage::Back),
         WorkStage::Installed => node.reboot_if_needed(),
         WorkStage::Failed { why, .. } => {
             node.keep_output_of_installation_in_place();
@@ -118,13 +118,12 @@ struct NodeWorker<'t, 'a> {
 
 impl NodeWorker<'_, '_> {
     fn start_work(&mut self) -> Result<(), Wait> {
-        // `held_back` is the round's reason against a new job in this turn, such as a halt.
-        self.turn.held_back.clone().map_or(Ok(()), Err)?;
+        self.turn.reason_not_to_start.clone().map_or(Ok(()), Err)?;
         let upgrade =
             self.software.upgrade.clone().filter(|upgrade| self.work.work == RoundWork::Upgrade && !upgrade.is_empty());
         let script = self.work.script.as_ref().and_then(|name| self.software.scripts.get_key_value(name));
         let (job, installs) = match (upgrade, script) {
-            (Some(upgrade), _) if self.work.in_place.is_some() => {
+            (Some(upgrade), _) if self.work.in_place_update.is_some() => {
                 (HelperJob::InPlace { hash: upgrade.hash }, upgrade.installs)
             }
             (Some(upgrade), _) => (HelperJob::Upgrade { hash: upgrade.hash }, upgrade.installs),
@@ -149,7 +148,7 @@ impl NodeWorker<'_, '_> {
         if !wanted || self.work.result.rebooted_at.is_some() {
             return self.enter_stage(WorkStage::Back);
         }
-        self.turn.held_back.clone().map_or(Ok(()), Err)?;
+        self.turn.reason_not_to_start.clone().map_or(Ok(()), Err)?;
         self.ensure_no_network_changes_staged()?;
         let stage = WorkStage::Rebooting { boot_id: software.boot_id.clone(), kernel: software.next_kernel.clone() };
         self.start_job(&HelperJob::Reboot, stage, due.unwrap_or_default())
@@ -166,7 +165,7 @@ impl NodeWorker<'_, '_> {
 
     fn start_job(&mut self, job: &HelperJob, stage: WorkStage, reason: String) -> Result<(), Wait> {
         self.request_job(job)?;
-        if let Some(update) = &mut self.work.in_place {
+        if let Some(update) = &mut self.work.in_place_update {
             let cluster = self.turn.view.cluster()?;
             let node = &self.turn.case.node;
             update.watched_guests = running_guests_with_uptimes(cluster, node);
@@ -302,7 +301,7 @@ impl NodeWorker<'_, '_> {
         {
             return self.enter_stage(WorkStage::NotBegun);
         }
-        self.turn.held_back.clone().map_or(Ok(()), Err)?;
+        self.turn.reason_not_to_start.clone().map_or(Ok(()), Err)?;
         match &failing {
             Some(wait) if next == UnlistedJob::GiveUp => {
                 return self.fail_job(job, wait.to_string());
@@ -365,7 +364,7 @@ impl NodeWorker<'_, '_> {
     fn work_failed_wait(&self, reason: String) -> Wait {
         let round = self.work.round.clone();
         let node = self.turn.case.node.clone();
-        match self.work.in_place {
+        match self.work.in_place_update {
             Some(_) => WorkWait::UpdateInPlaceFailed { round, node, why: reason }.into(),
             None => WorkWait::WorkFailed { round, node, why: reason }.into(),
         }

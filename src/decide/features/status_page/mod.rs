@@ -65,7 +65,7 @@ pub(crate) fn updated_maintenance_of_case(
         first_update,
         harm,
         has_date: case.schedule.date.is_some(),
-        is_date_approved: case.schedule.approved.is_some(),
+        is_date_approved: case.schedule.approval_for_date.is_some(),
         expected_end: is_overdue.then(|| compute_time_box(case, view)?.home).flatten(),
     };
     if let Some(update) = next_maintenance_update(&maintenance, &progress, view) {

@@ -127,11 +127,11 @@ fn begun_case(kind: ActionKind) -> Case {
             since,
             old_kernel: Default::default(),
             bridges: Default::default(),
-            newer: Default::default(),
+            nodes_with_new_hypervisor: Default::default(),
             silent_since: Default::default(),
             reported: Default::default(),
             result: Default::default(),
-            in_place: Default::default(),
+            in_place_update: Default::default(),
         }));
     }
     case

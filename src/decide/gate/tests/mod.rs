@@ -94,7 +94,7 @@ fn nothing_is_restored_to_a_storage_that_was_declared_lost() {
     let mut outage = Outage::new("pve2".into(), work.seen.at);
     work.state.outages = vec![outage.clone()];
     assert_eq!(work.check(), Ok(()));
-    outage.declared.insert("tank".into());
+    outage.storages_declared_lost.insert("tank".into());
     work.state.outages = vec![outage];
     let refusal = work.check().expect_err("the storage is lost").to_string();
     assert!(refusal.contains("storage tank on pve2 was declared lost"), "{refusal}");
@@ -109,7 +109,7 @@ fn a_node_that_was_never_off_gets_no_guest() {
         guests: [GUEST].into(),
         offline_since,
         rejoined_at: None,
-        paged_uptime_secs: None,
+        uptime_secs_when_paged: None,
         signs: SignsOfLife::Silent,
     };
     let state = StoredState { takeovers: vec![takeover], ..StoredState::default() };
@@ -138,7 +138,7 @@ fn nothing_passes_that_its_approval_does_not_cover() {
         (HaEvacuate, |work| work.case.phase = Phase::new_preparing(work.seen.at)),
         (NodeJob, |work| work.case.work = None),
         (Recover, |work| work.restore.execution.withdraw_approval()),
-        (Recover, |work| work.restore.restore_plan.without.push("scsi1".into())),
+        (Recover, |work| work.restore.restore_plan.unrecovered_disks.push("scsi1".into())),
         (Failback, |work| work.outage.failback.waiting.clear()),
         (Power, |work| work.order.state = PowerOrderState::NeedsSecondPerson),
         (Power, |work| work.rules.policies.iter_mut().for_each(|policy| policy.respond.second_person = true)),

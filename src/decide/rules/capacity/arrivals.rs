@@ -30,7 +30,7 @@ impl GuestArrival {
         let mut arrival = Self::new(id, to, cause, ResourceNeed::default());
         let debt = find_debt(id, view);
         // A container is stopped while it moves, and so is a guest that is taken back because it does not start.
-        if guest.power != PowerState::Stopped || debt.is_some_and(|debt| debt.was == PowerState::Running) {
+        if guest.power != PowerState::Stopped || debt.is_some_and(|debt| debt.power_to_restore == PowerState::Running) {
             arrival.is_memory_unknown = guest.memory == 0 && !guest.template;
             arrival.need.cpus = guest.cpus;
             arrival.need.memory = if MemorySource::of_guest(id, guest, None, view) == MemorySource::HugePages {

@@ -168,7 +168,7 @@ impl<'a> CapacityLedger<'a> {
     fn deduct_guest_without_listed_size(&mut self, saved: &GuestRecoveryInfo, view: &DecisionView) {
         let node = match last_listed_guest(saved.guest, view) {
             Some(listed) if listed.memory == 0 && listed.power != PowerState::Stopped => &listed.node,
-            None if saved.runs => &saved.node,
+            None if saved.was_running => &saved.node,
             _ => return,
         };
         if let Some(room) = self.rooms.get_mut(node) {

@@ -102,7 +102,7 @@ pub(crate) fn resources_needed_by_restore_plan(
 ) -> ResourceNeed {
     let planned = guest.needs_of_plan(plan);
     let mut need = ResourceNeed::default();
-    if guest.runs && plan.obstacle.is_none() {
+    if guest.was_running && plan.obstacle.is_none() {
         need.memory = recovery_memory_demand(guest, &planned, view);
     }
     // An overbooked restore would leave no room for the guests that certainly fit.
@@ -131,7 +131,7 @@ pub(crate) fn resources_still_needed_by_recovery(
         let allocated = resident.memory_used.max(need.memory.huge_pages);
         need.memory = MemoryDemand { by_use: need.memory.by_use.saturating_sub(allocated), ..MemoryDemand::default() };
     }
-    if restore.execution.has_arrived {
+    if restore.execution.was_placed_by_job {
         need.disks.clear();
     }
     need

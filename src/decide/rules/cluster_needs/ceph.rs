@@ -81,7 +81,8 @@ pub(crate) fn ensure_no_other_copy_is_missing(
     }
 
     // An OSD that was out before the work began has no copies to miss.
-    let has_down_osd = ceph.osds.iter().any(|(id, osd)| !osd.up && (osd.r#in || !case.parts.osds_out.contains(id)));
+    let has_down_osd =
+        ceph.osds.iter().any(|(id, osd)| !osd.up && (osd.r#in || !case.parts.osds_out_before_drain.contains(id)));
     if has_down_osd && ceph.unclean_pg_counts_by_state().keys().all(|state| is_stuck_undersized(state)) {
         return Ok(());
     }

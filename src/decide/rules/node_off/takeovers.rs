@@ -85,14 +85,13 @@ pub(crate) fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<G
         let newly_offline_since = (!cluster.is_online(node)).then_some(view.now);
         let Some(offline_since) = outage.availability.offline_since().or(newly_offline_since) else { continue };
         let is_reported_offline = outage.response.is_reported() && outage.is_node_offline();
-        for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
+        for restore in outage.lines.iter().filter(|restore| restore.recovery_info.was_running) {
             let guest = restore.recovery_info.guest;
             let Some(listed) = cluster.guests.get(&guest).filter(|row| &row.node != node) else { continue };
-            // `folder` is the node that has the guest's configuration file. It is updated for an HA guest in this turn,
-            // so later turns cannot tell when the guest left.
-            let is_newly_taken_by_ha = listed.ha && restore.progress.is_open() && &restore.folder == node;
+            // An HA guest's `config_node` is updated in this turn, so later turns cannot tell when the guest left.
+            let is_newly_taken_by_ha = listed.ha && restore.progress.is_open() && &restore.config_node == node;
             // A guest that HA took in an earlier offline period may never have started.
-            let was_taken_by_ha_earlier = offline_since > outage.since && &restore.folder != node;
+            let was_taken_by_ha_earlier = offline_since > outage.since && &restore.config_node != node;
             let has_left_earlier =
                 was_taken_by_ha_earlier || restore.recovered_at().is_some_and(|at| at < offline_since);
             if is_newly_taken_by_ha || (is_reported_offline && !has_left_earlier) {
@@ -101,7 +100,7 @@ pub(crate) fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<G
                     guests: BTreeSet::new(),
                     offline_since,
                     rejoined_at: None,
-                    paged_uptime_secs: None,
+                    uptime_secs_when_paged: None,
                     signs: SignsOfLife::Silent,
                 };
                 takeover.get_or_insert_with(new).guests.insert(guest);
@@ -125,8 +124,7 @@ pub(crate) fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<G
 fn is_unstarted_restore(guest: GuestId, takeover: &GuestTakeover, view: &DecisionView) -> bool {
     let outage = view.state.outages.iter().rfind(|outage| outage.node == takeover.node);
     let outage = outage.filter(|outage| outage.since <= takeover.offline_since);
-    // `Paged` means that the node was found alive while it counted as off.
-    takeover.signs != SignsOfLife::Paged
+    takeover.signs != SignsOfLife::PagedAsAlive
         && outage.and_then(|outage| outage.find_restore(guest)).is_some_and(|restore| {
             restore.execution.parked.is_some()
                 && !restore.execution.was_started
@@ -155,7 +153,7 @@ pub(crate) fn judge_uptime(takeover: &GuestTakeover, cluster: &ClusterSnapshot, 
     let has_booted_since = uptime_secs <= age_at(now, takeover.offline_since).as_secs();
     // This shows a reboot even if pitlane's clock was set back.
     let has_uptime_fallen =
-        takeover.paged_uptime_secs.is_some_and(|paged| paged.saturating_sub(uptime_secs) > REPORT_LAG.as_secs());
+        takeover.uptime_secs_when_paged.is_some_and(|paged| paged.saturating_sub(uptime_secs) > REPORT_LAG.as_secs());
     if has_booted_since || has_uptime_fallen {
         UptimeFinding::Rebooted
     } else {

@@ -31,8 +31,7 @@ pub(crate) fn part_reading(
 ) -> Result<SensorReading, Wait> {
     let names = std::iter::once(fault).chain(case.aliases_of_fault(fault));
     let metrics = names.filter(|_| !query.promql.is_empty()).map(|name| metrics_reading(name, view));
-    // `given_up` lists the sources that an operator has excluded, for example because the BMC was replaced too.
-    let reads_bmc = query.bmc && !case.parts.given_up.contains_key(&PartSource::Bmc);
+    let reads_bmc = query.bmc && !case.parts.excluded_sources.contains_key(&PartSource::Bmc);
     let controller = if reads_bmc { bmc_reading(fault, case, view) } else { None };
     let monitored = monitor::monitor_reading(fault, query, case, view);
     let reading = combine_readings(metrics.chain(controller).chain(monitored));
@@ -306,7 +305,7 @@ mod tests {
             since: secs_after_noon(now - 200),
             handover: Handover::Halfway,
             claim: claim.clone(),
-            good_since: None,
+            soaking_since: None,
             cancelled: None,
         };
         assert_eq!(says("fan", quiet(), 10), Ok("the BMC reads good".to_owned()));

@@ -379,7 +379,7 @@ impl LivePlanInput {
             canary: request.canary,
             done: request.done.iter().filter_map(|id| self.guest_index(*id)).collect(),
             running: running_move_targets.iter().filter_map(pair).collect(),
-            keep: request.keep.iter().filter(|(id, _)| waits(id)).filter_map(pair).collect(),
+            keep: request.earlier_targets.iter().filter(|(id, _)| waits(id)).filter_map(pair).collect(),
             ha_moves: HaMoveModel {
                 guests: ha.filter_map(|(id, _)| self.guest_index(*id)).collect(),
                 workers: workers.unwrap_or(WORKERS_DEFAULT).max(1) as usize,

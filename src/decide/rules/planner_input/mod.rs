@@ -41,7 +41,7 @@ pub(crate) struct PlacementRequest {
     /// For each guest, the targets that are ruled out, with the reason.
     pub lost: BTreeMap<GuestId, BTreeMap<NodeName, String>>,
     /// The targets of an earlier plan, which are kept where possible.
-    pub keep: BTreeMap<GuestId, NodeName>,
+    pub earlier_targets: BTreeMap<GuestId, NodeName>,
     /// The targets of other drains' guests that have not left yet. Those guests already count on their targets.
     pub promised: BTreeMap<GuestId, NodeName>,
     /// Guests that have already moved.
@@ -89,7 +89,7 @@ pub(crate) struct GuestPlacement {
     /// Guests without a target, with each node's reason for refusing them.
     pub left: BTreeMap<GuestId, Vec<(NodeName, MigrationObstacle)>>,
     /// Nodes whose loss could not be absorbed afterwards, and the guests that would find no place.
-    pub fragile: Vec<(NodeName, Vec<GuestId>)>,
+    pub nodes_without_spare: Vec<(NodeName, Vec<GuestId>)>,
     pub canary: Option<GuestId>,
     /// Seconds until the last guest has arrived.
     pub secs: f64,
@@ -120,8 +120,8 @@ pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> R
     let hard = |left: &pitlane_planner::UnplacedGuest| {
         !matches!(left.why, UnplacedReason::Immovable | UnplacedReason::NodeClosed)
     };
-    // `keep` is filled only when a running drain is replanned, which always uses the quick result.
-    if !quick.left.iter().any(hard) || !request.keep.is_empty() {
+    // A running drain that is replanned has earlier targets, and always uses the quick result.
+    if !quick.left.iter().any(hard) || !request.earlier_targets.is_empty() {
         return Ok(live.placement_from_result(&quick));
     }
     live.options.effort = SearchEffort::FullIfComplete;
@@ -155,7 +155,7 @@ impl LivePlanInput {
         GuestPlacement {
             hops: hops.collect(),
             left: self.unplaced_guests(planned),
-            fragile: planned.fragile.iter().map(|(n, lost)| (self.nodes[*n].clone(), name(lost))).collect(),
+            nodes_without_spare: planned.fragile.iter().map(|(n, lost)| (self.nodes[*n].clone(), name(lost))).collect(),
             canary: planned.canary.map(|at| self.guests[at]),
             secs: planned.forecast.makespan,
         }

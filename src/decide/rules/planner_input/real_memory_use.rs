@@ -53,7 +53,7 @@ pub(super) fn guests_worth_displacing(
     residents.retain(|id, _| {
         let Some(guest) = guests.get(id) else { return false };
         // A guest that an earlier plan chose to move stays eligible.
-        let Some(slack) = slack.get_mut(&guest.node).filter(|_| !request.keep.contains_key(id)) else {
+        let Some(slack) = slack.get_mut(&guest.node).filter(|_| !request.earlier_targets.contains_key(id)) else {
             return true;
         };
         let idle = i128::from(arrival_memory_demand(guest, packing).by_size)

@@ -74,13 +74,13 @@ fn downtime_of_open_case(case: &Case, view: &DecisionView) -> Option<NodeDowntim
     let until = match case.phase {
         // The node is not switched off before its drain has ended.
         Phase::Draining { .. } => return None,
-        // The case ended before its drain began; `took` is set when guests begin to leave.
-        Phase::GivingBack { .. } if case.took.is_none() && !case.is_holding_node() => return None,
+        // The case ended before its drain began.
+        Phase::GivingBack { .. } if case.drain_timer.is_none() && !case.is_holding_node() => return None,
         Phase::GivingBack { .. } => back_in_service_at(case, view),
         _ if case.is_holding_node() => None,
         _ => return None,
     };
-    let since = case.took.as_ref().map_or(case.active_since(), |drain| drain.since);
+    let since = case.drain_timer.as_ref().map_or(case.active_since(), |drain| drain.since);
     Some(NodeDowntime { node: case.node.clone(), since, until })
 }
 

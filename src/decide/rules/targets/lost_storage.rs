@@ -16,7 +16,7 @@ pub(crate) fn find_node_with_declared_loss<'o>(
     is_shared: bool,
     outages: &'o [Outage],
 ) -> Option<&'o NodeName> {
-    let declaring = outages.iter().filter(|outage| outage.declared.contains(storage));
+    let declaring = outages.iter().filter(|outage| outage.storages_declared_lost.contains(storage));
     declaring.map(|outage| &outage.node).find(|lost_on| is_shared || *lost_on == node)
 }
 
@@ -25,8 +25,8 @@ pub(crate) fn storages_used_after_recovery(restore: &GuestRestore) -> BTreeSet<S
     if let RestoreMethod::Restore { to, .. } = &plan.way {
         return BTreeSet::from([to.clone()]);
     }
-    // The guest keeps its storages, except for the disks that the plan leaves out (`without`).
-    restore.recovery_info.without_disks(&plan.without).setup.disk_storages()
+    // The guest keeps its storages, except for the disks that the plan leaves out.
+    restore.recovery_info.without_disks(&plan.unrecovered_disks).setup.disk_storages()
 }
 
 /// Finds a storage of the guest's disks that was declared lost on `node`, the source or target of a migration.
@@ -39,7 +39,8 @@ pub(crate) fn find_lost_storage_of_guest(
         detail.storages.contains(storage)
             || detail.local_disks.keys().any(|volume| storage_name_of_volume(volume) == storage)
     };
-    let mut declared = outages.iter().filter(|outage| &outage.node == node).flat_map(|outage| &outage.declared);
+    let mut declared =
+        outages.iter().filter(|outage| &outage.node == node).flat_map(|outage| &outage.storages_declared_lost);
     declared.find(|storage| holds_disk(storage.as_str())).map(|storage| describe_lost_storage(storage, node))
 }
 

@@ -141,7 +141,7 @@ fn describe_wait(case: &Case) -> Message {
 fn with_guests_off(mut concern: Concern, case: &Case) -> Concern {
     // pitlane's own migrations have a target, so a guest that leaves without one was asked to shut down.
     let is_off = |debt: &GuestDebt| debt.at == ShutDown || (matches!(debt.at, Leaving { to: None, .. }) && !debt.ha);
-    let off = case.owed.guests.iter().filter(|(_, debt)| debt.was == PowerState::Running && is_off(debt));
+    let off = case.owed.guests.iter().filter(|(_, debt)| debt.power_to_restore == PowerState::Running && is_off(debt));
     let off: Vec<GuestId> = off.map(|(id, _)| *id).collect();
     if !off.is_empty() {
         let separator = if concern.detail.is_empty() { "" } else { " " };

@@ -156,7 +156,7 @@ pub(super) fn proceed_without_waiting(
         });
         // A faulty node needs a technician, so it is taken out of its round.
         context.case.work.take_if(|_| !context.case.faults.is_empty());
-    } else if schedule.approved.is_some() && context.view.rules.customers.is_some() {
+    } else if schedule.approval_for_date.is_some() && context.view.rules.customers.is_some() {
         schedule.waived_at = Some(context.view.now);
         if let Some(Wait::Customer(CustomerWait::OwnerUnknown { guests })) = &context.case.wait {
             schedule.waived_guests.extend(guests);

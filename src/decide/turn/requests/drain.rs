@@ -65,7 +65,7 @@ pub(super) fn request_drain<'a>(
                 context.case.work.take_if(|_| matches!(request.ask, RequestKind::Drain { .. }));
                 context.case.give_up_update_in_place();
                 // A new `--yes` applies to the current plan, so the earlier approval is dropped.
-                context.case.schedule.approved.take_if(|_| is_preapproved);
+                context.case.schedule.approval_for_date.take_if(|_| is_preapproved);
                 // A case opened by an alarm continues as the operator's case and keeps its faults.
                 context.case.origin = origin;
                 if matches!(context.case.phase, Phase::Confirming { .. }) {

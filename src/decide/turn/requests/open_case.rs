@@ -119,7 +119,7 @@ pub(super) fn apply_request_to_case(
             (Some((host, _)), _) if is_node_out_of_service(context.view, &context.case) => {
                 let host = host.clone();
                 // This only records the operator's choice. `release_noout_for_healing` acts on it.
-                context.case.heal = true;
+                context.case.may_ceph_heal = true;
                 context.record_event(HoldEvent::HealingAllowed { by, host });
                 Ok(())
             }

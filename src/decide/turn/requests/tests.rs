@@ -27,8 +27,13 @@ fn healing_is_allowed_only_while_the_node_is_out_of_service() {
     let mut gone = observed_cluster();
     set_nodes_offline(&mut gone, &["pve2"]);
     let why = CaseEnding::FalseAlarm;
-    let back =
-        Phase::GivingBack { since: secs_after_noon(0), why, clean_since: None, handover: None, course: Vec::new() };
+    let back = Phase::GivingBack {
+        since: secs_after_noon(0),
+        why,
+        clean_since: None,
+        handover: None,
+        return_moves: Vec::new(),
+    };
     for phase in [Phase::new_preparing(secs_after_noon(0)), Phase::Confirming { since: secs_after_noon(0) }, back] {
         assert!(may_let_ceph_heal(&gone, &phase) && !may_let_ceph_heal(&there, &phase), "{}", phase.name());
     }

@@ -84,7 +84,7 @@ impl GuestCard {
 
     pub fn data_loss_outlook(&self) -> DataLossOutlook {
         match self.data_loss {
-            _ if !self.way_back.without.is_empty() => DataLossOutlook::WholeDisk,
+            _ if !self.way_back.unrecovered_disks.is_empty() => DataLossOutlook::WholeDisk,
             DataLoss { now: None, .. } => DataLossOutlook::Unknown,
             DataLoss { promised: None, .. } => DataLossOutlook::NothingPromised,
             loss if loss.exceeds_promise() => DataLossOutlook::TooMuch,

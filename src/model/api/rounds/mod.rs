@@ -207,7 +207,7 @@ fn explain_unknown_end(round: &Round, own_case: Option<&Case>, open_cases: &[Cas
         return Some(message!("end unknown while case {} of {} is open", case.id, case.node));
     }
     let has_date = |node: &RoundNode| own_case.is_some_and(|own| own.node == node.node && own.schedule.date.is_some());
-    let needs_date = |node: &&RoundNode| node.left_at.is_none() && !has_date(node) && round.needs_own_date(node);
+    let needs_date = |node: &&RoundNode| node.work_began_at.is_none() && !has_date(node) && round.needs_own_date(node);
     let node = round.remaining_nodes().find(needs_date)?;
     Some(message!("end unknown until the work on {} is announced with a date", node.node))
 }

@@ -245,7 +245,7 @@ impl CaseListEntry {
             age: Period::secs(age_at(now, case.phase.since()).as_secs()),
             opened_at: case.opened_at,
             text,
-            took: case.took,
+            took: case.drain_timer,
             time_box: None,
         }
     }

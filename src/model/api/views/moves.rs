@@ -64,24 +64,24 @@ fn planned_moves(case: &Case) -> Vec<GuestMove> {
     let by_pitlane = |step: &PlannedMigration| GuestMove::new(step.guest, &step.name, Some(&step.to));
     let by_ha = |(id, debt): (&GuestId, &GuestDebt)| GuestMove::new(*id, &debt.name, None);
     match &case.phase {
-        Phase::Draining { since, clearance, course, .. } => {
+        Phase::Draining { since, clearance, replanned_moves, .. } => {
             let plan = clearance.plan();
             let of_ha = case.owed.guests.iter().filter(|(id, _)| plan.ha.contains_key(id)).map(by_ha);
             // After replanning, the expected start times are unknown.
-            if !course.is_empty() {
-                return course.iter().map(by_pitlane).chain(of_ha).collect();
+            if !replanned_moves.is_empty() {
+                return replanned_moves.iter().map(by_pitlane).chain(of_ha).collect();
             }
-            let began = case.took.map_or(*since, |took| took.since.max(*since));
+            let began = case.drain_timer.map_or(*since, |timer| timer.since.max(*since));
             let at = |secs| time_after(began, Duration::from_secs(secs));
             let expected = |guest| plan.expected_timing(guest).map(|span| (at(span.begins), at(span.ends)));
             let all = plan.moves.iter().map(by_pitlane).chain(of_ha);
             all.map(|one| GuestMove { expected: expected(one.guest), ..one }).collect()
         }
-        Phase::GivingBack { course, .. } => {
+        Phase::GivingBack { return_moves, .. } => {
             let away =
                 |debt: &GuestDebt| matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. });
             let of_ha = case.owed.guests.iter().filter(|(_, debt)| debt.ha && away(debt)).map(by_ha);
-            of_ha.chain(course.iter().map(by_pitlane)).collect()
+            of_ha.chain(return_moves.iter().map(by_pitlane)).collect()
         }
         _ => Vec::new(),
     }

@@ -57,7 +57,7 @@ impl OwedView {
             "# pitlane parks the configuration file of guest {id} ({}) to restore it. It puts the file back if the guest is not restored.",
             sanitize_name(&info.name)
         )];
-        if let Some(node) = &parked.replacement_on {
+        if let Some(node) = &parked.possible_replacement_node {
             let replacement = quote_for_shell(&info.config_path_on(node));
             shell.push(format!(
                 "# The restore may have created {id} on {node}. To give that up, wait for its task to end, stop it, and: mv {replacement} {replacement}.parked-failed-{}",

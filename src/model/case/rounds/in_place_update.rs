@@ -29,7 +29,7 @@ impl Case {
 
     /// Whether the case updates its node without a drain. Such a node never leaves service.
     pub fn is_updated_in_place(&self) -> bool {
-        self.work.as_ref().is_some_and(|work| work.in_place.is_some())
+        self.work.as_ref().is_some_and(|work| work.in_place_update.is_some())
     }
 
     /// Whether the case has its node out of service, or has begun to update it in place.
@@ -40,7 +40,7 @@ impl Case {
 
     /// Takes the case out of its round if it would update the node in place, because something else needs the node.
     pub fn give_up_update_in_place(&mut self) {
-        self.work.take_if(|work| work.in_place.is_some());
+        self.work.take_if(|work| work.in_place_update.is_some());
     }
 }
 

@@ -36,7 +36,8 @@ pub struct NodeWork {
     /// The bridges that had a link when the case opened. The health checks use them if no later reading was saved.
     pub bridges: BTreeSet<String>,
     /// The nodes that already have the round's QEMU version.
-    pub newer: BTreeSet<NodeName>,
+    #[serde(rename = "newer")]
+    pub nodes_with_new_hypervisor: BTreeSet<NodeName>,
     /// Since when the node has not answered.
     pub silent_since: Option<Time>,
     /// The node has listed this stage's job, so it is never sent again.
@@ -46,8 +47,8 @@ pub struct NodeWork {
     pub reported: bool,
     pub result: WorkResult,
     /// Set if the node is updated while its guests run.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub in_place: Option<InPlaceUpdate>,
+    #[serde(rename = "in_place", default, skip_serializing_if = "Option::is_none")]
+    pub in_place_update: Option<InPlaceUpdate>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -115,7 +116,7 @@ impl Case {
 impl NodeWork {
     /// Whether `to` has an older QEMU than `from`, so that a live migration would be a downgrade.
     pub fn is_qemu_downgrade(&self, to: &NodeName, from: &NodeName) -> bool {
-        self.newer.contains(from) && !self.newer.contains(to)
+        self.nodes_with_new_hypervisor.contains(from) && !self.nodes_with_new_hypervisor.contains(to)
     }
 
     /// Whether the work waits for an operator, who may have to switch the machine off.
@@ -133,7 +134,7 @@ impl NodeWork {
             WorkStage::Running { installs, .. } => format!("installs {}", format_count(installs.len(), "package")),
             WorkStage::Rebooting { .. } => "reboots".to_owned(),
             WorkStage::NotBegun => "is about to begin its work".to_owned(),
-            WorkStage::Installed if self.in_place.is_some() => "has installed its packages".to_owned(),
+            WorkStage::Installed if self.in_place_update.is_some() => "has installed its packages".to_owned(),
             WorkStage::Installed => "reboots next, if it needs to".to_owned(),
             WorkStage::Back | WorkStage::Over => "has finished its work; the health checks come next".to_owned(),
             WorkStage::Failed { .. } => "waits for a person".to_owned(),

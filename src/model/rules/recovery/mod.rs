@@ -50,7 +50,8 @@ pub struct RecoveryRules {
     pub promised_loss: BTreeMap<String, Period>,
     /// The ids of guests whose loss you accept. Their recovery status is never red.
     #[schemars(with = "Vec<u32>")]
-    pub accept: BTreeSet<GuestId>,
+    #[serde(rename = "accept")]
+    pub guests_with_accepted_loss: BTreeSet<GuestId>,
     /// How often you are reminded to run a restore test; `0s` for never. With `tests` you are not reminded.
     pub trial_every: Period,
     /// Automatic restore tests, which need `hand.restore_key`. Without this section there are none.
@@ -98,7 +99,7 @@ impl Default for RecoveryRules {
             promised: BTreeMap::new(),
             lose_at_most: None,
             promised_loss: BTreeMap::new(),
-            accept: BTreeSet::new(),
+            guests_with_accepted_loss: BTreeSet::new(),
             trial_every: Period::hours(7 * 24),
             tests: None,
             has_restore_key: false,

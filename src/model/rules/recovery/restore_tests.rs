@@ -37,7 +37,8 @@ pub struct RestoreTestRules {
     pub keep_free_memory: u64,
     /// The ids of guests that are tested only on request.
     #[schemars(with = "Vec<u32>")]
-    pub skip: BTreeSet<GuestId>,
+    #[serde(rename = "skip")]
+    pub tested_only_on_request: BTreeSet<GuestId>,
     /// The lowest guest ID for test copies.
     #[schemars(range(min = 100, max = 999_999_999))]
     pub first_id: u32,
@@ -78,7 +79,7 @@ impl Default for RestoreTestRules {
             time_per_day: Period::hours(4),
             keep_free_space: 20 << 30,
             keep_free_memory: 2 << 30,
-            skip: BTreeSet::new(),
+            tested_only_on_request: BTreeSet::new(),
             // Proxmox can be set to refuse IDs of a million and more.
             first_id: 990_000,
             last_id: 999_999,

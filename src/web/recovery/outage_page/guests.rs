@@ -23,7 +23,7 @@ pub(super) fn is_later_than_promised(line: &GuestRestoreView, plan: &RecoveryPla
 }
 
 pub(super) fn loses_data(line: &GuestRestoreView) -> bool {
-    line.way_back.as_ref().is_some_and(|way| way.data != DataState::Whole || !way.without.is_empty())
+    line.way_back.as_ref().is_some_and(|way| way.data != DataState::Whole || !way.unrecovered_disks.is_empty())
 }
 
 /// An approved guest has commands only while pitlane cannot go on with it, as when the script does not answer.
@@ -129,7 +129,7 @@ pub(super) fn format_notes(line: &GuestRestoreView, now: Time) -> Vec<String> {
 }
 
 fn describe_loss(line: &GuestRestoreView, now: Time) -> String {
-    let keeps_all_disks = line.way_back.as_ref().is_some_and(|way| way.without.is_empty());
+    let keeps_all_disks = line.way_back.as_ref().is_some_and(|way| way.unrecovered_disks.is_empty());
     line.data_loss.filter(|_| keeps_all_disks).map_or_else(|| messages::format_phrase(now, &line.lost), format_period)
 }
 

@@ -242,7 +242,7 @@ impl RoundFacts<'_> {
             RoundEnding::Finished if done == 0 => (StatusMark::Good, "Finished: there was nothing to do".to_owned()),
             RoundEnding::Finished => (StatusMark::Good, format!("Finished: {updated}")),
         };
-        let began = self.round.nodes.iter().filter_map(|node| node.left_at).min();
+        let began = self.round.nodes.iter().filter_map(|node| node.work_began_at).min();
         let text = html! {
             p {
                 "It ended at " (formatting::render_time_and_age(self.now, end.at)) "."

@@ -105,7 +105,7 @@ impl RoundFacts<'_> {
     fn collect_rows(&self) -> Vec<NodeRow<'_>> {
         let span_of = |node: &RoundNode| {
             let slot = self.slot_of(&node.node);
-            match (&node.state, node.left_at) {
+            match (&node.state, node.work_began_at) {
                 (RoundNodeState::Done { at, .. }, left) => Some(TimeSpan { begins: left?, ends: *at }),
                 (RoundNodeState::Skipped { .. }, _) => None,
                 (RoundNodeState::Waiting, _) if self.view.end.is_some() => None,
@@ -255,7 +255,7 @@ impl RoundFacts<'_> {
             @if is_done { (axis.render_bar("done", span, 16)) }
             @else {
                 @if span.ends > self.now { (axis.render_bar("plan", span, 16)) }
-                @if row.node.left_at.is_some() {
+                @if row.node.work_began_at.is_some() {
                     @let class = if row.progress.state == NodeProgressState::Stuck { "no" } else { "run" };
                     (axis.render_bar(class, TimeSpan { ends: self.now, ..span }, 16))
                 } @else if !self.guests_shut_down_on(&row.node.node).is_empty() { (axis.render_bar("late", span, 8)) }

@@ -180,7 +180,7 @@ impl RoundFacts<'_> {
     fn render_effect_list(&self, has_begun: bool) -> Markup {
         let mut groups: BTreeMap<(EffectProgress, GuestEffect), Vec<&RoundGuest<'_>>> = BTreeMap::new();
         for guest in self.guests.iter().filter(|guest| guest.effect.is_interruption()) {
-            let progress = match (&guest.node.state, guest.node.left_at) {
+            let progress = match (&guest.node.state, guest.node.work_began_at) {
                 (RoundNodeState::Done { .. }, _) => EffectProgress::Over,
                 (_, Some(_)) => EffectProgress::UnderWay,
                 (_, None) => EffectProgress::ToCome,

@@ -91,7 +91,7 @@ impl RoundFacts<'_> {
         let mut rows = Vec::new();
         let off = self.list_guests_shut_down();
         if !off.is_empty() {
-            let secs = entry.left_at.map(|at| age_at(self.now, at).as_secs());
+            let secs = entry.work_began_at.map(|at| age_at(self.now, at).as_secs());
             let span = secs.map(|secs| format!(", for about {}", formatting::format_rough_duration(secs)));
             rows.push((StatusMark::ActionNeeded, html! { (describe_guests_off(&off)) (span.unwrap_or_default()) }));
         }

@@ -126,7 +126,7 @@ pub(super) fn handed_over_case() -> Case {
         since: time_after_noon(0),
         round: 1,
         ticket: None,
-        names: Default::default(),
+        mentioned_faults: Default::default(),
         why: Default::default(),
     };
     let origin = CaseOrigin::Person { by: "alice".into(), reason: "fan".into(), yes: false };
@@ -140,7 +140,7 @@ pub(super) fn handed_over_case() -> Case {
         faults: [FaultKey { node: "pve2".into(), class: "fan".into(), component: "FAN3".into() }].into(),
         owed: Owed { maintenance: Some(debt), work_order: Some(order), ..Owed::default() },
         wait: Some(RepairWait::Technician.into()),
-        took: Some(DrainTimes {
+        drain_timer: Some(DrainTimes {
             since: time_after_noon(0),
             until: Some(time_after_noon(905)),
             total_secs: None,

@@ -163,7 +163,8 @@ async fn a_machine_with_an_open_case_remembers_its_earlier_ones_for_longer() {
     fixture.commit(TurnDecision { cases, ..TurnDecision::default() }).await.expect("commits");
     let state = fixture.store().load_state().await.expect("loads");
     assert_eq!(state.past, [], "the daily budget forgot it long ago");
-    let rows: Vec<_> = state.earlier.iter().map(|e| (e.case.0, e.faults.len(), e.served, e.by_alarm)).collect();
+    let rows: Vec<_> =
+        state.earlier.iter().map(|e| (e.case.0, e.faults.len(), e.was_repair_verified, e.by_alarm)).collect();
     assert_eq!(rows, [(1, 1, true, true)]);
     // Corrupt faults must not be read as "no faults": a machine's third failure would then look like its first.
     for corrupt in

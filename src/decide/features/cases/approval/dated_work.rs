@@ -23,7 +23,7 @@ use crate::view::DecisionView;
 pub(crate) fn compare_plan_with_approval(context: &mut CaseContext, plan: &mut Plan) {
     let noted_before = std::mem::take(&mut context.case.schedule.deferred_warnings);
     context.case.schedule.unapproved_changes.clear();
-    let Some(approved) = context.case.schedule.approved.clone() else { return };
+    let Some(approved) = context.case.schedule.approval_for_date.clone() else { return };
     let (new_warnings, approved_warnings): (Vec<Wait>, Vec<Wait>) =
         plan.warnings.iter().cloned().partition(|warning| !approved.covers_warning(warning));
     let more_harm = describe_greater_harm(plan, &approved, context.view);

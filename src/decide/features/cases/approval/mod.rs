@@ -58,7 +58,7 @@ pub(crate) fn approval_given_in_advance(
     hash: &pitlane_model::ids::PlanHash,
 ) -> Option<PlanApproval> {
     match &case.origin {
-        CaseOrigin::Person { by, yes: true, .. } if case.schedule.approved.is_none() => {
+        CaseOrigin::Person { by, yes: true, .. } if case.schedule.approval_for_date.is_none() => {
             Some(PlanApproval { by: by.clone(), at: approved_at, hash: hash.clone(), second: None })
         }
         _ => None,
@@ -92,7 +92,7 @@ pub(crate) fn withdraw_approval_from_trial(context: &mut CaseContext) {
     if ApprovalRule::for_case(&context.case, context.view).is_observing {
         withdraw_approval(&mut context.case);
         if ensure_date_reached(&context.case, context.view).is_ok() && !is_time_unknown(context.view) {
-            context.case.schedule.approved = None;
+            context.case.schedule.approval_for_date = None;
         }
     } else if context.case.wait == Some(Wait::Approval(ApprovalWait::ObserveOnly)) {
         withdraw_approval(&mut context.case);
@@ -107,7 +107,7 @@ pub(crate) fn withdraw_approval_of_old_date(context: &mut CaseContext) {
     let case = &mut context.case;
     if ApprovalRule::for_case(case, context.view).needs_second_person {
         withdraw_approval(case);
-        case.schedule.approved = None;
+        case.schedule.approval_for_date = None;
     } else if holds_approval(case) {
         return;
     }
@@ -119,7 +119,7 @@ pub(crate) fn withdraw_approval_of_old_date(context: &mut CaseContext) {
 }
 
 fn holds_approval(case: &Case) -> bool {
-    let was_approved = case.schedule.approved.is_some()
+    let was_approved = case.schedule.approval_for_date.is_some()
         || case.belongs_to_round()
         || matches!(case.origin, CaseOrigin::Person { yes: true, .. })
         || matches!(case.phase, Phase::Preparing { approval: Some(_), .. });

@@ -36,15 +36,15 @@ const REPLACEMENT_PERCENT_MIN: u64 = 90;
 /// Waits until every source of parts has been read once, whatever the result. The drain does not wait for a dead BMC,
 /// and only briefly for a slow one.
 pub(super) fn wait_for_first_parts_reading(context: &CaseContext) -> Result<(), Wait> {
-    // `told` is set when the first drain begins. A later drain of the case does not wait again.
+    // The case's first drain journals the baseline. A later drain does not wait again.
     match context.view.seen.inventory.get(&context.case.node) {
         Some(NodeInventories { bmc: Seen::Unknown { why: why @ PortError::NotYet(_) }, .. })
-            if !context.case.parts.told =>
+            if !context.case.parts.is_baseline_journaled =>
         {
             Err(AccessWait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::Unknown(why.clone()) }.into())
         }
         Some(_) => Ok(()),
-        None if context.case.parts.told => Ok(()),
+        None if context.case.parts.is_baseline_journaled => Ok(()),
         None => Err(AccessWait::CannotSee { source: ReadingSource::Inventory, why: UnseenReason::NotAsked }.into()),
     }
 }
@@ -109,7 +109,7 @@ fn merge_into_baseline(source: PartSource, recorded: &InventoryBaseline, current
 pub(super) fn journal_parts_baseline(context: &mut CaseContext) {
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return };
     // A later drain of the same case does not journal it again.
-    if context.case.parts.told {
+    if context.case.parts.is_baseline_journaled {
         return;
     }
     let baseline = &context.case.parts.baseline;
@@ -127,7 +127,7 @@ pub(super) fn journal_parts_baseline(context: &mut CaseContext) {
         })
         .chain(partly)
         .collect();
-    context.case.parts.told = true;
+    context.case.parts.is_baseline_journaled = true;
     if !unseen_source.is_empty() || context.case.parts.baseline.contains_key(&PartSource::Bmc) {
         context.record_event(DrainEvent::PartsListed { sources, blind: unseen_source });
     }
@@ -149,7 +149,7 @@ pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> R
     let mut gone = Vec::new();
     let mut unseen = None;
     for (source, base) in &case.parts.baseline {
-        if case.parts.given_up.contains_key(source) {
+        if case.parts.excluded_sources.contains_key(source) {
             continue;
         }
         let now = current_inventory(*source, case, view).map_err(PartsMismatch::Unseen)?;
@@ -340,7 +340,7 @@ pub(crate) fn accept_parts_difference(
         .into_iter()
         .find(|(word, _)| word.eq_ignore_ascii_case(part_or_source_name));
     if let Some((_, source)) = source {
-        parts.given_up.insert(source, accepted);
+        parts.excluded_sources.insert(source, accepted);
         context.record_event(RepairEvent::SourceGivenUp { source, by, reason });
         return Ok(());
     }

@@ -181,8 +181,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
 
 fn page_for_dead_node(guest_count: usize, case: &Case) -> NoticeText {
     let Case { id, node, .. } = case;
-    // `heal`: an operator has given noout up.
-    let (ceph, way_out) = match case.owed.noout.as_ref().filter(|_| !case.heal) {
+    let (ceph, way_out) = match case.owed.noout.as_ref().filter(|_| !case.may_ceph_heal) {
         Some((host, _)) => (
             format!("noout is set on {host}, so Ceph does not heal"),
             format!("; if it stays down, pitlane heal {id} lets Ceph heal"),
@@ -249,7 +248,7 @@ mod tests {
         let (does, todo) = page(&dead);
         assert!(does.contains("noout is set on pve2, so Ceph does not heal"), "{does}");
         assert!(todo.contains("pitlane heal 1"), "{todo}");
-        dead.heal = true;
+        dead.may_ceph_heal = true;
         assert!(page(&dead).0.contains("noout is not set"));
     }
 

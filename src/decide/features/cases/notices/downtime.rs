@@ -32,10 +32,10 @@ pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDeci
     let end_id = |number: usize| NoticeId(format!("{}/end", start_id(number)));
     // A case may have several downtimes. The current one is the first that has not been ended.
     let mut number = 1;
-    while view.state.told.contains(&end_id(number)) {
+    while view.state.issued_notices.contains(&end_id(number)) {
         number += 1;
     }
-    let is_set = view.state.told.contains(&start_id(number));
+    let is_set = view.state.issued_notices.contains(&start_id(number));
     let (id, ends, title) = match (is_set, needs_downtime(case)) {
         (false, true) if context.ensure_not_observe_only().is_ok() => {
             (start_id(number), Vec::new(), "is under maintenance")
@@ -115,7 +115,7 @@ mod tests {
             let mut decision = TurnDecision::default();
             add_downtime_notice(&CaseContext::new(&view, case_in_phase(phase)), &mut decision);
             ids.push(decision.notices.iter().map(|notice| notice.id.0.replace("downtime/case-1/", "")).collect());
-            state.told.extend(decision.notices.into_iter().map(|notice| notice.id));
+            state.issued_notices.extend(decision.notices.into_iter().map(|notice| notice.id));
         }
         ids
     }
@@ -125,7 +125,7 @@ mod tests {
         let since = secs_after_noon(0);
         let draining = || draining_phase(0, empty_test_plan());
         let why = CaseEnding::Aborted { by: "alice".into(), reason: String::new() };
-        let aborted = Phase::GivingBack { since, why, clean_since: None, handover: None, course: Vec::new() };
+        let aborted = Phase::GivingBack { since, why, clean_since: None, handover: None, return_moves: Vec::new() };
         let failed = || Phase::Stranded { since, cancelled: None };
         let phases = vec![Phase::Confirming { since }, draining(), draining(), failed(), failed(), draining(), aborted];
         assert_eq!(notice_ids_in_phases(test_rules(), phases), ["", "1", "", "1/end", "", "2", "2/end"]);

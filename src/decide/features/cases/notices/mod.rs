@@ -171,9 +171,9 @@ mod tests {
         rules.notify.page = vec!["pager".into(), "phone".into()];
         rules.notify.tell = vec!["chat".into()];
         rules.notify.incidents = ["pager".into()].into();
-        let told = ["case-1/died", "case-1/overrun", "case-10/died", "case-2/died"];
-        let told = told.map(|id| NoticeId(id.to_owned())).into();
-        let state = StoredState { told, ..StoredState::default() };
+        let issued_notices = ["case-1/died", "case-1/overrun", "case-10/died", "case-2/died"];
+        let issued_notices = issued_notices.map(|id| NoticeId(id.to_owned())).into();
+        let state = StoredState { issued_notices, ..StoredState::default() };
         let view = DecisionView::new(&state, &seen, &rules);
         let mut context =
             CaseContext::new(&view, case_in_phase(Phase::Stranded { since: secs_after_noon(0), cancelled: None }));

@@ -25,7 +25,7 @@ pub(super) fn notice_for_round_case(
     let case = &context.case;
     let id = case.id;
     let node = &case.node;
-    let is_in_place = work.in_place.is_some();
+    let is_in_place = work.in_place_update.is_some();
     if is_in_place && let Some(text) = notice_for_update_in_place(event, case, work) {
         return Some(text);
     }
@@ -138,5 +138,5 @@ fn page_for_stuck_update(wait: &Wait, case: &Case, work: &NodeWork, does: &str, 
 
 fn has_sent_notice(context: &CaseContext) -> bool {
     let prefix = NoticeId::for_case(context.case.id, "");
-    context.view.state.told.range(prefix.clone()..).next().is_some_and(|id| id.0.starts_with(&prefix.0))
+    context.view.state.issued_notices.range(prefix.clone()..).next().is_some_and(|id| id.0.starts_with(&prefix.0))
 }

@@ -24,7 +24,7 @@ use crate::view::Reading;
 
 pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     // An operator who let Ceph heal meant the node's earlier absence. The work that begins here needs noout again.
-    context.case.heal = false;
+    context.case.may_ceph_heal = false;
     let next = advance_drain(context);
     // A guest outside the approved plan needs a new verdict and a new approval. The flags stay set meanwhile.
     if let Err(Wait::Approval(ApprovalWait::OutsideApproval { guest })) = &next {
@@ -100,11 +100,10 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
         .ok_or(DrainWait::EmptyNotConfirmed { since: context.view.now })?;
     let node = context.case.node.clone();
     context.record_event(DrainEvent::NodeEmpty { node: node.clone() });
-    // `took` is the drain's timer: its start, its forecast and, from here on, its end.
-    if let Some(took) = context.case.took.as_mut() {
-        took.until = Some(emptied);
-        took.total_secs = Some(age_at(context.view.now, context.case.phase.since()).as_secs());
-        let took = *took;
+    if let Some(timer) = context.case.drain_timer.as_mut() {
+        timer.until = Some(emptied);
+        timer.total_secs = Some(age_at(context.view.now, context.case.phase.since()).as_secs());
+        let took = *timer;
         // Journal the drain's duration only if it had a forecast. A plan without guests to move has none.
         if took.planned.is_some() {
             context.record_event(DrainEvent::DrainTimed { node: node.clone(), took });
@@ -144,10 +143,10 @@ fn has_moves_before_setting_flags(context: &CaseContext) -> bool {
 /// restarts the timer.
 fn start_drain_timer(context: &mut CaseContext) {
     let Phase::Draining { since, clearance, .. } = &context.case.phase else { return };
-    // `took` is the timer. One that is older than this phase belongs to an earlier plan.
-    if context.case.took.is_none_or(|took| took.since < *since) {
+    // A timer that is older than this phase belongs to an earlier plan.
+    if context.case.drain_timer.is_none_or(|timer| timer.since < *since) {
         let planned = clearance.plan().forecast;
-        context.case.took = Some(DrainTimes { since: context.view.now, until: None, planned, total_secs: None });
+        context.case.drain_timer = Some(DrainTimes { since: context.view.now, until: None, planned, total_secs: None });
     }
 }
 
@@ -160,9 +159,9 @@ fn hand_over_disks_without_drain(context: &mut CaseContext) -> Result<Phase, Wai
     let osds = clearance.plan().in_place.clone();
     ensure_disks_are_not_needed(&context.case, &osds, context.view)?;
     let host = context.view.crush_host(&node)?.ok_or_else(|| CephWait::HostUnknown { node: node.clone() })?;
-    let beside = context.view.ceph_status()?.osds_on_host(host).map(|(id, _)| *id).collect();
+    let host_osds_at_handover = context.view.ceph_status()?.osds_on_host(host).map(|(id, _)| *id).collect();
     context.record_event(DiskEvent::HandedOverInPlace { node, osds: osds.iter().copied().collect() });
-    Ok(context.handed_over_phase(Handover::InPlace { osds, beside }, None))
+    Ok(context.handed_over_phase(Handover::InPlace { osds, host_osds_at_handover }, None))
 }
 
 /// Returns the first observation of the empty node, once enough time has passed since then. If there is no first

@@ -56,7 +56,7 @@ pub(super) fn stop_return_for_later_fault(context: &mut CaseContext) -> Result<O
     // No approval of the aborted work counts for the repair.
     context.case.origin = CaseOrigin::Alarm { fault: fault.key.clone() };
     context.case.policy = fault.policy.clone();
-    context.case.schedule.approved = None;
+    context.case.schedule.approval_for_date = None;
     context.case.schedule.date = None;
     context.case.schedule.emergency = false;
     context.case.work = None;

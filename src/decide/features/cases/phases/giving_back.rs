@@ -51,7 +51,7 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
         return Ok(phase);
     }
     // After `pitlane heal`, the turn is clearing noout already, without waiting for the node and its OSDs.
-    if let Some((host, _)) = context.case.owed.noout.as_ref().filter(|_| context.case.heal) {
+    if let Some((host, _)) = context.case.owed.noout.as_ref().filter(|_| context.case.may_ceph_heal) {
         return Err(FlagWait::NooutStillSet { host: host.clone() }.into());
     }
     if let CaseEnding::Retired { .. } = why {
@@ -137,7 +137,7 @@ fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase
     // A person let Ceph rebalance (`pitlane heal`) while the node's OSDs were down. They are up again, so the next
     // repair needs noout again.
     if context.view.missing_osds(&context.case)?.is_empty() {
-        context.case.heal = false;
+        context.case.may_ceph_heal = false;
     }
     let wanted = context.view.fault_policy(&context.case, &fault)?.respond.action;
     if in_place && wanted == FaultResponse::Drain {
@@ -170,7 +170,7 @@ pub(crate) fn prepare_new_drain(context: &mut CaseContext, reason: &str) -> Resu
             _ => GuestLocation::Away { node: guest.node.clone() },
         };
     }
-    context.case.owed.aborted_at = None;
+    context.case.owed.abort_before_giving_back = None;
     context.case.owed.was_undone_by_hand = false;
     Ok(Phase::new_preparing(context.view.now))
 }

@@ -141,7 +141,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     if !handover.is_node_in_service() {
         context.record_event(RepairEvent::NodeBack { node });
     }
-    Ok(Phase::Proving { since: context.view.now, handover, claim, good_since: None, cancelled })
+    Ok(Phase::Proving { since: context.view.now, handover, claim, soaking_since: None, cancelled })
 }
 
 /// Adds the node's newly failed disks to the service in progress, since the technician is already there. Ceph is then
@@ -303,7 +303,7 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
         }
         ensure_pools_keep_min_size(ceph, &stop.asked)?;
         // A person who let Ceph heal has chosen to do without noout.
-        if !case.heal && !ceph.has_noout(host) {
+        if !case.may_ceph_heal && !ceph.has_noout(host) {
             return Err(FlagWait::NooutPending { host: host.clone() }.into());
         }
     }
@@ -340,7 +340,7 @@ pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -
 fn confirm_osds_may_stop_now(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<Time, Wait> {
     let host = view.crush_host(&case.node)?.ok_or_else(|| CephWait::HostUnknown { node: case.node.clone() })?;
     // A person who let Ceph heal has chosen to do without noout.
-    if !case.heal && !view.ceph_status()?.has_noout(host) {
+    if !case.may_ceph_heal && !view.ceph_status()?.has_noout(host) {
         return Err(FlagWait::NooutPending { host: host.clone() }.into());
     }
     if let Some(wait) = find_second_failure(case, view)? {

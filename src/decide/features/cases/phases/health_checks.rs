@@ -150,8 +150,8 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
         }
         ProofCheck::TimeSync => {
             let ahead = view.node_detail(&case.node)?.clock_ahead;
-            // `clock_off` is how far pitlane's own clock has jumped, so the node is not to blame.
-            if ahead.abs() > CLOCK_OFF_MAX_SECS && view.seen.clock_off.abs() > CLOCK_OFF_MAX_SECS {
+            // If pitlane's own clock has jumped, the node is not to blame.
+            if ahead.abs() > CLOCK_OFF_MAX_SECS && view.seen.own_clock_jump_secs.abs() > CLOCK_OFF_MAX_SECS {
                 let text = format!("pitlane's clock was set, and differs from the node's by {} s", ahead.abs());
                 return Err(ProofFailure::Elsewhere(text));
             }
@@ -221,7 +221,7 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     if view.rules.alarms != AlarmsSetup::Delivered {
         view.listed_alarms()?;
     }
-    if let Phase::Proving { good_since: Some(since), .. } = &context.case.phase
+    if let Phase::Proving { soaking_since: Some(since), .. } = &context.case.phase
         && let Some(fault) = view.first_brief_fault_after(&context.case, *since)?
     {
         return Err(ProofFailure::Bad(format!("the alert fired briefly: {}", fault.key)));
@@ -237,7 +237,7 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     let patience = view.rules.limits.proof_patience.0;
     // The time for the proof is over, and the checks have not begun to pass. If the sensors read good, the alerts get
     // longer to end before the node goes back to the technician.
-    let in_extra_time = matches!(&context.case.phase, Phase::Proving { since, good_since: None, .. }
+    let in_extra_time = matches!(&context.case.phase, Phase::Proving { since, soaking_since: None, .. }
         if (patience..patience.saturating_add(MAX_ALARM_AFTER_REPAIR)).contains(&age_at(view.now, *since)));
     if !in_extra_time {
         return Err(ProofFailure::Bad(fires(first)));
@@ -290,20 +290,21 @@ fn check_osd_count(context: &CaseContext) -> Result<(), ProofFailure> {
 }
 
 fn check_host_osds_up(context: &CaseContext) -> Result<(), ProofFailure> {
-    if let Phase::Proving { handover: Handover::InPlace { osds, beside }, cancelled, .. } = &context.case.phase {
+    if let Phase::Proving { handover: Handover::InPlace { osds, host_osds_at_handover }, cancelled, .. } =
+        &context.case.phase
+    {
         // If the work was cancelled, only the OSDs that still exist have to work. Replacing a removed OSD is left to
         // the operator.
         let none = BTreeSet::new();
-        // `beside` has all OSDs that the host had at the hand-over.
-        let beside = if cancelled.is_some() { &none } else { beside };
-        return ensure_osds_back_and_list_new(&context.case, osds, beside, context.view).map(|_| ()).map_err(|wait| {
-            match wait {
+        let host_osds_at_handover = if cancelled.is_some() { &none } else { host_osds_at_handover };
+        return ensure_osds_back_and_list_new(&context.case, osds, host_osds_at_handover, context.view)
+            .map(|_| ())
+            .map_err(|wait| match wait {
                 unknown @ (Wait::Access(AccessWait::CannotSee { .. }) | Wait::Ceph(CephWait::CephNoQuorum { .. })) => {
                     ProofFailure::Unseen(unknown)
                 }
                 wait => ProofFailure::NotYet(wait.to_string()),
-            }
-        });
+            });
     }
     check_osd_count(context)?;
     let down = context.view.missing_osds(&context.case)?;
@@ -332,7 +333,7 @@ mod tests {
         let mut observed = observed_cluster();
         let detail = NodeDetail { clock_ahead: node_ahead_secs, ..node_detail_with_tasks(Vec::new()) };
         observed.pve.nodes.insert("pve2".into(), Seen::known(detail, secs_after_noon(NOW)));
-        observed.clock_off = own_jump_secs;
+        observed.own_clock_jump_secs = own_jump_secs;
         let view = DecisionView::new(&state, &observed, &rules);
         match run_proof_check(
             ProofCheck::TimeSync,

@@ -55,11 +55,10 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
         return Ok(died);
     }
     escalate_faults_and_ensure_date_holds(context)?;
-    // `held_back` is why the case's rolling update, or the recovery of its node, keeps it from beginning. The
-    // operator's own check runs when nothing else is in the way, so its wait comes last.
-    let held_back = context.held_back.clone().filter(|wait| wait.own_check_progress().is_none());
+    // The operator's own check runs when nothing else is in the way, so its wait comes last.
+    let reason_not_to_start = context.reason_not_to_start.clone().filter(|wait| wait.own_check_progress().is_none());
     // A case with a scheduled date is planned even while it may not start, because its letters need the plan.
-    held_back.clone().filter(|_| context.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
+    reason_not_to_start.clone().filter(|_| context.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
     restart_guests_on_home_node(context)?;
     record_parts_baseline(context);
     check_not_in_storm(&context.case, context.view)?;
@@ -108,7 +107,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     store_approved_effects(context, &plan, approval.as_ref());
     check_customer_consent(context, &plan)?;
     ensure_date_reached(&context.case, context.view)?;
-    held_back.map_or(Ok(()), Err)?;
+    reason_not_to_start.map_or(Ok(()), Err)?;
     // A refusal was tolerated above only so that the plan could be approved ahead of its date or window.
     if !verdict.is_clear() {
         let reasons = verdict.blocking_reasons();
@@ -117,7 +116,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
             None => CheckWait::Verdict { reasons }.into(),
         });
     }
-    context.held_back.clone().map_or(Ok(()), Err)?;
+    context.reason_not_to_start.clone().map_or(Ok(()), Err)?;
     begin_drain(context, &verdict, plan, approval)
 }
 
@@ -167,11 +166,13 @@ fn request_details_of_displaceable_guests(
     planned: &Result<PlanWithProblems, Wait>,
 ) -> Result<(), Wait> {
     // If unknown, the caller returns the wait.
-    let (Ok(planned), Phase::Preparing { room, .. }) = (planned, &mut context.case.phase) else { return Ok(()) };
-    let before = room.len();
-    room.extend(planned.guests_to_read.iter().copied());
-    // `room` has the guests that are read already. If it has grown, the case waits for that reading.
-    if room.len() == before {
+    let (Ok(planned), Phase::Preparing { displaceable_guests, .. }) = (planned, &mut context.case.phase) else {
+        return Ok(());
+    };
+    let before = displaceable_guests.len();
+    displaceable_guests.extend(planned.guests_to_read.iter().copied());
+    // The case waits only for the reading of guests that were just added.
+    if displaceable_guests.len() == before {
         return Ok(());
     }
     Err(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked }.into())
@@ -264,7 +265,8 @@ fn record_expected_osds(context: &mut CaseContext) -> Result<(), Wait> {
     if let Some(host) = context.view.crush_host(&context.case.node)? {
         context.case.parts.osds = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
     }
-    context.case.parts.osds_out = ceph.osds.iter().filter(|(_, osd)| !osd.r#in).map(|(id, _)| *id).collect();
+    context.case.parts.osds_out_before_drain =
+        ceph.osds.iter().filter(|(_, osd)| !osd.r#in).map(|(id, _)| *id).collect();
     Ok(())
 }
 
@@ -313,7 +315,7 @@ fn begin_drain(
     } else {
         JournalEvent::Disk(DiskEvent::ServiceBegins { node, osds })
     });
-    let course = Vec::new();
+    let replanned_moves = Vec::new();
     let failed_at = BTreeMap::new();
-    Ok(Phase::Draining { since: context.view.now, clearance, empty: None, course, failed_at })
+    Ok(Phase::Draining { since: context.view.now, clearance, empty: None, replanned_moves, failed_at })
 }

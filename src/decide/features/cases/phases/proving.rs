@@ -37,7 +37,8 @@ pub(crate) fn run_proving_phase(context: &mut CaseContext) -> Result<Phase, Wait
 
 /// Restarts the soak, or the wait for a clean Ceph, after a gap in observation.
 pub(crate) fn reset_soak_timer(case: &mut Case) {
-    if let Phase::Proving { good_since: since, .. } | Phase::GivingBack { clean_since: since, .. } = &mut case.phase {
+    if let Phase::Proving { soaking_since: since, .. } | Phase::GivingBack { clean_since: since, .. } = &mut case.phase
+    {
         *since = None;
     }
 }
@@ -71,12 +72,12 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     ensure_rebooted_since_takeover(&node, context.view)?;
     let policy = context.view.case_policy(&context.case)?;
     // Unreachable: this function runs only in this phase, so any wait will do.
-    let Phase::Proving { cancelled, good_since, .. } = &context.case.phase else {
+    let Phase::Proving { cancelled, soaking_since, .. } = &context.case.phase else {
         return Err(ClusterWait::NodeNotBack.into());
     };
     let cancelled = cancelled.clone();
-    // `good_since` is the start of the soak. It does not count if pitlane has had a gap in its observation since.
-    let good_since = good_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since));
+    // The soak so far does not count if pitlane has had a gap in its observation.
+    let soaking_since = soaking_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since));
     if policy.prove.checks.contains(&ProofCheck::Inventory) {
         journal_replaced_parts(context);
     }
@@ -101,11 +102,11 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     } else {
         let soak = context.case.soak_period(policy);
         let soak = if cancelled.is_some() { Period(soak.0.min(MAX_SOAK_AFTER_ABORT)) } else { soak };
-        wait_for_soak(context, soak, good_since, silence)?;
+        wait_for_soak(context, soak, soaking_since, silence)?;
     }
     journal_replaced_osds(context);
     // A fault that began after the abort stops the return.
-    context.case.owed.aborted_at = cancelled.as_ref().map(|cancellation| cancellation.at);
+    context.case.owed.abort_before_giving_back = cancelled.as_ref().map(|cancellation| cancellation.at);
     let why = match cancelled {
         Some(c) => CaseEnding::Aborted { by: c.by, reason: c.reason },
         // Nothing was changed that would have to be undone.
@@ -122,10 +123,10 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
 fn wait_for_soak(
     context: &mut CaseContext,
     soak: Period,
-    good_since: Option<Time>,
+    soaking_since: Option<Time>,
     silence: Result<(), Wait>,
 ) -> Result<(), Wait> {
-    let Some(since) = good_since else {
+    let Some(since) = soaking_since else {
         // The soak starts only after the silence has ended, so that alerts during it reach people.
         silence?;
         context.record_event(RepairEvent::ProofBegins { soak });
@@ -151,11 +152,13 @@ fn has_stayed_up_since_drain(context: &CaseContext) -> Result<bool, Wait> {
 
 /// Journals that a new disk came with a new OSD, because Ceph's lists have changed.
 fn journal_replaced_osds(context: &mut CaseContext) {
-    let Phase::Proving { handover: Handover::InPlace { osds, beside }, .. } = &context.case.phase else {
+    let Phase::Proving { handover: Handover::InPlace { osds, host_osds_at_handover }, .. } = &context.case.phase else {
         return journal_replaced_host_osds(context);
     };
     // If unknown, only a journal entry is missing.
-    let Ok(new) = ensure_osds_back_and_list_new(&context.case, osds, beside, context.view) else { return };
+    let Ok(new) = ensure_osds_back_and_list_new(&context.case, osds, host_osds_at_handover, context.view) else {
+        return;
+    };
     // If unknown, only a journal entry is missing.
     let Ok(ceph) = context.view.ceph_status() else { return };
     let gone: Vec<_> = osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
@@ -205,8 +208,8 @@ fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding) -> Phase {
 }
 
 fn set_soak_start(context: &mut CaseContext, since: Option<Time>) {
-    if let Phase::Proving { good_since, .. } = &mut context.case.phase {
-        *good_since = since;
+    if let Phase::Proving { soaking_since, .. } = &mut context.case.phase {
+        *soaking_since = since;
     }
 }
 
@@ -215,7 +218,7 @@ fn set_soak_start(context: &mut CaseContext, since: Option<Time>) {
 fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: ProofFailure) -> Result<Phase, Wait> {
     let now = context.view.now;
     // Unreachable: only the proving phase calls this, so any wait will do.
-    let Phase::Proving { good_since, since, .. } = &context.case.phase else {
+    let Phase::Proving { soaking_since, since, .. } = &context.case.phase else {
         return Err(ClusterWait::NodeNotBack.into());
     };
     // The limit counts from the start of this phase, which needs both the "done" and the node online. The technician
@@ -240,7 +243,7 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
         }
         ProofFailure::NotYet(text) => (text, patience_over),
         // If the soak had begun, the check has passed before, so the repair did not last.
-        ProofFailure::Bad(text) => (text, patience_over || good_since.is_some()),
+        ProofFailure::Bad(text) => (text, patience_over || soaking_since.is_some()),
     };
     let wait = Wait::Repair(RepairWait::Unproved { check, why: text.clone() });
     if !goes_back {
@@ -279,7 +282,7 @@ pub(crate) fn return_to_technician(context: &mut CaseContext, reason: &str) -> O
     }
     if let Some(work) = &mut context.case.work {
         work.result.failure = Some(reason.to_owned());
-        if work.in_place.is_some() {
+        if work.in_place_update.is_some() {
             work.stage = WorkStage::Failed { why: reason.to_owned(), at_reboot: false };
         }
     }

@@ -19,15 +19,14 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
     if cluster.is_online(&node) {
         // The node came back by itself or lost only a storage, and its fault remains. It gets a new verdict, and the
         // flags stay set meanwhile.
-        // `down_guests` is set only while the node or one of its storages is down. It has the unrecovered guests.
-        match &context.down_guests {
+        match &context.guests_down_in_ongoing_outage {
             None => context.record_event(RepairEvent::NodeBack { node }),
             Some(down) if down.is_empty() => {}
             Some(_) => return Err(DrainWait::StorageLost { node }.into()),
         }
         // An operator asked to let Ceph heal while the node was dead. The node is running again, so its repair needs
         // noout again.
-        context.case.heal = false;
+        context.case.may_ceph_heal = false;
         if let Phase::Stranded { cancelled: Some(cancelled), .. } = &context.case.phase {
             // The case was cancelled before the node died: wait for the technician's "hands off", and move no more
             // guests.
@@ -37,8 +36,10 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
     }
     // Take the stranded guests from the recovery plan if there is one, because it knows which guests were already off.
     // Proxmox's guest list forgets that after five minutes.
-    let stranded_guests =
-        context.down_guests.clone().unwrap_or_else(|| crate::rules::emptiness::stranded_guests(cluster, &context.case));
+    let stranded_guests = context
+        .guests_down_in_ongoing_outage
+        .clone()
+        .unwrap_or_else(|| crate::rules::emptiness::stranded_guests(cluster, &context.case));
     // A failing ticket system delays nothing: the work order is shown on pitlane's own pages, and is retried.
     // If unknown, the wait is returned below.
     let open = matches!(order, Ok(()) | Err(Wait::Repair(RepairWait::StepFails { .. })));

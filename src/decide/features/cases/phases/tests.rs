@@ -82,16 +82,16 @@ fn a_stopped_return_records_every_guests_location() {
         why: CaseEnding::Returned,
         clean_since: None,
         handover: Some(Handover::Died { at: secs_after_noon(0) }),
-        course: Vec::new(),
+        return_moves: Vec::new(),
     });
     for (id, at) in [(6, coming(60)), (7, coming(5)), (8, away.clone()), (9, stays.clone())] {
         let debt = GuestDebt {
             name: "c".into(),
             kind: GuestKind::Qemu,
             home: "pve2".into(),
-            was: PowerState::Running,
+            power_to_restore: PowerState::Running,
             ha: false,
-            native: false,
+            uses_host_cpu: false,
             no_failback: false,
             first_home: None,
             at,
@@ -114,7 +114,8 @@ fn checks_of_ceph_are_not_shown_as_good_without_ceph() {
     let observed = observed_cluster();
     let at = secs_after_noon(0);
     let claim = DoneClaim { by: "technician".into(), at, note: String::new(), source: Default::default() };
-    let phase = Phase::Proving { since: at, handover: Handover::Died { at }, claim, good_since: None, cancelled: None };
+    let phase =
+        Phase::Proving { since: at, handover: Handover::Died { at }, claim, soaking_since: None, cancelled: None };
     for (ceph, expected) in [(CephSetup::None, &all[..2]), (CephSetup::Hyperconverged, &all[..])] {
         let mut rules = test_rules();
         rules.ceph = ceph;

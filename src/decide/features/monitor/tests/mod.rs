@@ -244,7 +244,7 @@ impl TestServer {
     fn report_work_done(&mut self) {
         let since = self.time().now;
         let claim = DoneClaim { by: "tom".into(), at: since, note: String::new(), source: Default::default() };
-        let phase = Phase::Proving { since, handover: Handover::Halfway, claim, good_since: None, cancelled: None };
+        let phase = Phase::Proving { since, handover: Handover::Halfway, claim, soaking_since: None, cancelled: None };
         self.state.cases = vec![case_in_phase(phase)];
     }
 

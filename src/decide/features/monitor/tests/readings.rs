@@ -235,7 +235,7 @@ fn the_work_of_a_technician_raises_nothing_but_what_it_leaves_broken_does() {
 #[test]
 fn work_on_disks_excuses_no_fan() {
     let mut server = TestServer::watched();
-    server.hand_over(Handover::InPlace { osds: BTreeSet::new(), beside: BTreeSet::new() });
+    server.hand_over(Handover::InPlace { osds: BTreeSet::new(), host_osds_at_handover: BTreeSet::new() });
     server.unlist_part("S2");
     server.part_mut("rpool").health = Warning;
     server.part_mut("FAN1").health = Critical;

@@ -27,7 +27,7 @@ pub(super) fn replan_from_real_file(
         adopt_setup(restore, setup, facts);
     } else if let Some(status) = status.filter(|status| status.refusal == Some(RestoreRefusal::ReplicaUnusable)) {
         find_disk_without_replica(&mut restore.recovery_info, status.missing_replica.as_deref()?)?.replicated = false;
-    } else if !restore.execution.has_arrived {
+    } else if !restore.execution.was_placed_by_job {
         // The file is still on the failed node, where the API cannot read it.
         return None;
     } else {
@@ -36,7 +36,7 @@ pub(super) fn replan_from_real_file(
         adopt_setup(restore, setup, facts);
         // The attempt counts, but rules out no backup or replica. The next plan starts from the moved file.
         restore.failed.record(None);
-        restore.folder = target;
+        restore.config_node = target;
     }
     discard_outdated_plan(restore);
     Some(ExecutionEvent::CalledOff {
@@ -85,8 +85,8 @@ pub(crate) fn record_further_lost_disks(restore: &mut GuestRestore, facts: &Reco
     let is_shared = |disk: &GuestDisk| facts.cluster.is_storage_shared(disk.storage_name());
     let fates = restore.recovery_info.volume_fates(&restore.restore_plan, is_shared);
     for (disk, fate) in fates {
-        if fate == VolumeFate::Lost && !restore.restore_plan.without.contains(&disk.key) {
-            restore.restore_plan.without.push(disk.key.clone());
+        if fate == VolumeFate::Lost && !restore.restore_plan.unrecovered_disks.contains(&disk.key) {
+            restore.restore_plan.unrecovered_disks.push(disk.key.clone());
         }
     }
 }
@@ -105,8 +105,7 @@ pub(super) fn record_unplanned_disk(
     setup.add_disk(key, drive);
     setup.unused.remove(drive.volume);
     adopt_setup(restore, setup, facts);
-    // `without` lists the disks whose data is not recovered.
-    restore.restore_plan.without.push(key.to_owned());
+    restore.restore_plan.unrecovered_disks.push(key.to_owned());
     if drive.storage_name().is_some_and(|storage| facts.cluster.is_storage_shared(storage)) {
         restore.restore_plan.unattached_disks.push(key.to_owned());
     }
@@ -167,7 +166,7 @@ fn find_changed_setup_of_moved_guest(restore: &GuestRestore, facts: &RecoveryFac
         return None;
     }
     // The recovery itself has detached or replaced these.
-    let is_left_out = |disk: &GuestDisk| restore.restore_plan.without.contains(&disk.key);
+    let is_left_out = |disk: &GuestDisk| restore.restore_plan.unrecovered_disks.contains(&disk.key);
     let mut setup = planned.setup.clone();
     setup.disks = moved.setup.disks.iter().filter(|disk| !is_left_out(disk)).cloned().collect();
     setup.disks.extend(planned.setup.disks.iter().filter(|disk| is_left_out(disk)).cloned());

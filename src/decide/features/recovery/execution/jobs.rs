@@ -23,9 +23,9 @@ pub(super) fn nodes_for_recovery<'r>(restore: &'r GuestRestore, outage: &Outage)
 
 /// The node that has the guest's file, if it has to give the guest up itself.
 fn node_that_gives_guest_up<'r>(restore: &'r GuestRestore, outage: &Outage) -> Option<&'r NodeName> {
-    let is_dead = outage.is_node_offline() && restore.folder == outage.node;
-    let is_target = restore.restore_plan.target.as_ref() == Some(&restore.folder);
-    (!is_dead && !is_target && !restore.execution.has_arrived).then_some(&restore.folder)
+    let is_dead = outage.is_node_offline() && restore.config_node == outage.node;
+    let is_target = restore.restore_plan.target.as_ref() == Some(&restore.config_node);
+    (!is_dead && !is_target && !restore.execution.was_placed_by_job).then_some(&restore.config_node)
 }
 
 /// What remains to be done for the guest, given where its file is.
@@ -37,7 +37,7 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
         .if_known("no job begins without a fresh guest list")
         .and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
     let has_stale_lock = listed.is_some_and(|listed| listed.lock.is_some());
-    if restore.execution.has_arrived && listed.is_some_and(|listed| &listed.node == target) {
+    if restore.execution.was_placed_by_job && listed.is_some_and(|listed| &listed.node == target) {
         let mut all = steps_to_finish_recovery(restore, target, outage, facts);
         // The script does not adjust a guest again that it may have started.
         if restore.execution.was_started {
@@ -61,7 +61,7 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
         Some(giver) if listed.is_some() => split_between_nodes(all, giver, target),
         _ => vec![(target.clone(), all)],
     };
-    if restore.recovery_info.runs || !outage.is_node_offline() {
+    if restore.recovery_info.was_running || !outage.is_node_offline() {
         end_job_after_restore(&mut stages);
     }
     stages
@@ -80,8 +80,7 @@ fn end_job_after_restore(stages: &mut Vec<JobStage>) {
 /// Whether the guest's present file is that of an attempt that an operator has given up. It is not put back: that guest
 /// may have run, and the script then refuses.
 pub(super) fn is_file_of_failed_attempt(restore: &GuestRestore) -> bool {
-    // `folder` is the node whose directory held the file when the present plan was made.
-    !restore.failed.is_empty() && restore.folder != restore.recovery_info.node
+    !restore.failed.is_empty() && restore.config_node != restore.recovery_info.node
 }
 
 fn is_giving_step(step: &RestoreStep) -> bool {
@@ -120,7 +119,7 @@ pub(super) fn store_run(
         RestoreStep::ParkConfig { node, suffix } if parks_own_file => Some(ParkedConfig {
             node: node.clone(),
             suffix: suffix.clone(),
-            replacement_on: None,
+            possible_replacement_node: None,
             not_before: now,
             failed_put_backs: 0,
         }),
@@ -141,7 +140,7 @@ pub(super) fn store_run(
     });
     let Some(current) = jobs.next() else { return };
     let later = jobs.collect();
-    restore.execution.was_started &= restore.execution.has_arrived;
+    restore.execution.was_started &= restore.execution.was_placed_by_job;
     restore.execution.run = Some(JobRun { purpose, since: now, current, later, earlier_steps: 0, steps_done: None });
     restore.execution.parked = parked.or(restore.execution.parked.take());
 }

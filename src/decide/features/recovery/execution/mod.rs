@@ -116,7 +116,7 @@ fn find_stage(outage: &Outage, may_act: bool, facts: &RecoveryFacts) -> Option<A
     let is_any_down = |test: fn(&GuestRestore) -> bool| outage.guests_still_down().any(test);
     let can_approve = outage.is_cause_present()
         && why_script_is_not_used(facts.view).is_none()
-        && offer::guests_awaiting_approval(outage, facts).iter().any(|restore| restore.recovery_info.runs);
+        && offer::guests_awaiting_approval(outage, facts).iter().any(|restore| restore.recovery_info.was_running);
     let has_failed_target =
         outage.guests_still_down().any(|restore| failed_target(restore, outage, facts.view).is_some());
     if can_approve {

@@ -40,8 +40,8 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
     let cluster = facts.view.seen.pve.first.last_known("no job begins without a fresh guest list");
     let listed = cluster.and_then(|cluster| cluster.guests.get(&recovery_info.guest));
     // If a job of pitlane has moved the guest or parked its file, its leaving is no sign of somebody else's work.
-    let is_ours = execution.has_arrived || execution.parked.is_some();
-    let has_left = listed.is_some_and(|row| row.node != restore.folder || is_half_restored(row));
+    let is_ours = execution.was_placed_by_job || execution.parked.is_some();
+    let has_left = listed.is_some_and(|row| row.node != restore.config_node || is_half_restored(row));
     let is_ha = listed.is_some_and(|row| row.ha);
     if !restore.progress.is_open()
         || !outage.affects_guest(recovery_info)
@@ -91,7 +91,7 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
         "it was being migrated, and a part of it may be left on the other node".to_owned()
     } else if has_other_config && !restore.is_from_backup() && execution.parked.is_none() {
         "an earlier attempt has moved its own configuration file".to_owned()
-    } else if !execution.has_arrived
+    } else if !execution.was_placed_by_job
         && let Some(volume) = cloudinit_drive_in_the_way(restore, facts)
     {
         format!("its cloud-init drive {volume} has to be freed before the restore, and pitlane removes no volume")
@@ -109,7 +109,7 @@ pub(super) fn why_arrived_guest_may_not_start(
     facts: &RecoveryFacts,
 ) -> Option<String> {
     let info = &restore.recovery_info;
-    if !restore.execution.has_arrived || restore.execution.failure.is_some() || !info.runs {
+    if !restore.execution.was_placed_by_job || restore.execution.failure.is_some() || !info.was_running {
         return None;
     }
     let listed = last_listed_guest(info.guest, facts.view)?;
@@ -139,7 +139,8 @@ pub(super) fn why_start_needs_new_approval(
     let view = facts.view;
     let run = restore.execution.run.as_ref()?;
     let target = &run.current.node;
-    if !restore.execution.has_arrived || !run.current.steps.iter().any(|step| matches!(step, RestoreStep::Start)) {
+    if !restore.execution.was_placed_by_job || !run.current.steps.iter().any(|step| matches!(step, RestoreStep::Start))
+    {
         return None;
     }
     // An approval that is newer than the run is for other guests.

@@ -26,8 +26,9 @@ const PAGE_AFTER_ATTEMPTS: usize = 2;
 
 /// A guest that is restored and only failed to start keeps its new file, unless it is no longer to be recovered.
 pub(super) fn needs_put_back(restore: &GuestRestore, outage: &Outage) -> bool {
-    let may_go_on =
-        restore.execution.has_arrived && restore.progress.is_open() && outage.affects_guest(&restore.recovery_info);
+    let may_go_on = restore.execution.was_placed_by_job
+        && restore.progress.is_open()
+        && outage.affects_guest(&restore.recovery_info);
     restore.execution.parked.is_some() && !may_go_on
 }
 
@@ -39,7 +40,7 @@ pub(super) fn is_kept_from_its_file(restore: &GuestRestore, listed: &Guest, now:
         is_idle
             && now >= parked.not_before
             && listed.node != parked.node
-            && parked.replacement_on.as_ref() != Some(&listed.node)
+            && parked.possible_replacement_node.as_ref() != Some(&listed.node)
     })
 }
 
@@ -59,7 +60,7 @@ pub(crate) fn is_leftover_of_other_outage(guest: GuestId, listed: &Guest, view: 
 pub(crate) fn can_put_back(restore: &GuestRestore, outage: &Outage, view: &DecisionView) -> bool {
     restore.execution.parked.as_ref().is_some_and(|parked| {
         parked.failed_put_backs < PAGE_AFTER_ATTEMPTS
-            && !parked.replacement_on.iter().any(|node| has_been_silent_for_long(node, outage, view.now))
+            && !parked.possible_replacement_node.iter().any(|node| has_been_silent_for_long(node, outage, view.now))
             && why_script_is_not_used(view).is_none()
             && view.name_of_pausing_person_or_file().is_none()
     })
@@ -75,11 +76,10 @@ pub(super) fn forget_settled_file(restore: &mut GuestRestore, cluster: &ClusterS
     let Some(parked) = execution.parked.as_mut().filter(|parked| is_idle && view.now >= parked.not_before) else {
         return;
     };
-    // `replacement_on` is the node on which pitlane's restore may have created a guest with this ID.
-    parked.replacement_on.take_if(|node| listed.is_none_or(|row| &row.node != node));
-    let is_back = parked.replacement_on.is_none() && listed.is_some_and(|row| row.node == parked.node);
+    parked.possible_replacement_node.take_if(|node| listed.is_none_or(|row| &row.node != node));
+    let is_back = parked.possible_replacement_node.is_none() && listed.is_some_and(|row| row.node == parked.node);
     if is_back || listed.is_none() {
-        execution.has_arrived = false;
+        execution.was_placed_by_job = false;
     }
     if is_back || restore.progress.result().is_some_and(|result| result != RestoreResult::Skipped) {
         execution.parked = None;
@@ -98,7 +98,7 @@ pub(super) fn begin_put_back_if_due(outage: &mut Outage, index: usize, cluster: 
     let mut stages = Vec::new();
     if let Some(row) = cluster.guests.get(&restore.recovery_info.guest) {
         // Any other guest with the ID is a person's, who is restoring it or has taken the free ID.
-        let is_ours = parked.replacement_on.as_ref() == Some(&row.node);
+        let is_ours = parked.possible_replacement_node.as_ref() == Some(&row.node);
         // The name differs from that of the guest's own parked files, among which the oldest is searched.
         let suffix = format!("failed-{}-{}", parked_outage_name(outage), outage.execution.jobs_issued);
         let park = RestoreStep::ParkConfig { node: row.node.clone(), suffix };
@@ -114,7 +114,7 @@ pub(super) fn begin_put_back_if_due(outage: &mut Outage, index: usize, cluster: 
     let mut steps = vec![RestoreStep::UnparkConfig { node: parked.node.clone(), suffix: parked.suffix.clone() }];
     // The node has booted without the file, so nothing else starts the guest.
     let should_start =
-        is_home_usable && node == &parked.node && restore.recovery_info.runs && restore.progress.is_open();
+        is_home_usable && node == &parked.node && restore.recovery_info.was_running && restore.progress.is_open();
     steps.extend(should_start.then_some(RestoreStep::Start));
     stages.push((node.clone(), steps));
     store_run(outage, index, JobPurpose::PutFileBack, stages, None, view.now);
@@ -144,9 +144,9 @@ pub(super) fn end_put_back(
         let started = status.state == RestoreJobState::Succeeded && run.current.steps.contains(&RestoreStep::Start);
         let parked = execution.parked.as_mut()?;
         // The debt ends when the list of guests shows the file, so that no job is planned from an older list.
-        parked.replacement_on = None;
+        parked.possible_replacement_node = None;
         parked.not_before = time_after(now, Duration::from_secs(1));
-        execution.has_arrived = false;
+        execution.was_placed_by_job = false;
         return Some(ExecutionEvent::FilePutBack { guest, name, to: parked.node.clone(), started });
     }
     let parked = execution.parked.as_mut()?;

@@ -82,7 +82,7 @@ struct RecoveryQueue<'a> {
 
 impl RecoveryQueue<'_> {
     fn lanes_needed_by(&self, restore: &GuestRestore) -> Vec<RestoreLane> {
-        if restore.execution.has_arrived { Vec::new() } else { restore_lanes(restore, self.facts) }
+        if restore.execution.was_placed_by_job { Vec::new() } else { restore_lanes(restore, self.facts) }
     }
 
     fn occupy_lanes(&mut self, restore: &GuestRestore) {
@@ -150,7 +150,7 @@ impl RecoveryQueue<'_> {
 fn guests_ahead<'o>(restore: &GuestRestore, outage: &'o Outage) -> impl Iterator<Item = &'o GuestRestore> {
     let guest = restore.recovery_info.guest;
     let earlier = outage.lines.iter().take_while(move |other| other.recovery_info.guest != guest);
-    earlier.filter(|other| other.recovery_info.runs && other.progress.is_open())
+    earlier.filter(|other| other.recovery_info.was_running && other.progress.is_open())
 }
 
 /// Whether the guest will run without anybody's help. A guest that has failed or needs a person stops no other.

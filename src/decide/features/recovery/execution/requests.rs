@@ -113,7 +113,8 @@ pub(crate) fn retry_guest(
         .cluster()
         .if_known("the next job looks where the guest is")
         .and_then(|cluster| cluster.guests.get(&guest));
-    restore.execution.has_arrived &= listed.is_none_or(|row| Some(&row.node) == restore.restore_plan.target.as_ref());
+    restore.execution.was_placed_by_job &=
+        listed.is_none_or(|row| Some(&row.node) == restore.restore_plan.target.as_ref());
     let event = ExecutionEvent::Retried { by: operator.clone(), guest, name: restore.recovery_info.name.clone() };
     record_execution_event(outage, event, facts, decision);
     Ok(outage.case)
@@ -179,14 +180,14 @@ pub(crate) fn ensure_no_job_runs(
 /// Ends the approval of a guest whose backup or replica an operator has marked as failed.
 pub(crate) fn give_up_copy(execution: &mut GuestExecution, is_cleared_away: bool) {
     execution.withdraw_approval();
-    execution.has_arrived = false;
+    execution.was_placed_by_job = false;
     execution.is_offer_announced = true;
     // Otherwise the next attempt parks the leftover, and its own restore must not be mistaken for it.
     if !is_cleared_away
         && execution.run.is_none()
         && let Some(parked) = &mut execution.parked
     {
-        parked.replacement_on = None;
+        parked.possible_replacement_node = None;
     }
 }
 

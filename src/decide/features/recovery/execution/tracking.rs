@@ -103,7 +103,7 @@ fn report_guest_left_off(
 ) -> Option<ExecutionEvent> {
     let recovery_info = &restore.recovery_info;
     let execution = &restore.execution;
-    let is_down = recovery_info.runs && restore.progress.is_open() && restore.progress.running_since().is_none();
+    let is_down = recovery_info.was_running && restore.progress.is_open() && restore.progress.running_since().is_none();
     if !is_down || outage.affects_guest(recovery_info) {
         return None;
     }
@@ -114,7 +114,7 @@ fn report_guest_left_off(
         ExecutionEvent::FilePutBack { started: false, to, .. } => {
             format!("it did not start on {to}: {}", describe_cause(status))
         }
-        ExecutionEvent::CalledOff { .. } if execution.has_arrived && execution.parked.is_none() => {
+        ExecutionEvent::CalledOff { .. } if execution.was_placed_by_job && execution.parked.is_none() => {
             format!("it was moved to {}, and has not been started", restore.restore_plan.target.as_ref()?)
         }
         _ => return None,
@@ -196,12 +196,12 @@ fn record_effects(restore: &mut GuestRestore, run: &JobRun, status: &RestoreJobS
             RestoreStep::FindBackup(_) if is_done => {
                 execution.storage_wait.iter_mut().for_each(|wait| wait.retry_at = None)
             }
-            RestoreStep::MoveConfig { .. } => execution.has_arrived |= may_be_done,
+            RestoreStep::MoveConfig { .. } => execution.was_placed_by_job |= may_be_done,
             RestoreStep::Start => execution.was_started |= may_be_done,
             RestoreStep::Restore { .. } => {
-                execution.has_arrived |= is_done;
+                execution.was_placed_by_job |= is_done;
                 if let Some(parked) = &mut execution.parked {
-                    parked.replacement_on = Some(run.current.node.clone());
+                    parked.possible_replacement_node = Some(run.current.node.clone());
                 }
             }
             _ => {}

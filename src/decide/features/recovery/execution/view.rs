@@ -46,7 +46,7 @@ pub(crate) fn build_approval_view(
     let offer = (!guests.is_empty() && why_no_offer.is_none()).then(|| {
         let hash = hash_of_offer(outage, &guests, facts);
         let times = forecast_recovery(outage, earlier_outages, facts.view.now, facts);
-        let mut running = guests.iter().filter(|restore| restore.recovery_info.runs);
+        let mut running = guests.iter().filter(|restore| restore.recovery_info.was_running);
         RecoveryOffer {
             first_approver: first_approver_of(&hash, outage).cloned(),
             guests: guest_ids(&guests),
@@ -89,7 +89,7 @@ fn describe_data_loss(guests: &[&GuestRestore], outage: &Outage) -> Message {
             DataState::AsOf(copied) => Some(Period::rounded_up_to_minutes(age_at(failed_at, copied)).0),
             DataState::Unknown => Some(Duration::MAX),
         };
-        let lost: Vec<_> = plan.without.iter().filter(|key| !plan.intact_at_home.contains(key)).collect();
+        let lost: Vec<_> = plan.unrecovered_disks.iter().filter(|key| !plan.intact_at_home.contains(key)).collect();
         if age.is_some() || !lost.is_empty() {
             losses.entry((age, lost)).or_default().push(&recovery_info.name);
         }
@@ -208,7 +208,7 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
         if restore.execution.parked.is_some() && !outage.affects_guest(&restore.recovery_info) {
             let node = &outage.node;
             line.notes = match restore.progress.result() {
-                None if restore.recovery_info.runs => {
+                None if restore.recovery_info.was_running => {
                     vec![message!("its own disks on {node} are newer, so pitlane starts it there instead")]
                 }
                 None | Some(RestoreResult::Skipped) => {

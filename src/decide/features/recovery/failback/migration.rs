@@ -329,10 +329,14 @@ impl<'a> ReturningGuest<'a> {
             || self.facts.view.state.cases.iter().any(|case| &case.node == self.home && case.is_open())
     }
 
-    /// Disks that the recovery has left out (`without`) do not count.
+    /// Disks that the recovery has left out do not count.
     fn has_local_disks(&self) -> bool {
-        let mut kept =
-            self.current.setup.disks.iter().filter(|disk| !self.restore.restore_plan.without.contains(&disk.key));
+        let mut kept = self
+            .current
+            .setup
+            .disks
+            .iter()
+            .filter(|disk| !self.restore.restore_plan.unrecovered_disks.contains(&disk.key));
         kept.any(|disk| self.is_local_storage(disk.storage_name()))
     }
 

@@ -45,7 +45,7 @@ use crate::view::Reading;
 /// Whether the guest continues from a copy or without a disk, so that its old disks hold data that exists nowhere else.
 fn has_left_data_behind(restore: &GuestRestore) -> bool {
     has_left_home_node(restore)
-        && (restore.restore_plan.data != DataState::Whole || !restore.restore_plan.without.is_empty())
+        && (restore.restore_plan.data != DataState::Whole || !restore.restore_plan.unrecovered_disks.is_empty())
 }
 
 /// Whether migrating the guest back would overwrite or duplicate its old disks, or fail because of its old cloud-init
@@ -57,7 +57,7 @@ pub(crate) fn needs_manual_failback(restore: &GuestRestore, facts: Option<&Recov
 }
 
 fn has_left_home_node(restore: &GuestRestore) -> bool {
-    restore.progress.started_at().is_some() || restore.folder != restore.recovery_info.node
+    restore.progress.started_at().is_some() || restore.config_node != restore.recovery_info.node
 }
 
 /// Whether a drain should wait because operators are moving guests back to the returned node. Each arrival would change
@@ -156,7 +156,7 @@ pub(crate) fn failback_advice(
     // A visitor was on the failed node only during the maintenance of its own, so it does not move back there.
     away.retain(|(restore, _)| !restore.is_visitor);
     // A storage that an operator declared lost counts as lost until the outage is closed, even after its repair.
-    if !outage.is_cause_present() || !outage.declared.is_empty() {
+    if !outage.is_cause_present() || !outage.storages_declared_lost.is_empty() {
         let case = facts.view.state.cases.iter().find(|case| case.node == outage.node);
         match case.and_then(|case| Some((case.id, case.conversation.hold()?))) {
             Some((id, hold)) => all.push(RecoveryInstruction::suggesting(
@@ -165,8 +165,7 @@ pub(crate) fn failback_advice(
             )),
             None => all.extend(migration::migration_advice(outage, &away, cluster, facts)),
         }
-        // `over_at` is set once all guests are recovered or skipped.
-        if (!all.is_empty() || outage.lines.iter().any(has_left_data_behind)) && outage.over_at.is_some() {
+        if (!all.is_empty() || outage.lines.iter().any(has_left_data_behind)) && outage.guests_settled_at.is_some() {
             all.push(
                 RecoveryInstruction::suggesting(
                     "When you are done with this list:",
@@ -204,7 +203,7 @@ fn advice_to_return_to_ha<'g>(
             let text = format!("HA managed {}, but its ID may belong to another guest now.", old.id_and_name());
             all.push(RecoveryInstruction::new(text, []));
         } else {
-            to_ha.push(command_to_set_ha_state(old, if old.runs { "started" } else { "stopped" }));
+            to_ha.push(command_to_set_ha_state(old, if old.was_running { "started" } else { "stopped" }));
         }
     }
     all.extend((!to_ha.is_empty()).then(|| RecoveryInstruction::new("Return these guests to HA:", to_ha)));

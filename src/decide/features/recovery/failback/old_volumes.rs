@@ -140,7 +140,7 @@ impl RecoveredGuest<'_> {
         }
         let plan = &self.restore.restore_plan;
         let mut fates = self.old.volume_fates(plan, |disk| self.is_on_shared_storage(&disk.volume));
-        fates.retain(|(disk, _)| self.restore.is_from_backup() || plan.without.contains(&disk.key));
+        fates.retain(|(disk, _)| self.restore.is_from_backup() || plan.unrecovered_disks.contains(&disk.key));
         // A guess may be wrong, and a person may have restored another backup than the planned one.
         for (disk, fate) in &mut fates {
             if matches!(fate, VolumeFate::Restored(_)) && !self.has_restored_copy_of(disk) {
@@ -360,7 +360,7 @@ mod tests {
     #[test]
     fn only_the_guests_own_cloudinit_drive_counts_as_left_behind() {
         let mut restore = GuestRestore::new(GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve2")));
-        restore.folder = "pve1".into();
+        restore.config_node = "pve1".into();
         for (volume, is_left) in [("local:101/vm-101-cloudinit.qcow2", true), ("tank:vm-9101-cloudinit", false)] {
             restore.recovery_info.setup.cloudinit = Some(("ide2".to_owned(), volume.to_owned()));
             assert_eq!(cloudinit_volume_left_at_home(&restore, |_| false).is_some(), is_left, "{volume}");

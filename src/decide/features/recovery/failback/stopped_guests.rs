@@ -78,7 +78,7 @@ pub(crate) fn report_guests_left_stopped(
             outages.push(Outage::caused_by_failback(node.clone(), view.now));
         }
         let mut recovery_info = guest_info_at_outage_start(guest, listed, facts);
-        recovery_info.runs = true;
+        recovery_info.was_running = true;
         let outage = &mut outages[index];
         outage.lines.retain(|restore| restore.recovery_info.guest != guest);
         outage.lines.push(GuestRestore::new(recovery_info));

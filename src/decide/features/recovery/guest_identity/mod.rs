@@ -67,14 +67,14 @@ fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
     // A container with the same name counts as the same guest even if its MAC address has changed, because `pct set
     // --net0` without `hwaddr` assigns a new one. Its earlier backups then need an operator's choice.
     let is_container = earlier.kind == GuestKind::Lxc && current.kind == GuestKind::Lxc;
-    if is_container && earlier.gone_at.is_none() && earlier.name == current.name {
+    if is_container && earlier.disappeared_at.is_none() && earlier.name == current.name {
         return Some(true);
     }
     if earlier.kind != current.kind || same == Some(false) {
         return Some(false);
     }
-    // `gone_at` is set if the ID was free in between. Then only a matching UUID is proof enough by itself.
-    if earlier.gone_at.is_none() || (same == Some(true) && current.identity.uuid.is_some()) {
+    // If the ID was free in between, only a matching UUID is proof enough by itself.
+    if earlier.disappeared_at.is_none() || (same == Some(true) && current.identity.uuid.is_some()) {
         return Some(true);
     }
     // Hosting providers tie MAC addresses to IP addresses, so the next customer may get the same MAC address.
@@ -135,11 +135,11 @@ pub(crate) fn record_missing_guests(
 ) {
     let RecoveryCatalog { cluster: setup, guests } = new;
     let gone = old.guests.iter().filter(|(id, _)| !guests.contains_key(id));
-    setup
-        .destroyed_guests
-        .extend(gone.map(|(id, recovery_info)| (*id, KnownGuest { gone_at: Some(now), ..recovery_info.into() })));
+    setup.destroyed_guests.extend(
+        gone.map(|(id, recovery_info)| (*id, KnownGuest { disappeared_at: Some(now), ..recovery_info.into() })),
+    );
     setup.destroyed_guests.retain(|id, guest| {
-        !guests.contains_key(id) && guest.gone_at.is_some_and(|at| age_at(now, at) < DESTROYED_GUEST_RETENTION)
+        !guests.contains_key(id) && guest.disappeared_at.is_some_and(|at| age_at(now, at) < DESTROYED_GUEST_RETENTION)
     });
     if old.cluster.read_at.is_none() {
         setup.unread_guests = cluster.guests.keys().copied().collect();

@@ -40,14 +40,14 @@ impl InstructionBuilder<'_> {
         } else {
             "it was off, and stays off"
         };
-        let mut notes = Vec::from_iter((!recovery_info.runs).then(|| Message::from(if_off)));
+        let mut notes = Vec::from_iter((!recovery_info.was_running).then(|| Message::from(if_off)));
         // A guest stays in the outage after its node or storage has returned, although it is then not affected. It
         // needs its plan only if its recovery is under way or left to HA.
         let planned = state.is_open()
             && (self.outage.affects_guest(recovery_info)
                 || matches!(state, GuestRestoreState::UnderWay | GuestRestoreState::LeftToHa));
         if planned {
-            if recovery_info.runs {
+            if recovery_info.was_running {
                 notes.extend(
                     recovery_info.stopped_at.map(|at| message!("it stopped at {}; skip it if that was meant", at)),
                 );
@@ -81,7 +81,7 @@ impl InstructionBuilder<'_> {
         let stays = state.is_open() && !planned;
         // The guest should run and has not started, although its storage is listed as working again. That storage may
         // have come back empty. If a failback left the guest stopped, no storage has failed.
-        let are_disks_unproven = recovery_info.runs
+        let are_disks_unproven = recovery_info.was_running
             && restore.progress == RestoreProgress::Waiting
             && !self.outage.affects_guest(recovery_info)
             && !self.outage.is_caused_by_failback();
@@ -101,7 +101,7 @@ impl InstructionBuilder<'_> {
             name: recovery_info.name.clone(),
             owner: recovery_info.owner.clone(),
             state,
-            was_off: !recovery_info.runs && !is_started_anyway,
+            was_off: !recovery_info.was_running && !is_started_anyway,
             way: if stays { format!("stays on {}", recovery_info.node) } else { restore.describe_method_used() },
             takes: if stays { None } else { way.takes },
             back_at: if stays || is_skipped { None } else { self.forecast.get(&recovery_info.guest).copied() },

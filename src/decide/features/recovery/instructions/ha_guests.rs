@@ -44,7 +44,7 @@ impl InstructionBuilder<'_> {
             return (GuestRestoreState::NoWay, advice);
         }
         let late = self.outage.response.is_reported()
-            && recovery_info.runs
+            && recovery_info.was_running
             && self
                 .outage
                 .availability
@@ -74,7 +74,7 @@ impl InstructionBuilder<'_> {
     fn advise_starting_ha_services(&self, restore: &GuestRestore) -> Option<RecoveryInstruction> {
         let cluster = self.facts.view.cluster().for_display()?;
         let node = &cluster.guests.get(&restore.recovery_info.guest)?.node;
-        if !restore.recovery_info.runs || node == &self.outage.node || !cluster.is_online(node) {
+        if !restore.recovery_info.was_running || node == &self.outage.node || !cluster.is_online(node) {
             return None;
         }
         let machine = self.facts.cluster.machines.get(node)?;

@@ -144,7 +144,7 @@ impl InstructionBuilder<'_> {
         }
         let is_ready_at_home = listed_guest.is_some_and(|listed| &listed.node == node && listed.lock.is_none());
         // No block is needed for a guest that its node starts at boot, or that is meant to stay off.
-        if is_ready_at_home && (recovery_info.setup.onboot || !recovery_info.runs) {
+        if is_ready_at_home && (recovery_info.setup.onboot || !recovery_info.was_running) {
             let start = command_to_start_guest(recovery_info);
             let text = format!("It stays on {node}. If it should run and does not: {start}");
             return (GuestRestoreState::Waits, RecoveryInstruction::new(text, []));
@@ -155,7 +155,11 @@ impl InstructionBuilder<'_> {
                 "Its newest disks are on {node}, and its file is not. Make sure that it runs nowhere. If it has a parked file, park the present \
                  one and use the oldest. Move the file to {own}, and start it there."
             );
-            for disk in recovery_info.setup.disks.iter().filter(|disk| restore.restore_plan.without.contains(&disk.key))
+            for disk in recovery_info
+                .setup
+                .disks
+                .iter()
+                .filter(|disk| restore.restore_plan.unrecovered_disks.contains(&disk.key))
             {
                 text.push_str(&format!(" Before the start, see that {} is {}.", disk.key, disk.volume));
             }
@@ -190,7 +194,7 @@ fn advice_for_recovery_in_progress(
     }
     let start = command_to_start_guest(&restore.recovery_info);
     let done = message!("[pitlane recovery done {id}]");
-    let finish = match (&remaining_commands, restore.recovery_info.runs) {
+    let finish = match (&remaining_commands, restore.recovery_info.was_running) {
         (None, true) => message!("{start} there"),
         (None, false) => done,
         (Some(_), true) if restore.restore_plan.obstacle.is_none() => message!("paste the rest of its block there"),

@@ -127,7 +127,7 @@ fn new_end_time_to_announce(
 
 /// Whether an outage that is over needs another post after the incident's `posts`, which are sorted oldest first.
 fn needs_final_post(outage: &Outage, posts: &[&StatusPost], must_stay_open: bool, view: &DecisionView) -> bool {
-    let has_just_ended = outage.over_at == Some(view.now);
+    let has_just_ended = outage.guests_settled_at == Some(view.now);
     let Some(last) = posts.last() else { return has_just_ended };
     if must_stay_open {
         // An operator decides whether the incident ends. This post withdraws pitlane's estimate and its next update.
@@ -154,7 +154,7 @@ fn post_status_update(
     let incident = id(0);
     let now = view.now;
     // Over means that all guests are recovered or skipped. The node may still be down.
-    let over = outage.over_at.is_some();
+    let over = outage.guests_settled_at.is_some();
     let must_stay_open = has_skipped_guest_down(outage, view) || is_incident_shared(outage, facts);
     let is_resolved = over && !must_stay_open;
     let mut posts: Vec<&StatusPost> = view.seen.posts.iter().filter(|post| post.incident == incident).collect();
@@ -166,14 +166,14 @@ fn post_status_update(
         // With no guest down, the outage is open because one may run twice, and nobody knows for how long.
         let has_guest_down = outage.guests_still_down().next().is_some();
         let estimate = time_when_all_guests_recovered(outage.guests_still_down(), recovery_times);
-        new_end_time_to_announce(&outage.posted, if has_guest_down { estimate } else { None }, now)
+        new_end_time_to_announce(&outage.published_estimates, if has_guest_down { estimate } else { None }, now)
     };
     if last.is_some_and(|last| !last.is_open() && last.by.is_some()) {
         // An operator has resolved the incident, and pitlane does not open it again.
         return;
     }
     let Some((eta, ends)) = announcement else { return };
-    let (say, revised_end) = match (outage.posted.last(), eta) {
+    let (say, revised_end) = match (outage.published_estimates.last(), eta) {
         _ if is_resolved => (Some(Sentence::Resolved), None),
         (None, _) => (Some(Sentence::Found), None),
         (Some((EtaStatus::Unknown, _)), EtaStatus::Unknown) => (Some(Sentence::NoNews), None),
@@ -184,7 +184,7 @@ fn post_status_update(
     // When `ends` has come, `new_end_time_to_announce` asks for another post.
     let promised_by_pitlane = (!over).then_some(ends);
     let post = StatusPost {
-        id: id(outage.posted.len()),
+        id: id(outage.published_estimates.len()),
         at: now,
         began: Some(outage.since),
         order: last.map_or(now, |last| now.max(time_after(last.order, Duration::from_millis(1)))),
@@ -204,7 +204,7 @@ fn post_status_update(
         by: None,
         incident,
     };
-    outage.posted.push((eta, ends));
+    outage.published_estimates.push((eta, ends));
     decision.records.push(post.to_write());
 }
 
@@ -222,7 +222,7 @@ fn next_outage_letter(
         .filter(|letter| letter.occasion.is_about_outage() && letter.update.begins == outage.since);
     let said: Vec<_> = of_outage.clone().map(|letter| (letter.update.eta, letter.update.ends)).collect();
     // A customer who got no letter during the outage gets none after the turn in which it ended.
-    if said.is_empty() && outage.over_at.is_some_and(|at| at != view.now) {
+    if said.is_empty() && outage.guests_settled_at.is_some_and(|at| at != view.now) {
         return None;
     }
     let (occasion, stage, (eta, ends)) =

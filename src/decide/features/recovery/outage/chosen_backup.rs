@@ -68,7 +68,7 @@ fn why_no_backup_may_be_chosen(restore: &GuestRestore, outage: &Outage, facts: &
         Some(message!("it is skipped; to take it back in: [pitlane recovery retry GUEST]"))
     } else if !restore.progress.may_be_replanned()
         || execution.run.is_some()
-        || execution.has_arrived
+        || execution.was_placed_by_job
         || is_attempt_open
     {
         Some(message!(

@@ -21,7 +21,8 @@ pub(super) fn record_actual_target(restore: &mut GuestRestore, node: &NodeName) 
     let is_as_planned = plan.target.replace(node.clone()).is_none_or(|planned| &planned == node);
     let is_chosen_by_ha = plan.way == RestoreMethod::Ha;
     // The plan's data state holds if pitlane's own job brought the guest there. A guest at home has its own disks.
-    if (is_as_planned && !is_chosen_by_ha) || restore.execution.has_arrived || node == &restore.recovery_info.node {
+    if (is_as_planned && !is_chosen_by_ha) || restore.execution.was_placed_by_job || node == &restore.recovery_info.node
+    {
         return;
     }
     let replica = restore.recovery_info.replicas.iter().find(|job| job.target.as_ref() == Some(node));
@@ -45,14 +46,14 @@ pub(super) fn record_actual_target(restore: &mut GuestRestore, node: &NodeName) 
 pub(super) fn record_actual_disks(restore: &mut GuestRestore, outage_start: Time, facts: &RecoveryFacts) {
     let has_just_arrived = restore.progress.result() != Some(RestoreResult::AtHome)
         && restore.recovered_at().is_some_and(|at| is_within_last(facts.view.now, at, COMPARED_FOR));
-    // `has_arrived` means that pitlane's own job has recovered the guest, which follows the plan.
-    if !has_just_arrived || restore.execution.has_arrived {
+    // pitlane's own job follows the plan.
+    if !has_just_arrived || restore.execution.was_placed_by_job {
         return;
     }
     let Some(current) = facts.guests.get(&restore.recovery_info.guest) else { return };
     let Some(started_at) = restore.progress.started_at() else { return };
     // The catalog may read a moved file before a turn notices the move.
-    let moved_after = if current.node == restore.folder { started_at } else { outage_start };
+    let moved_after = if current.node == restore.config_node { started_at } else { outage_start };
     if last_config_read_time(current, facts.cluster) < Some(moved_after) || is_being_restored(current) {
         return;
     }
@@ -101,10 +102,10 @@ fn record_unrestored_disks(restore: &mut GuestRestore, current: &GuestSetup) {
     for disk in &old.setup.disks {
         let Some((held, _)) = old.find_disk_in_backup(disk, &backup, planned_data) else { continue };
         let is_restored = current.disks.iter().any(|new| new.key == held.key);
-        if is_restored || plan.without.contains(&disk.key) {
+        if is_restored || plan.unrecovered_disks.contains(&disk.key) {
             continue;
         }
-        plan.without.push(disk.key.clone());
+        plan.unrecovered_disks.push(disk.key.clone());
         // If the content was a guess, this may still be the planned backup.
         if !backup.is_guess {
             plan.data = DataState::Unknown;

@@ -119,7 +119,7 @@ fn give_up_attempt(
     restore.failed.record(attempt);
     adopt_moved_file(restore, facts);
     if !is_cleared_away && let Some(row) = row {
-        restore.folder = row.node.clone();
+        restore.config_node = row.node.clone();
     }
     restore.progress = RestoreProgress::Waiting;
     restore.reset_restore_plan();
@@ -130,7 +130,7 @@ fn give_up_attempt(
 /// A guest that stays on its node has tried no backup or replica, so none may be marked as failed.
 fn ensure_plan_applies(restore: &GuestRestore, outage: &Outage) -> Result<(), Message> {
     let is_at_home = restore.progress.result() == Some(RestoreResult::AtHome)
-        || (restore.may_be_replanned() && restore.folder == outage.node);
+        || (restore.may_be_replanned() && restore.config_node == outage.node);
     if !is_at_home || restore.execution.failure.is_some() || outage.affects_guest(&restore.recovery_info) {
         return Ok(());
     }

@@ -76,7 +76,7 @@ impl OutageTracker<'_> {
         match guest.power {
             PowerState::Running => true,
             PowerState::Stopped => false,
-            PowerState::Unknown => !guest.template && saved.is_none_or(|info| info.runs),
+            PowerState::Unknown => !guest.template && saved.is_none_or(|info| info.was_running),
         }
     }
 }

@@ -166,7 +166,7 @@ impl<'a> OutageTracker<'a> {
             });
             if let Some(context) = context {
                 link_case(outage, context.case.id);
-                context.down_guests = outage
+                context.guests_down_in_ongoing_outage = outage
                     .is_cause_present()
                     .then(|| outage.guests_still_down().map(|restore| restore.recovery_info.guest).collect());
                 // The case must not migrate such a guest back: that would harm its old disks, or fail.
@@ -181,7 +181,8 @@ impl<'a> OutageTracker<'a> {
                 && let Phase::Preparing { shown, .. } = &mut context.case.phase
             {
                 *shown = None;
-                context.held_back = Some(Wait::Drain(DrainWait::RecoveryOpen { node: context.case.node.clone() }));
+                context.reason_not_to_start =
+                    Some(Wait::Drain(DrainWait::RecoveryOpen { node: context.case.node.clone() }));
             }
         }
         if let Some(actions) = actions.as_deref_mut() {
@@ -201,8 +202,7 @@ impl<'a> OutageTracker<'a> {
             capacity.reserve_capacity_for_open_restore(restore);
         }
         for outage in &mut self.outages {
-            // `over_at` is set once all guests are recovered or skipped.
-            if outage.over_at.is_none() {
+            if outage.guests_settled_at.is_none() {
                 fill_missing_owners(outage, facts);
             }
             if outage.is_cause_present() {
@@ -279,7 +279,7 @@ impl<'a> OutageTracker<'a> {
         self.outages.iter().any(|outage| {
             outage.lines.iter().any(|restore| restore.execution.run.is_some())
                 || outage.failback.is_running()
-                || ((outage.over_at.is_none() || has_work_left(outage))
+                || ((outage.guests_settled_at.is_none() || has_work_left(outage))
                     && age_at(self.view.now, outage.since) < MAX_FAST_POLLING_TIME)
         })
     }
@@ -373,16 +373,18 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut T
         );
     }
     if !outage.response.was_begun() && outage.returned_at.is_some_and(|at| age_at(view.now, at) >= GUEST_START_GRACE) {
-        for restore in
-            outage.lines.iter_mut().filter(|restore| restore.progress.started_at().is_none() && restore.folder == node)
+        for restore in outage
+            .lines
+            .iter_mut()
+            .filter(|restore| restore.progress.started_at().is_none() && restore.config_node == node)
         {
             restore.progress.end_if_open(RestoreResult::Skipped, view.now);
         }
     }
     if outage.guests_still_down().next().is_some() {
-        outage.over_at = None;
+        outage.guests_settled_at = None;
     } else if needs_end_entry(outage, view) {
-        outage.over_at = Some(view.now);
+        outage.guests_settled_at = Some(view.now);
         let guests = outage.guest_outcomes(|guest| facts.rules.promised_recovery_time(guest));
         record_outage_event(outage, JournalEvent::Recovery(RecoveryEvent::OutageOver { node, guests }), view, decision);
     }
@@ -395,7 +397,7 @@ fn is_outage_finished(outage: &Outage, cluster: &ClusterSnapshot, facts: &Recove
     let awaits_guest = outage.response.was_begun() && !outage.existing_skipped_guests(Some(cluster)).is_empty();
     let is_failback_over = || outage.response.is_closed() || failback_advice(outage, cluster, facts).is_empty();
     let home = |returned| age_at(now, returned) >= MAX_FAILBACK_TIME || (!awaits_guest && is_failback_over());
-    outage.over_at.is_some_and(|at| at != now)
+    outage.guests_settled_at.is_some_and(|at| at != now)
         && !outage.has_running_power_order()
         && !outage.has_unfinished_changes()
         && !outage.failback.is_running()

@@ -67,16 +67,16 @@ pub(super) fn track_takeovers(outages: &[Outage], view: &DecisionView, decision:
                     takeover.signs = updated_signs_of_life(takeover.signs, outage, view);
                 }
                 if has_rebooted_outside_cluster(&takeover, view) {
-                    if takeover.signs == SignsOfLife::Paged {
+                    if takeover.signs == SignsOfLife::PagedAsAlive {
                         report_reboot(&takeover, view, decision);
                     }
                     takeover.signs = SignsOfLife::PowerCycled;
-                    takeover.paged_uptime_secs = None;
+                    takeover.uptime_secs_when_paged = None;
                 } else if takeover.signs.may_run_guests() {
                     page_about_answer_once(&mut takeover, view, decision);
-                } else if stored.iter().any(|old| &old.node == node && old.signs == SignsOfLife::Paged) {
+                } else if stored.iter().any(|old| &old.node == node && old.signs == SignsOfLife::PagedAsAlive) {
                     report_power_off(&takeover, view, decision);
-                    takeover.paged_uptime_secs = None;
+                    takeover.uptime_secs_when_paged = None;
                 }
             }
             UptimeFinding::Unknown => {}
@@ -84,12 +84,12 @@ pub(super) fn track_takeovers(outages: &[Outage], view: &DecisionView, decision:
             UptimeFinding::NeverOff { .. } if are_all_guests_unstarted(&takeover, view) => {}
             UptimeFinding::NeverOff { uptime_secs } => {
                 page_once(&mut takeover, uptime_secs, view, decision);
-                if takeover.paged_uptime_secs.is_some() {
-                    takeover.signs = SignsOfLife::Paged;
+                if takeover.uptime_secs_when_paged.is_some() {
+                    takeover.signs = SignsOfLife::PagedAsAlive;
                 }
             }
             UptimeFinding::Rebooted => {
-                if takeover.paged_uptime_secs.is_some() || takeover.signs == SignsOfLife::Paged {
+                if takeover.uptime_secs_when_paged.is_some() || takeover.signs == SignsOfLife::PagedAsAlive {
                     report_reboot(&takeover, view, decision);
                 }
                 decision.records.push(takeover.to_removal());
@@ -111,11 +111,10 @@ fn page_once(takeover: &mut GuestTakeover, uptime_secs: u64, view: &DecisionView
     let rejoined_at = *takeover.rejoined_at.get_or_insert(view.now);
     let may_be_old_report =
         age_at(view.now, takeover.offline_since) < REPORT_TTL && age_at(view.now, rejoined_at) < REPORT_LAG;
-    // `paged_uptime_secs` is set once the page has been sent.
-    if takeover.paged_uptime_secs.is_some() || may_be_old_report {
+    if takeover.uptime_secs_when_paged.is_some() || may_be_old_report {
         return;
     }
-    takeover.paged_uptime_secs = Some(uptime_secs);
+    takeover.uptime_secs_when_paged = Some(uptime_secs);
     let node = &takeover.node;
     let event =
         RecoveryEvent::RejoinedWithoutReboot { node: node.clone(), guests: takeover.guests.iter().copied().collect() };
@@ -132,7 +131,7 @@ fn page_about_answer_once(takeover: &mut GuestTakeover, view: &DecisionView, dec
     if age_at(view.now, at) < JOINS_WITHIN || !has_guest_running_elsewhere(takeover, view) {
         return;
     }
-    takeover.signs = SignsOfLife::Paged;
+    takeover.signs = SignsOfLife::PagedAsAlive;
     let node = &takeover.node;
     let does = "stops no guest. The node is outside the cluster, and nothing shows that it has rebooted.";
     let todo = format!(

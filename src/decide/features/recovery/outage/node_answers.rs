@@ -61,7 +61,7 @@ pub(super) fn updated_signs_of_life(signs: SignsOfLife, outage: &Outage, view: &
         _ if name_of_source_proving_power_off(outage, view).is_none() => signs,
         _ if power == Ok(OnOff::Off) && !outage.refuted.bmc => PoweredOff,
         PoweredOff => PoweredOff,
-        Silent | Answered { .. } | Paged => Silent,
+        Silent | Answered { .. } | PagedAsAlive => Silent,
     }
 }
 

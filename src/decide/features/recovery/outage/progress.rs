@@ -44,7 +44,7 @@ pub(crate) fn update_outage(
         record_observation_time(outage, now);
         if !outage.is_node_offline() {
             let shared = find_storages_declared_elsewhere(outage, facts);
-            outage.declared.extend(shared);
+            outage.storages_declared_lost.extend(shared);
         }
         update_outage_cause(outage, cluster, facts);
     }
@@ -56,10 +56,10 @@ pub(crate) fn update_outage(
             listed.filter(|row| hit && is_file_moved_without_data(&outage.lines[n], row, outage, facts.view));
         let restore = &mut outage.lines[n];
         if let Some(listed) = only_moved {
-            restore.folder = listed.node.clone();
+            restore.config_node = listed.node.clone();
             restore.progress = RestoreProgress::Waiting;
         }
-        let was_off = !restore.recovery_info.runs;
+        let was_off = !restore.recovery_info.was_running;
         let is_skipped = !was_off && restore.progress.result() == Some(RestoreResult::Skipped);
         let recovered = if is_skipped {
             track_skipped_guest(restore, hit, cluster, facts)
@@ -111,7 +111,7 @@ pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot
         // The node is back after being offline, so a storage that an operator declared lost may have been repaired.
         // Only the declarations on other nodes still count.
         if outage.is_node_offline() {
-            outage.declared = find_storages_declared_elsewhere(outage, facts);
+            outage.storages_declared_lost = find_storages_declared_elsewhere(outage, facts);
         }
         outage.availability = NodeAvailability::Online;
         if cluster.nodes.get(&node).is_some_and(|row| row.capacity.is_some()) {
@@ -129,7 +129,7 @@ pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot
     } else if !outage.is_node_offline() {
         outage.availability = NodeAvailability::newly_offline(facts.view.now);
     }
-    outage.storages.extend(outage.declared.clone());
+    outage.storages.extend(outage.storages_declared_lost.clone());
     let has_new_failure = !before.0 && (outage.is_node_offline() || !outage.storages.is_subset(&before.1));
     if before != (outage.is_node_offline(), outage.storages.clone()) && outage.is_cause_present() {
         reset_unstarted_plans(outage);
@@ -140,10 +140,10 @@ pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot
     }
     // Once the outage is over, add no guests because of a storage that only an operator declared lost. That storage may
     // have been repaired since.
-    if outage.over_at.is_none()
+    if outage.guests_settled_at.is_none()
         || outage.is_node_offline()
         || outage.storages != before.1
-        || outage.storages != outage.declared
+        || outage.storages != outage.storages_declared_lost
     {
         let joined_at = (has_new_failure && !outage.lines.is_empty()).then_some(facts.view.now);
         add_affected_guests(outage, joined_at, cluster, facts);
@@ -162,11 +162,12 @@ fn add_affected_guests(outage: &mut Outage, joined_at: Option<Time>, cluster: &C
         let belongs_to_other_outage = is_leftover_of_other_outage(*id, row, facts.view)
             || is_being_restored_to_working_storage(*id, outage, facts.view);
         if !known && !belongs_to_other_outage && !recovery_info.template && outage.affects_guest(&recovery_info) {
-            if recovery_info.runs {
+            if recovery_info.was_running {
                 outage.response.reopen();
             }
             // Without a new failure, the downtime counts from the start of the outage, and includes the earlier one.
-            let earlier = outage.find_restore(*id).filter(|restore| joined_at.is_some() && restore.recovery_info.runs);
+            let earlier =
+                outage.find_restore(*id).filter(|restore| joined_at.is_some() && restore.recovery_info.was_running);
             let promised = facts.rules.promised_recovery_time(&recovery_info);
             let outcome = earlier.map(|restore| restore.to_outcome(outage.since, promised));
             outage.earlier_outcomes.extend(outcome);
@@ -235,18 +236,18 @@ fn update_progress_returning_recovered_guest<'c>(
     if restoring && !restore.is_from_backup() {
         restore.restore_plan.data = DataState::Unknown;
     }
-    // `folder` is the node from which the recovery starts. A move by HA, or back home, does not begin the recovery.
+    // A move by HA, or back home, does not begin the recovery.
     if let Some(row) = row.filter(|row| row.ha || row.node == restore.recovery_info.node) {
-        restore.folder = row.node.clone();
+        restore.config_node = row.node.clone();
     }
-    let moved = restoring || row.is_none_or(|row| row.node != restore.folder);
+    let moved = restoring || row.is_none_or(|row| row.node != restore.config_node);
     let started_at = moved.then(|| restore.progress.started_at().unwrap_or(now));
     if !moved && !restore.execution.has_unfinished_changes() {
         reset_plan_if_stale(restore, row.is_some_and(|row| row.ha), facts);
     }
     let at_home = row.is_some_and(|row| row.node == restore.recovery_info.node);
     let works = |row: &&Guest| {
-        if restore.recovery_info.runs {
+        if restore.recovery_info.was_running {
             row.power == PowerState::Running
                 && !(at_home && is_affected)
                 && (!row.ha || guest_ha_state(id, facts) == Some("started"))

@@ -76,7 +76,7 @@ fn restore_if_stopped_by_boot(
     booted_at: Time,
     facts: &RecoveryFacts,
 ) -> Option<GuestRestore> {
-    let recovery_info = facts.guests.get(&id).filter(|info| info.runs && &info.node == node)?;
+    let recovery_info = facts.guests.get(&id).filter(|info| info.was_running && &info.node == node)?;
     let read_at = last_config_read_time(recovery_info, facts.cluster)?;
     (read_at < booted_at).then(|| GuestRestore::new(recovery_info.clone()))
 }
@@ -89,7 +89,7 @@ fn is_watched_already(id: GuestId, outages: &[Outage], facts: &RecoveryFacts) ->
 /// A case that found the guest stopped neither starts nor reports it.
 fn is_owed_by_case(id: GuestId, facts: &RecoveryFacts) -> bool {
     let mut debts = facts.view.state.cases.iter().filter_map(|case| case.owed.guests.get(&id));
-    debts.any(|debt| debt.was == PowerState::Running && !debt.is_settled())
+    debts.any(|debt| debt.power_to_restore == PowerState::Running && !debt.is_settled())
 }
 
 /// For some seconds after a boot, the list still has the state from before the crash.

@@ -36,7 +36,7 @@ pub(super) fn link_closed_case(outage: &mut Outage, view: &DecisionView) {
 /// Whether the end of an outage without waiting guests has to be journaled. It is journaled again when a skipped
 /// guest is back, or a guest turns out to have lost more.
 pub(super) fn needs_end_entry(outage: &Outage, view: &DecisionView) -> bool {
-    if outage.over_at.is_none() {
+    if outage.guests_settled_at.is_none() {
         return !may_guest_run_twice(&outage.node, view);
     }
     let stored = view.state.outages.iter().find(|stored| stored.key() == outage.key());
@@ -49,7 +49,7 @@ fn has_loss_changed(stored: &Outage, outage: &Outage) -> bool {
     outage.guests_that_ran().any(|restore| {
         let plan = &restore.restore_plan;
         let before = stored.find_restore(restore.recovery_info.guest).map(|before| &before.restore_plan);
-        before.is_some_and(|before| before.data != plan.data || before.without != plan.without)
+        before.is_some_and(|before| before.data != plan.data || before.unrecovered_disks != plan.unrecovered_disks)
     })
 }
 

@@ -271,8 +271,8 @@ impl RecoveryRequestHandler<'_> {
             ));
         }
         self.ensure_storages_exist(lost_storages)?;
-        if lost_storages.iter().any(|name| !outage.declared.contains(name)) {
-            outage.declared.extend(lost_storages.iter().cloned());
+        if lost_storages.iter().any(|name| !outage.storages_declared_lost.contains(name)) {
+            outage.storages_declared_lost.extend(lost_storages.iter().cloned());
             reset_unstarted_plans(&mut outage);
         } else if let OutageResponse::Begun { by: first } = &outage.response {
             return Err(message!(
@@ -286,9 +286,9 @@ impl RecoveryRequestHandler<'_> {
             if reopened {
                 restore.progress.reopen_if_skipped();
             }
-            restore.recovery_info.runs |= has_stopped_with_fault(&restore.recovery_info, outage.since);
+            restore.recovery_info.was_running |= has_stopped_with_fault(&restore.recovery_info, outage.since);
         }
-        if !outage.is_cause_present() || outage.lines.iter().all(|restore| !restore.recovery_info.runs) {
+        if !outage.is_cause_present() || outage.lines.iter().all(|restore| !restore.recovery_info.was_running) {
             return Err(message!(
                 "no guest of {node} is known to be down; if a storage under them is lost, name it with --storage"
             ));
@@ -387,7 +387,7 @@ impl RecoveryRequestHandler<'_> {
         ensure_nothing_is_unfinished(outage)?;
         outage.lines.iter().try_for_each(|restore| ensure_no_second_instance_at_boot(restore, outage, view))?;
         let before = outage.clone();
-        outage.declared.clear();
+        outage.storages_declared_lost.clear();
         if !outage.only_failback_remains() {
             update_outage_cause(outage, cluster, self.facts);
         }

@@ -29,7 +29,7 @@ pub(super) fn reopen_guest(
     }
     restore.progress.reopen_if_skipped();
     let execution = &restore.execution;
-    let has_begun = execution.has_arrived || execution.parked.is_some() || execution.failure.is_some();
+    let has_begun = execution.was_placed_by_job || execution.parked.is_some() || execution.failure.is_some();
     if restore.progress == RestoreProgress::Waiting && !has_begun {
         restore.execution.withdraw_approval();
         restore.reset_restore_plan();

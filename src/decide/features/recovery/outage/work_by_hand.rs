@@ -45,9 +45,8 @@ pub(super) fn is_file_moved_without_data(
     view: &DecisionView,
 ) -> bool {
     let execution = &restore.execution;
-    // `folder` is the node whose directory held the file when the plan was made.
     let is_moved_by_person =
-        listed.node != restore.folder && !execution.has_arrived && !execution.has_unfinished_changes();
+        listed.node != restore.config_node && !execution.was_placed_by_job && !execution.has_unfinished_changes();
     if !is_moved_by_person || listed.lock.is_some() || listed.node == restore.recovery_info.node {
         return false;
     }
@@ -75,7 +74,7 @@ pub(super) fn is_file_moved_without_data(
 /// The node whose tasks tell whether a person has restored the guest there.
 pub(crate) fn find_node_with_unproven_restore<'r>(restore: &'r GuestRestore, outage: &Outage) -> Option<&'r NodeName> {
     let RestoreProgress::Started { at } = restore.progress else { return None };
-    let is_by_person = !restore.execution.has_arrived && !restore.execution.has_unfinished_changes();
+    let is_by_person = !restore.execution.was_placed_by_job && !restore.execution.has_unfinished_changes();
     if !is_by_person || !restore.is_from_backup() || age_at(outage.seen_at, at) >= TASKS_TELL_FOR {
         return None;
     }

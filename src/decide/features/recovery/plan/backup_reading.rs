@@ -47,7 +47,7 @@ fn is_restore_test(request: &OperatorRequest) -> bool {
 
 pub(crate) fn is_backup_reading_due(state: &StoredState, read_at: Option<Time>, now: Time) -> bool {
     let needs_backup = |restore: &GuestRestore| {
-        restore.recovery_info.runs
+        restore.recovery_info.was_running
             && is_not_started(restore)
             && matches!(restore.restore_plan.way, RestoreMethod::Restore { .. } | RestoreMethod::None { .. })
     };
@@ -95,7 +95,8 @@ fn depends_on_backups(restore: &GuestRestore, outage_start: Time, facts: &Recove
         && match (&restore.restore_plan.way, restore.restore_plan.data) {
             (RestoreMethod::Restore { .. } | RestoreMethod::None { .. }, _) => true,
             (RestoreMethod::Replica { .. }, DataState::AsOf(at)) => {
-                !restore.restore_plan.without.is_empty() || age_at(restore.failure_time(outage_start), at) > lag_max
+                !restore.restore_plan.unrecovered_disks.is_empty()
+                    || age_at(restore.failure_time(outage_start), at) > lag_max
             }
             _ => false,
         }
@@ -119,7 +120,7 @@ pub(crate) fn waiting_for_backups_view(
         name: restore.recovery_info.name.clone(),
         owner: restore.recovery_info.owner.clone(),
         state: GuestRestoreState::Waits,
-        was_off: !restore.recovery_info.runs,
+        was_off: !restore.recovery_info.was_running,
         way: "its recovery depends on its backups".to_owned(),
         takes: None,
         back_at: None,

@@ -93,7 +93,8 @@ impl<'a> RecoveryFacts<'a> {
             self.nodes.values().any(|row| row.online && row.storages.get(name).is_some_and(|one| !one.inactive))
         };
         let others = self.view.state.outages.iter().filter(|other| other.node != outage.node);
-        let declared = outage.declared.iter().chain(others.flat_map(|other| &other.declared));
+        let declared =
+            outage.storages_declared_lost.iter().chain(others.flat_map(|other| &other.storages_declared_lost));
         let lost = outage.storages.iter().filter(|name| !used(name)).chain(declared);
         let mut loss = self
             .loss_of_node(&outage.node, lost.filter(|name| self.cluster.is_storage_shared(name)).cloned().collect());

@@ -17,7 +17,7 @@ pub(crate) fn find_untried_backup(restore: &GuestRestore, facts: &RecoveryFacts)
     let is_listed = last_listed_guest(restore.recovery_info.guest, facts.view).is_some();
     let is_left_over = !restore.failed.is_empty() && (!is_listed || execution.parked.is_some());
     let has_moved = !is_left_over && restore.progress != RestoreProgress::Waiting;
-    let was_tried = has_moved || execution.has_arrived || execution.failure.is_some();
+    let was_tried = has_moved || execution.was_placed_by_job || execution.failure.is_some();
     if was_tried || find_full_target(restore, facts).is_some() {
         return None;
     }

@@ -146,14 +146,14 @@ fn schedule_job(
     }
     let ready = ready?;
     // The guest is on its target already, so only its start remains and it needs no lane.
-    if execution.has_arrived {
+    if execution.was_placed_by_job {
         return Some(time_after(execution.finished_at.unwrap_or(now), LISTING_DELAY).max(now));
     }
     let lanes = restore_lanes(restore, facts);
     let begins = lanes.iter().filter_map(|lane| queues.get(lane)).try_fold(ready, |at, free| Some(at.max((*free)?)));
     let ends = end_of_running_restore(restore, facts).or_else(|| end_if_begun_at(begins));
     queues.extend(lanes.into_iter().map(|lane| (lane, ends)));
-    let has_start_job = restore.is_from_backup() && restore.recovery_info.runs;
+    let has_start_job = restore.is_from_backup() && restore.recovery_info.was_running;
     if has_start_job { ends.map(|at| time_after(at, START_JOB_DELAY)) } else { ends }
 }
 

@@ -28,7 +28,7 @@ impl<'a> HaRestarts<'a> {
         let (managed, unmanaged): (Vec<&GuestRecoveryInfo>, Vec<_>) = facts
             .guests
             .values()
-            .filter(|recovery_info| recovery_info.runs)
+            .filter(|recovery_info| recovery_info.was_running)
             .partition(|recovery_info| recovery_info.ha);
         let places = managed.iter().map(|recovery_info| (recovery_info.guest, vec![&recovery_info.node])).collect();
         let scheduler = rules.and_then(|rules| {

@@ -8,7 +8,7 @@ use crate::view::MemoryDemand;
 /// The guest's present use is left out, because the printed commands would otherwise change with every poll.
 pub(crate) fn recovery_memory_margin_mib(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<i64> {
     let guest = &restore.recovery_info;
-    let is_started = guest.runs && restore.restore_plan.obstacle.is_none();
+    let is_started = guest.was_running && restore.restore_plan.obstacle.is_none();
     // A node does not count its free huge pages as available memory.
     let needs_memory = is_started && !restore.planned_needs().setup.requirements.needs_huge_pages();
     if !needs_memory {

@@ -154,7 +154,7 @@ pub(super) fn find_restore_plan(
     let guest = &restore.recovery_info;
     for disk in &guest.setup.disks {
         // For each disk that the plan gives up, note a backup that still holds it, so that an operator can choose that.
-        if plan.without.contains(&disk.key)
+        if plan.unrecovered_disks.contains(&disk.key)
             && let Some(copy) = planner.choose_backup().newest_backup_with(disk, guest)
         {
             plan.backups_of_lost_disks.insert(disk.key.clone(), copy.backup.volume.clone());
@@ -208,7 +208,9 @@ fn plan_with_full_targets(best_elsewhere: &RestorePlan, planner: &RestorePlanner
 fn sort_for_recovery(mut restores: Vec<(GuestRestore, RestorePlan)>, facts: &RecoveryFacts) -> Vec<GuestRestore> {
     let takes = |way: &RestorePlan| way.takes.map_or(Duration::MAX, |takes| takes.0);
     let mut totals = BTreeMap::new();
-    for (restore, way) in restores.iter().filter(|(restore, way)| restore.recovery_info.runs && way.target.is_some()) {
+    for (restore, way) in
+        restores.iter().filter(|(restore, way)| restore.recovery_info.was_running && way.target.is_some())
+    {
         let total: &mut Duration = totals.entry(restore.recovery_info.owner.clone()).or_default();
         *total = total.saturating_add(takes(way));
     }
@@ -233,7 +235,7 @@ fn sort_for_recovery(mut restores: Vec<(GuestRestore, RestorePlan)>, facts: &Rec
             recovery_info.setup.backup_bytes(),
             recovery_info.guest,
         );
-        (!recovery_info.runs, way.way != RestoreMethod::Ha, needed.unwrap_or(usize::MAX), customer, own)
+        (!recovery_info.was_running, way.way != RestoreMethod::Ha, needed.unwrap_or(usize::MAX), customer, own)
     });
     restores.into_iter().map(|(restore, _)| restore).collect()
 }
@@ -254,7 +256,8 @@ pub(crate) fn approved_plan_if_still_good(
         _ => true,
     };
     let is_same_copy = std::mem::discriminant(&approved.way) == std::mem::discriminant(&new_plan.way)
-        && (approved.backup_or_replica_id(), &approved.without) == (new_plan.backup_or_replica_id(), &new_plan.without);
+        && (approved.backup_or_replica_id(), &approved.unrecovered_disks)
+            == (new_plan.backup_or_replica_id(), &new_plan.unrecovered_disks);
     let as_approved = GuestRestore { restore_plan: approved.clone(), ..restore.clone() };
     // The backup may have been read since the approval, and need a device or a bridge.
     let has_new_obstacle = as_approved.is_from_backup() && capacity.is_target_unfit_for_backup(&as_approved);

@@ -38,10 +38,12 @@ impl<'a> NodeLosses<'a> {
     ) -> Self {
         let setup = &catalog.cluster;
         let candidates =
-            catalog.guests.values().filter(|recovery_info| recovery_info.runs).map(|recovery_info| ServerCandidate {
-                id: recovery_info.guest,
-                name: &recovery_info.name,
-                addresses: recovery_info.setup.ip_addresses().collect(),
+            catalog.guests.values().filter(|recovery_info| recovery_info.was_running).map(|recovery_info| {
+                ServerCandidate {
+                    id: recovery_info.guest,
+                    name: &recovery_info.name,
+                    addresses: recovery_info.setup.ip_addresses().collect(),
+                }
             });
         let addresses = setup.addresses.iter().flat_map(|(node, all)| all.iter().map(move |one| (node, one)));
         let finder = ServerFinder {

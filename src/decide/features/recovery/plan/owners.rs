@@ -34,7 +34,7 @@ fn rules_without_guest_config(rules: &CustomerRules) -> CustomerRules {
 /// The guests that are down and have no known owner. Empty if no customers are configured.
 pub(crate) fn unowned_guests(outage: &Outage, view: &DecisionView) -> Vec<GuestId> {
     let down = outage.guests_still_down().map(|restore| &restore.recovery_info);
-    let unowned = down.filter(|info| view.rules.customers.is_some() && info.runs && info.owner.is_none());
+    let unowned = down.filter(|info| view.rules.customers.is_some() && info.was_running && info.owner.is_none());
     let mut ids: Vec<GuestId> = unowned.map(|info| info.guest).collect();
     ids.sort();
     ids

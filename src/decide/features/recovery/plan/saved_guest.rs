@@ -19,7 +19,7 @@ pub(crate) fn guest_info_at_outage_start(
     // Nothing is known about the guests of a spare node that has always been off.
     let is_spare = facts.view.rules.budgets.spare_nodes.contains(&listed_guest.node);
     let listed = || GuestRecoveryInfo {
-        runs: !is_spare && listed_guest.power != PowerState::Stopped,
+        was_running: !is_spare && listed_guest.power != PowerState::Stopped,
         ..GuestRecoveryInfo::from_listed_guest(id, listed_guest)
     };
     let mut recovery_info = facts.guests.get(&id).cloned().unwrap_or_else(listed);
@@ -34,7 +34,7 @@ pub(crate) fn guest_info_at_outage_start(
         node: listed_guest.node.clone(),
         ha: listed_guest.ha,
         memory_used: memory_use_to_save(listed_guest, &facts.view.rules.packing).max(recovery_info.memory_used),
-        runs: listed_guest.power == PowerState::Running || (recovery_info.runs && !meant_off),
+        was_running: listed_guest.power == PowerState::Running || (recovery_info.was_running && !meant_off),
         ..recovery_info
     }
 }

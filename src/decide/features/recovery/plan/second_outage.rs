@@ -69,7 +69,7 @@ pub(super) fn apply_earlier_recovery(saved: &mut GuestRecoveryInfo, node: &NodeN
         // The restored configuration may lack disks that were still to be attached, so the recovery starts over.
         saved.setup = restore.recovery_info.setup.clone();
         saved.history = restore.recovery_info.history.clone();
-        saved.runs = restore.recovery_info.runs;
+        saved.was_running = restore.recovery_info.was_running;
         return;
     }
     let Some((outage, restore)) = find_recovery_to(saved.guest, node, view) else { return };
@@ -82,13 +82,13 @@ pub(super) fn apply_earlier_recovery(saved: &mut GuestRecoveryInfo, node: &NodeN
     let plan = &restore.restore_plan;
     // The restore of a container creates its lost mount points empty.
     if saved.kind != GuestKind::Lxc || !restore.is_from_backup() {
-        saved.setup.disks.retain(|disk| !plan.without.contains(&disk.key));
+        saved.setup.disks.retain(|disk| !plan.unrecovered_disks.contains(&disk.key));
     }
     let RestoreMethod::Restore { to, .. } = &plan.way else { return };
     let Some(backup) = restore.backup_content() else { return };
     for disk in &mut saved.setup.disks {
         let is_restored = restore.recovery_info.find_disk_in_backup(disk, &backup, plan.data).is_some();
-        if is_restored || plan.without.contains(&disk.key) {
+        if is_restored || plan.unrecovered_disks.contains(&disk.key) {
             // The storage is certain. The name is the likely one, which a job checks before it replaces the guest.
             let name = disk.volume.rsplit(':').next().unwrap_or_default();
             disk.volume = format!("{to}:{name}");

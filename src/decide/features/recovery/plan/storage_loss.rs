@@ -13,7 +13,8 @@ use crate::view::only_item;
 /// The shared storages of the waiting guests that were declared lost on another node. Such a storage may return empty.
 pub(crate) fn find_storages_declared_elsewhere(outage: &Outage, facts: &RecoveryFacts) -> BTreeSet<String> {
     let others = facts.view.state.outages.iter().filter(|other| other.node != outage.node);
-    let shared = others.flat_map(|other| &other.declared).filter(|name| facts.cluster.is_storage_shared(name));
+    let shared =
+        others.flat_map(|other| &other.storages_declared_lost).filter(|name| facts.cluster.is_storage_shared(name));
     shared.filter(|name| outage.guests_still_down().any(|restore| uses_storage(restore, name))).cloned().collect()
 }
 
@@ -21,10 +22,11 @@ pub(crate) fn find_storages_declared_elsewhere(outage: &Outage, facts: &Recovery
 /// and have no incident yet.
 pub(crate) fn is_incident_shared(outage: &Outage, facts: &RecoveryFacts) -> bool {
     let others = facts.view.state.outages.iter().filter(|other| other.node != outage.node);
-    // `posted` is empty until an outage has an incident on the status page.
-    let unannounced = others.filter(|other| other.posted.is_empty() && other.guests_still_down().next().is_some());
+    let unannounced =
+        others.filter(|other| !other.has_status_page_incident() && other.guests_still_down().next().is_some());
     let mut shared = unannounced.flat_map(|other| &other.storages).filter(|name| facts.cluster.is_storage_shared(name));
-    !outage.posted.is_empty() && shared.any(|name| outage.guests_that_ran().any(|restore| uses_storage(restore, name)))
+    outage.has_status_page_incident()
+        && shared.any(|name| outage.guests_that_ran().any(|restore| uses_storage(restore, name)))
 }
 
 fn uses_storage(restore: &GuestRestore, storage: &str) -> bool {
@@ -58,10 +60,10 @@ pub(super) fn warn_of_intact_disks(restore: &GuestRestore, lost_storages: &BTree
     let lost: Vec<_> = info.setup.disks.iter().filter(|disk| lost_storages.contains(disk.storage_name())).collect();
     let mut warnings = Vec::new();
     for GuestDisk { key, volume, .. } in &intact {
-        let effect = if plan.without.contains(key) { "without its data" } else { "with an older copy of it" };
+        let effect = if plan.unrecovered_disks.contains(key) { "without its data" } else { "with an older copy of it" };
         warnings.push(message!("{guest} has an intact {key} on {node} ({volume}), but comes back {effect}"));
     }
-    let is_dispensable = |disk: &&GuestDisk| disk.is_firmware_state() || plan.without.contains(&disk.key);
+    let is_dispensable = |disk: &&GuestDisk| disk.is_firmware_state() || plan.unrecovered_disks.contains(&disk.key);
     let has_intact_data = intact.iter().any(|disk| !disk.is_firmware_state());
     if has_intact_data && !lost.is_empty() && lost.iter().all(is_dispensable) && restore.may_be_replanned() {
         warnings.push(message!(

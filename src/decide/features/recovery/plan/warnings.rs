@@ -74,8 +74,8 @@ fn describe_unusable_replica(job: &ReplicationJob, restore: &GuestRestore, facts
     let synced = job.synced?;
     let has_newer_data = match plan.data {
         DataState::AsOf(backup) => synced > backup,
-        // The plan keeps the surviving disks as they are, but gives up those in `without`. The replica may have them.
-        DataState::Whole => !plan.without.is_empty(),
+        // The plan keeps the surviving disks as they are, but gives up the unrecovered ones. The replica may have them.
+        DataState::Whole => !plan.unrecovered_disks.is_empty(),
         DataState::Unknown => true,
     };
     // If the replica's node can take guests, the planner has considered the replica already.

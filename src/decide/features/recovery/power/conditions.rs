@@ -148,7 +148,7 @@ impl<'a> PowerConditions<'a> {
         let starting = cluster.guests_on(self.node).filter(|(id, row)| {
             let saved = self.outage.and_then(|outage| outage.find_restore(**id)).map(|line| &line.recovery_info);
             let saved = saved.or_else(|| self.facts.guests.get(*id));
-            !row.template && saved.is_some_and(|guest| if row.ha { guest.runs } else { guest.setup.onboot })
+            !row.template && saved.is_some_and(|guest| if row.ha { guest.was_running } else { guest.setup.onboot })
         });
         starting.map(|(id, _)| *id).collect()
     }

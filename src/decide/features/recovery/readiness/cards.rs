@@ -73,14 +73,13 @@ fn build_card(
             matches!(backup, LastBackup::Missing) && schedule.find_overdue(created, failure_time).is_none();
         is_first_run_awaited || age_at(failure_time, created) < facts.view.rules.limits.recovery.backup_max_age.0
     });
-    // `accept` lists the guests whose loss the operator accepts.
     let colour = match findings.first() {
         None => CardColour::Green,
         Some(worst)
             if worst.kind.is_red()
-                && recovery_info.runs
+                && recovery_info.was_running
                 && !new
-                && !facts.rules.accept.contains(&recovery_info.guest) =>
+                && !facts.rules.guests_with_accepted_loss.contains(&recovery_info.guest) =>
         {
             CardColour::Red
         }
@@ -94,7 +93,7 @@ fn build_card(
         node: recovery_info.node,
         owner: recovery_info.owner,
         colour,
-        lost: restore_plan.data.describe_loss(failure_time, &restore_plan.without),
+        lost: restore_plan.data.describe_loss(failure_time, &restore_plan.unrecovered_disks),
         data_loss,
         way_back: restore_plan,
         back_in: recovery_time,

@@ -242,22 +242,22 @@ fn updated_guest_info(
         record_added_disks(&mut recovery_info, &old, &catalog.cluster);
         record_volume_origins(&mut recovery_info, &old, &catalog.cluster);
         // A guest that stopped because its storage is gone still counts as one that should run.
-        let runs = recovery_info.runs
-            || (old.runs
+        let was_running = recovery_info.was_running
+            || (old.was_running
                 && old.has_disk_on(&inactive_storages(
                     &listed.node,
                     view.cluster().if_known("the catalog keeps what it has")?,
                 )));
-        let stopped_at = if runs {
+        let stopped_at = if was_running {
             None
-        } else if old.runs {
+        } else if old.was_running {
             Some(view.now)
         } else {
             old.stopped_at
         };
         let GuestRecoveryInfo { owner, replicas, backups, descriptions, paged, red_since, .. } = old;
         recovery_info =
-            GuestRecoveryInfo { runs, stopped_at, owner, replicas, backups, paged, red_since, ..recovery_info };
+            GuestRecoveryInfo { was_running, stopped_at, owner, replicas, backups, paged, red_since, ..recovery_info };
         recovery_info.descriptions = descriptions;
     }
     if let Some(jobs) = readings.replicas.get(&listed.node) {
@@ -376,7 +376,8 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
 fn guests_that_may_need_any_backup(state: &StoredState) -> BTreeSet<GuestId> {
     let may_need_backup = |restore: &&GuestRestore| {
         let plan = &restore.restore_plan;
-        let keeps_disks = matches!(plan.way, RestoreMethod::Ha | RestoreMethod::Move) && plan.without.is_empty();
+        let keeps_disks =
+            matches!(plan.way, RestoreMethod::Ha | RestoreMethod::Move) && plan.unrecovered_disks.is_empty();
         restore.progress.is_open() && !keeps_disks
     };
     let restores = state.outages.iter().flat_map(|outage| &outage.lines);

@@ -186,7 +186,7 @@ fn advice_for_guests_using_lost_storage(
     let users: Vec<_> = facts
         .guests
         .values()
-        .filter(|recovery_info| recovery_info.runs && recovery_info.node != loss.node)
+        .filter(|recovery_info| recovery_info.was_running && recovery_info.node != loss.node)
         .filter(uses)
         .collect();
     let nodes: BTreeSet<&NodeName> = users.iter().map(|recovery_info| &recovery_info.node).collect();

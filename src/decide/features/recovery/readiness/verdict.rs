@@ -122,7 +122,7 @@ fn backup_owner(id: GuestId, listed_guest: &Guest, detail: &GuestDetail, view: &
         identity: detail.identity.clone(),
         created_at: None,
         history: GuestHistory::default(),
-        gone_at: None,
+        disappeared_at: None,
     };
     let catalog = view.seen.recovery_catalog.last_known("the guest's present identity counts");
     if let Some(catalog) = catalog {

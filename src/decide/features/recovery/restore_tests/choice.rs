@@ -28,8 +28,10 @@ pub(super) struct TestPlanner<'a> {
 }
 
 fn is_tested_regularly(guest: &GuestRecoveryInfo, tests: &RestoreTestRules, facts: &RecoveryFacts) -> bool {
-    // `skip` lists the guests that are tested only on request, and `accept` those whose loss the operator accepts.
-    guest.runs && !guest.template && !tests.skip.contains(&guest.guest) && !facts.rules.accept.contains(&guest.guest)
+    guest.was_running
+        && !guest.template
+        && !tests.tested_only_on_request.contains(&guest.guest)
+        && !facts.rules.guests_with_accepted_loss.contains(&guest.guest)
 }
 
 /// Whether the guest has gone without a test for clearly longer than configured.

@@ -27,9 +27,10 @@ const COPY_ID_OFFSET: u32 = 9_000_000;
 /// restore, then to the smallest.
 pub(crate) fn next_restore_test(guest: Option<GuestId>, facts: &RecoveryFacts) -> Option<RestoreTestPlan> {
     let wanted = |recovery_info: &&GuestRecoveryInfo| {
-        guest.map_or(recovery_info.runs && !facts.rules.accept.contains(&recovery_info.guest), |guest| {
-            guest == recovery_info.guest
-        })
+        guest.map_or(
+            recovery_info.was_running && !facts.rules.guests_with_accepted_loss.contains(&recovery_info.guest),
+            |guest| guest == recovery_info.guest,
+        )
     };
     let mut catalog: Vec<_> = facts.guests.values().filter(wanted).collect();
     catalog.sort_by_cached_key(|recovery_info| {
@@ -126,7 +127,7 @@ pub(crate) fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &Decis
     if every.is_zero()
         || test_rules_if_enabled(view.rules).is_some()
         || age_at(view.now, last) < every
-        || view.state.outages.iter().any(|outage| outage.over_at.is_none())
+        || view.state.outages.iter().any(|outage| outage.guests_settled_at.is_none())
     {
         return;
     }

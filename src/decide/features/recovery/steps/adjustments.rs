@@ -42,9 +42,8 @@ struct GuestAdjuster<'a> {
 impl GuestAdjuster<'_> {
     fn steps_after_move(&self) -> Vec<RestoreStep> {
         let setup = &self.recovery_info.setup;
-        // `without` has the keys of the disks whose data is not recovered.
         let (left_out, kept): (Vec<&GuestDisk>, Vec<_>) =
-            setup.disks.iter().partition(|disk| self.restore.restore_plan.without.contains(&disk.key));
+            setup.disks.iter().partition(|disk| self.restore.restore_plan.unrecovered_disks.contains(&disk.key));
         let keys: Vec<_> =
             left_out.iter().filter(|disk| !disk.is_firmware_state()).map(|disk| disk.key.clone()).collect();
         let mut all =
@@ -87,7 +86,7 @@ impl GuestAdjuster<'_> {
         }
         all.push(RestoreStep::ShowChanges {
             outage: parked_outage_name(outage),
-            parked_on: self.restore.failed.is_empty().then(|| self.restore.folder.clone()),
+            parked_on: self.restore.failed.is_empty().then(|| self.restore.config_node.clone()),
         });
         all
     }

@@ -23,7 +23,7 @@ pub(super) use start_at_boot::{describe_start_at_boot_risk, describe_withheld_st
 use super::plan::{RecoveryFacts, find_unstarted_restore};
 
 /// The steps that recover one guest on `target`. `is_listed` means that the guest's configuration file is still in the
-/// directory of the node `restore.folder`. `has_stale_lock` means that a task died and left the guest locked.
+/// directory of the node `restore.config_node`. `has_stale_lock` means that a task died and left the guest locked.
 pub(crate) fn recovery_steps(
     restore: &GuestRestore,
     target: &NodeName,
@@ -33,7 +33,7 @@ pub(crate) fn recovery_steps(
     facts: &RecoveryFacts,
 ) -> Vec<RestoreStep> {
     let recovery_info = &restore.recovery_info;
-    let folder = &restore.folder;
+    let config_node = &restore.config_node;
     let mut all = Vec::from_iter(assert_still_offline(outage));
     // The volumes of an unstarted restore have unknown names, and hold nothing but the backup.
     let is_unstarted = find_unstarted_restore(recovery_info.guest, &outage.node, facts.view).is_some();
@@ -42,23 +42,25 @@ pub(crate) fn recovery_steps(
     }
     let adjusting_steps = adjustments::steps_to_adjust_guest_config(restore, target, outage, facts);
     if is_listed && has_original_file(restore, &outage.node, facts) {
-        all.extend(assert_attached_disks_unchanged(&adjusting_steps, folder));
+        all.extend(assert_attached_disks_unchanged(&adjusting_steps, config_node));
     }
     all.extend(check_backup_or_replica(restore, facts));
     // The node that has the file is alive and may still run the guest. A dead one could not be asked.
-    if is_listed && !(outage.is_node_offline() && folder == &outage.node) {
-        all.extend((folder == &outage.node).then(|| RestoreStep::Stop { node: folder.clone() }));
-        all.push(RestoreStep::AssertStopped { node: folder.clone() });
+    if is_listed && !(outage.is_node_offline() && config_node == &outage.node) {
+        all.extend((config_node == &outage.node).then(|| RestoreStep::Stop { node: config_node.clone() }));
+        all.push(RestoreStep::AssertStopped { node: config_node.clone() });
     }
     all.extend(disable_replication(recovery_info));
     if let RestoreMethod::Restore { to, .. } = &restore.restore_plan.way {
-        all.extend(is_listed.then(|| park_config(restore, folder, outage)));
+        all.extend(is_listed.then(|| park_config(restore, config_node, outage)));
         all.extend(recovery_info.setup.cloudinit.as_ref().map(|_| RestoreStep::ClearCloudinit { storage: to.clone() }));
         all.push(RestoreStep::Restore { storage: to.clone() });
         // The restore may have taken hours, and if the node is back, its disks are newer than the backup.
         all.extend(assert_still_offline(outage));
     } else {
-        all.extend((folder != target).then(|| RestoreStep::MoveConfig { from: folder.clone(), to: target.clone() }));
+        all.extend(
+            (config_node != target).then(|| RestoreStep::MoveConfig { from: config_node.clone(), to: target.clone() }),
+        );
         all.extend(has_stale_lock.then_some(RestoreStep::Unlock));
     }
     all.extend(adjusting_steps);
@@ -90,12 +92,12 @@ pub(crate) fn steps_to_start_at_home(
     let node = &outage.node;
     let first = match listed_guest {
         Some(listed) if &listed.node == node => listed.lock.as_ref().map(|_| RestoreStep::Unlock),
-        None if restore.failed.is_empty() && &restore.folder == node => {
+        None if restore.failed.is_empty() && &restore.config_node == node => {
             Some(RestoreStep::UnparkConfig { node: node.clone(), suffix: parked_suffix(outage, 0) })
         }
         _ => return None,
     };
-    Some(first.into_iter().chain(restore.recovery_info.runs.then_some(RestoreStep::Start)).collect())
+    Some(first.into_iter().chain(restore.recovery_info.was_running.then_some(RestoreStep::Start)).collect())
 }
 
 /// The steps of a restore test. `volume` is `None` if pitlane cannot list backups.
@@ -142,7 +144,7 @@ fn assert_still_offline(outage: &Outage) -> Option<RestoreStep> {
 }
 
 fn start_if_it_ran(restore: &GuestRestore) -> Option<RestoreStep> {
-    (restore.recovery_info.runs && restore.restore_plan.obstacle.is_none()).then_some(RestoreStep::Start)
+    (restore.recovery_info.was_running && restore.restore_plan.obstacle.is_none()).then_some(RestoreStep::Start)
 }
 
 /// A disk may have been moved to a safer storage since pitlane saved the guest's configuration.
@@ -150,9 +152,9 @@ fn assert_lost_disks_unchanged(restore: &GuestRestore, outage: &Outage, facts: &
     let lost = facts.lost_disks(&restore.recovery_info, &facts.loss_in_outage(outage));
     lost.iter()
         .enumerate()
-        .filter(|(index, disk)| *index == 0 || restore.restore_plan.without.contains(&disk.key))
+        .filter(|(index, disk)| *index == 0 || restore.restore_plan.unrecovered_disks.contains(&disk.key))
         .map(|(_, disk)| RestoreStep::AssertDiskUnchanged {
-            node: restore.folder.clone(),
+            node: restore.config_node.clone(),
             key: disk.key.clone(),
             volume: disk.volume.clone(),
         })
@@ -163,7 +165,7 @@ fn assert_lost_disks_unchanged(restore: &GuestRestore, outage: &Outage, facts: &
 pub(super) fn has_original_file(restore: &GuestRestore, failed_node: &NodeName, facts: &RecoveryFacts) -> bool {
     let guest = &restore.recovery_info;
     let is_offline = facts.nodes.get(&guest.node).is_some_and(|node| !node.online);
-    restore.folder == guest.node
+    restore.config_node == guest.node
         && (restore.failed.is_empty() || is_offline)
         && find_unstarted_restore(guest.guest, failed_node, facts.view).is_none()
 }
@@ -199,7 +201,8 @@ fn replicated_datasets(restore: &GuestRestore, facts: &RecoveryFacts) -> Vec<Str
     let disks = restore.recovery_info.setup.disks.iter();
     disks
         .filter(|disk| {
-            !restore.restore_plan.without.contains(&disk.key) && !facts.cluster.is_storage_shared(disk.storage_name())
+            !restore.restore_plan.unrecovered_disks.contains(&disk.key)
+                && !facts.cluster.is_storage_shared(disk.storage_name())
         })
         .map(|disk| {
             let pool = facts.cluster.stores.get(disk.storage_name()).and_then(|store| store.pool.as_deref());

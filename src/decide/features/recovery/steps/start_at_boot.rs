@@ -11,7 +11,8 @@ pub(crate) fn describe_start_at_boot_risk(restore: &GuestRestore) -> Option<Stri
     let recovery_info = &restore.recovery_info;
     let target = restore.restore_plan.target.as_ref().filter(|target| **target != recovery_info.node)?;
     let has_begun = restore.progress.started_at().is_some() || restore.execution.run.is_some();
-    let awaits_start = recovery_info.runs && restore.progress.is_open() && restore.progress.running_since().is_none();
+    let awaits_start =
+        recovery_info.was_running && restore.progress.is_open() && restore.progress.running_since().is_none();
     let may_start_at_boot = !recovery_info.ha && (recovery_info.setup.onboot || restore.is_from_backup());
     let guest = recovery_info.guest;
     let program = recovery_info.kind.cli_command();
@@ -27,8 +28,8 @@ pub(crate) fn describe_start_at_boot_risk(restore: &GuestRestore) -> Option<Stri
 pub(crate) fn describe_withheld_start_at_boot(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<String> {
     let recovery_info = &restore.recovery_info;
     let execution = &restore.execution;
-    let was_only_restored = restore.is_from_backup() && execution.has_arrived && !execution.was_started;
-    if !was_only_restored || !recovery_info.runs || !recovery_info.setup.onboot {
+    let was_only_restored = restore.is_from_backup() && execution.was_placed_by_job && !execution.was_started;
+    if !was_only_restored || !recovery_info.was_running || !recovery_info.setup.onboot {
         return None;
     }
     let guest = recovery_info.guest;

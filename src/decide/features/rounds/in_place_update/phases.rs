@@ -49,11 +49,11 @@ pub(crate) fn ensure_node_may_install(context: &CaseContext) -> Result<(), Wait>
 
 fn begin_once_healthy(context: &mut CaseContext) -> Result<Phase, Wait> {
     // The operator's own check runs when nothing else is in the way, so its wait comes last.
-    context.held_back.clone().filter(|wait| wait.own_check_progress().is_none()).map_or(Ok(()), Err)?;
+    context.reason_not_to_start.clone().filter(|wait| wait.own_check_progress().is_none()).map_or(Ok(()), Err)?;
     context.ensure_not_observe_only()?;
     record_parts_baseline(context);
     ensure_node_may_install(context)?;
-    context.held_back.clone().map_or(Ok(()), Err)?;
+    context.reason_not_to_start.clone().map_or(Ok(()), Err)?;
     record_health_baseline(context)?;
     record_step(context, InPlaceUpdateEvent::Begins);
     Ok(context.handed_over_phase(Handover::UpdatingInPlace, None))
@@ -89,7 +89,7 @@ fn install_packages(context: &mut CaseContext, work: NodeWork) -> Result<Phase, 
     if is_postponed && context.case.pending_cancellation().is_none() {
         record_step(context, InPlaceUpdateEvent::Postponed);
         // Hold the case back for the rest of this turn. From the next turn on, the round checks whether it may begin.
-        context.held_back = Some(unread_source_wait(ReadingSource::Node));
+        context.reason_not_to_start = Some(unread_source_wait(ReadingSource::Node));
         return Ok(Phase::new_preparing(context.view.now));
     }
     next

@@ -128,17 +128,17 @@ pub(crate) fn align_node_plans(round: &mut Round, node: &NodeName, software: &No
 pub(crate) fn drain_if_approved_plan_does(round: &mut Round, context: &mut CaseContext) {
     let is_waiting = matches!(context.case.phase, Phase::Preparing { .. } | Phase::HandedOver { cancelled: None, .. });
     let node = context.case.node.clone();
-    let Some(work) = context.case.work.as_deref_mut().filter(|work| work.in_place.is_some()) else { return };
+    let Some(work) = context.case.work.as_deref_mut().filter(|work| work.in_place_update.is_some()) else { return };
     if !is_waiting || work.stage != WorkStage::NotBegun || is_approved_in_place(round, &node) {
         return;
     }
-    work.in_place = None;
+    work.in_place_update = None;
     work.result.in_place = false;
     if let Some(entry) = round.node_mut(&node) {
-        entry.left_at = None;
+        entry.work_began_at = None;
     }
     context.case.phase = Phase::new_preparing(context.view.now);
     // The node's guests have not been read for a drain yet.
-    context.held_back = Some(unread_source_wait(ReadingSource::Node));
+    context.reason_not_to_start = Some(unread_source_wait(ReadingSource::Node));
     record_step(context, InPlaceUpdateEvent::BecomesDrain);
 }

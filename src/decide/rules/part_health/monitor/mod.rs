@@ -95,13 +95,12 @@ impl<'a> PartSearch<'a> {
             .map_or(&[][..], |fault| &fault.episodes);
         let is_raised_by_monitor =
             episodes.iter().any(|episode| AlertOrigin::of_labels(&episode.labels) == AlertOrigin::Monitor);
-        // `given_up` lists the sources that an operator has excluded for this case.
         let is_asked = |source: MonitorSource| {
             if source.is_from_bmc() {
                 // A policy that keeps the BMC out was written for alerts that do not come from the BMC.
-                (query.bmc || is_raised_by_monitor) && !case.parts.given_up.contains_key(&PartSource::Bmc)
+                (query.bmc || is_raised_by_monitor) && !case.parts.excluded_sources.contains_key(&PartSource::Bmc)
             } else {
-                !case.parts.given_up.contains_key(&PartSource::Proxmox)
+                !case.parts.excluded_sources.contains_key(&PartSource::Proxmox)
             }
         };
         let sources = hardware.sources.iter().map(|(source, status)| (*source, status));

@@ -28,7 +28,7 @@ fn judge_part(origin: &str, class: &str, component: &str, reads: Vec<SourceRead>
     }
     let since = secs_after_noon(NOW - DONE_SECS_AGO);
     let claim = DoneClaim { by: "bob".into(), at: since, note: String::new(), source: Default::default() };
-    let phase = Phase::Proving { since, handover: Handover::Halfway, claim, good_since: None, cancelled: None };
+    let phase = Phase::Proving { since, handover: Handover::Halfway, claim, soaking_since: None, cancelled: None };
     let fault = FaultKey { node: "pve2".into(), class: class.into(), component: component.into() };
     let mut case = Case { faults: [fault.clone()].into(), ..fixture::case_in_phase(phase) };
     let disks = [("OLD", "/dev/sdb"), ("OTHER", "/dev/sdc")].map(|(serial, path)| {

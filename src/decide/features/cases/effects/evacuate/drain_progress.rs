@@ -42,10 +42,11 @@ pub(crate) struct DrainProgress {
 impl DrainProgress {
     /// `None` if the case is not in the draining phase.
     pub(crate) fn from_turn(context: &CaseContext) -> Result<Option<Self>, Wait> {
-        let Phase::Draining { clearance, course, failed_at, .. } = &context.case.phase else { return Ok(None) };
+        let Phase::Draining { clearance, replanned_moves, failed_at, .. } = &context.case.phase else {
+            return Ok(None);
+        };
         let plan = clearance.plan().clone();
-        // `course` is filled only by a replanning.
-        let moves = if course.is_empty() { plan.moves.clone() } else { course.clone() };
+        let moves = if replanned_moves.is_empty() { plan.moves.clone() } else { replanned_moves.clone() };
         let view = context.view;
         let (_, closed) = free_capacity_of_targets(&context.case.node, view)?;
         let slots = MigrationSlots::from_running_migrations(context, &moves)?;

@@ -86,7 +86,7 @@ pub(crate) fn adopt_moves_and_list_retargeted_guests(
         // Finished and running moves stay in the list, because other moves name them as predecessors.
         progress.moves.retain(|old| planned_target(&moves, old.guest).is_none());
         progress.moves.extend(moves);
-        if let Phase::Draining { course: stored, .. } = &mut context.case.phase {
+        if let Phase::Draining { replanned_moves: stored, .. } = &mut context.case.phase {
             stored.clone_from(&progress.moves);
         }
     }

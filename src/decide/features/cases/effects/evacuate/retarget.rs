@@ -35,8 +35,9 @@ pub(crate) fn ensure_approved_targets_work(context: &mut CaseContext, progress: 
         .guests
         .values()
         .any(|debt| matches!(debt.at, GuestLocation::Leaving { .. } | GuestLocation::Returning { .. }));
-    // `failed_targets` is filled below, so the case has had its one new plan if it is not empty.
-    if is_moving || !owed.failed_targets.is_empty() {
+    // A case gets only one new plan.
+    let has_new_plan = !owed.failed_targets.is_empty();
+    if is_moving || has_new_plan {
         return Ok(());
     }
     let was_reached = |target: &NodeName| {

@@ -67,8 +67,8 @@ pub(super) fn has_arrival_failed(context: &CaseContext, id: GuestId, guest: &Gue
         return false;
     }
     let unhealthy = context.case.owed.unhealthy.get(&id);
-    // `told` is set once the guest has been down for longer than a start takes.
-    let stays_down = unhealthy.is_some_and(|unhealthy| unhealthy.told && unhealthy.node == guest.node);
+    // A guest is reported once it has been down for longer than a start takes.
+    let stays_down = unhealthy.is_some_and(|unhealthy| unhealthy.is_reported && unhealthy.node == guest.node);
     // After the arrival, only the node's tasks tell a crash from a stop by the owner.
     let may_be_stopped_by_owner =
         matches!(debt.at, GuestLocation::Away { .. }) && context.view.node_detail(&guest.node).is_err();
@@ -93,7 +93,7 @@ fn is_at_destination(context: &CaseContext, guest: &Guest, debt: &GuestDebt) -> 
 fn was_planned_to_keep_running(context: &CaseContext, id: GuestId) -> bool {
     let moves = match &context.case.phase {
         Phase::Draining { clearance, .. } => &clearance.plan().moves,
-        Phase::GivingBack { course, .. } => course,
+        Phase::GivingBack { return_moves, .. } => return_moves,
         _ => return false,
     };
     moves.iter().any(|planned| planned.guest == id && planned.how != MoveMethod::Offline && !planned.how.is_restart())

@@ -85,7 +85,7 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
                 since: context.view.now,
                 node: guest.node.clone(),
                 how: GuestProblem::Off,
-                told: false,
+                is_reported: false,
             };
             context.case.owed.unhealthy.insert(id, unhealthy);
             continue;
@@ -105,18 +105,19 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
                 // A guest that was moved back was reported on the node that it came from.
                 let was_moved_back =
                     debt.at == GuestLocation::OnNode && context.last_attempt(&StepKey::MoveBack(id)).is_some();
-                if unhealthy.told || was_moved_back {
+                if unhealthy.is_reported || was_moved_back {
                     context.record_event(DrainEvent::RunsAgain { guest: id, name: debt.name });
                 }
             }
             (GuestHealth::Unhealthy(how), Some(unhealthy)) if unhealthy.how == how && unhealthy.node == guest.node => {
                 let report_after = if how == GuestProblem::Frozen { REPORT_FROZEN_AFTER } else { REPORT_DOWN_AFTER };
-                if !unhealthy.told && age_at(context.view.now, unhealthy.since) >= report_after {
+                if !unhealthy.is_reported && age_at(context.view.now, unhealthy.since) >= report_after {
                     report_unhealthy_guest(context, id, guest, how);
                 }
             }
             (GuestHealth::Unhealthy(how), _) => {
-                let unhealthy = UnhealthyGuest { since: context.view.now, node: guest.node.clone(), how, told: false };
+                let unhealthy =
+                    UnhealthyGuest { since: context.view.now, node: guest.node.clone(), how, is_reported: false };
                 context.case.owed.unhealthy.insert(id, unhealthy);
             }
         }
@@ -136,19 +137,20 @@ fn accept_intended_stop(
         // If it is not yet known who stopped the guest, the next turn finds that out.
         let _ = owner_stops::record_owner_stop(context, id, guest, debt);
     }
-    // `was` is the power state to restore, which the call above may have changed.
-    let runs_in_the_end = context.case.owed.guests.get(&id).is_some_and(|debt| debt.was == PowerState::Running);
+    // The call above may have changed the debt, so it is read again.
+    let runs_in_the_end =
+        context.case.owed.guests.get(&id).is_some_and(|debt| debt.power_to_restore == PowerState::Running);
     if !runs_in_the_end || !is_on_evacuation_target(context, guest, debt) {
         context.case.owed.unhealthy.remove(&id);
     } else if unhealthy.how != GuestProblem::Off {
-        let unhealthy = UnhealthyGuest { how: GuestProblem::Off, told: false, ..unhealthy.clone() };
+        let unhealthy = UnhealthyGuest { how: GuestProblem::Off, is_reported: false, ..unhealthy.clone() };
         context.case.owed.unhealthy.insert(id, unhealthy);
     }
 }
 
 /// Whether the cluster's list, without a detailed read, suggests that the case left the guest stopped.
 fn is_listed_as_down(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
-    debt.was == PowerState::Running
+    debt.power_to_restore == PowerState::Running
         && guest.power == PowerState::Stopped
         && is_on_evacuation_target(context, guest, debt)
         && is_stop_caused_by_case(context, id, guest, debt)
@@ -162,7 +164,7 @@ fn report_unhealthy_guest(context: &mut CaseContext, id: GuestId, guest: &Guest,
     };
     context.record_event(DrainEvent::GuestUnhealthy { wait });
     if let Some(unhealthy) = context.case.owed.unhealthy.get_mut(&id) {
-        unhealthy.told = true;
+        unhealthy.is_reported = true;
     }
 }
 
@@ -217,7 +219,9 @@ pub(super) fn is_guest_healthy_or_originally_stopped(
 ) -> bool {
     match assess_health(context, id, guest, debt) {
         GuestHealth::Healthy => true,
-        GuestHealth::StoppedOnPurpose => debt.was == PowerState::Stopped && !is_recorded_as_frozen(context, id),
+        GuestHealth::StoppedOnPurpose => {
+            debt.power_to_restore == PowerState::Stopped && !is_recorded_as_frozen(context, id)
+        }
         GuestHealth::Unclear | GuestHealth::Unhealthy(_) => false,
     }
 }

@@ -32,8 +32,8 @@ pub(crate) fn record_owner_stop(
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<(), Wait> {
-    // `was` is the power state to restore. Recording the stop changes it, so this happens once.
-    if debt.was != PowerState::Running || guest.power != PowerState::Stopped || guest.node == debt.home {
+    // Recording the stop changes the power state to restore, so this happens once.
+    if debt.power_to_restore != PowerState::Running || guest.power != PowerState::Stopped || guest.node == debt.home {
         return Ok(());
     }
     // A guest that was converted to a template cannot be started.
@@ -70,7 +70,7 @@ pub(crate) fn record_owner_stop_on_previous_node(
     }
     let current = view.guest_detail(id).if_known("the cluster's list has the power state too");
     let power = current.map_or(guest.power, |detail| detail.current_power(guest.power));
-    let would_be_started = debt.was == PowerState::Running && power == PowerState::Stopped;
+    let would_be_started = debt.power_to_restore == PowerState::Running && power == PowerState::Stopped;
     let is_unread = view.node_detail(previous).is_err_and(|wait| wait.needs_detailed_read());
     if !would_be_started && !is_unread {
         return Ok(());
@@ -127,7 +127,7 @@ pub(super) fn track_owner_power_changes(context: &mut CaseContext, id: GuestId, 
         .if_known("the recorded power state stays")
         .and_then(|detail| detail.live.as_ref())
         .map(|live| live.power);
-    match (debt.was, live) {
+    match (debt.power_to_restore, live) {
         (PowerState::Running, Some(PowerState::Stopped))
             if was_stopped_by_person(context, id, &guest.node) == Some(true) =>
         {
@@ -145,7 +145,7 @@ fn keep_guest_stopped(context: &mut CaseContext, id: GuestId, debt: &GuestDebt, 
 
 fn set_power_to_restore(context: &mut CaseContext, id: GuestId, power: PowerState) {
     if let Some(owed) = context.case.owed.guests.get_mut(&id) {
-        owed.was = power;
+        owed.power_to_restore = power;
     }
 }
 

@@ -160,7 +160,7 @@ fn was_left_locked(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
 pub(crate) fn wait_until_down_guests_reported(context: &CaseContext) -> Result<(), Wait> {
     let cluster = context.view.cluster()?;
     for (id, debt) in context.case.owed.guests_to_return() {
-        let reported = context.case.owed.unhealthy.get(&id).is_some_and(|ill| ill.told);
+        let reported = context.case.owed.unhealthy.get(&id).is_some_and(|ill| ill.is_reported);
         let Some(guest) = cluster.guests.get(&id) else { continue };
         ensure_guest_is_not_hung(context, id, guest)?;
         if reported && !has_restart_tries_left(context, id, guest, debt) {

@@ -42,7 +42,7 @@ pub(super) fn should_be_running(context: &CaseContext, id: GuestId, guest: &Gues
         || context.view.ha_rules().is_known_and("the health is unclear without the rules", |rules| {
             rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
         });
-    debt.was == PowerState::Running
+    debt.power_to_restore == PowerState::Running
         && !ours
         && wanted
         && (debt.ha && guest.ha || was_stopped_by_person(context, id, &guest.node) == Some(false))

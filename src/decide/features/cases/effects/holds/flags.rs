@@ -210,8 +210,7 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
             kept => kept?,
         }
     }
-    // `heal`: an operator has given up noout, so that Ceph can rebalance.
-    if !context.case.heal && (drained || in_place || context.case.owed.noout.is_some()) {
+    if !context.case.may_ceph_heal && (drained || in_place || context.case.owed.noout.is_some()) {
         hold_noout(context)?;
     }
     match context.ensure_not_refused(&SET_MAINTENANCE) {
@@ -233,7 +232,7 @@ fn is_failed_node_proved_without_maintenance(context: &CaseContext) -> bool {
 /// # Errors
 /// The flag cannot be cleared.
 pub(crate) fn release_noout_for_healing(context: &mut CaseContext) -> Result<(), Wait> {
-    if !context.case.heal {
+    if !context.case.may_ceph_heal {
         return Ok(());
     }
     match release_noout(context) {
@@ -330,7 +329,7 @@ pub(crate) fn restart_time_box(context: &mut CaseContext, time_box: Duration) {
         order.since = now;
     }
     // The deadlines of the new time box are reported again.
-    context.case.late = false;
+    context.case.is_late_abort_journaled = false;
     context.case.overran = false;
 }
 

@@ -66,8 +66,7 @@ pub(crate) fn light_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
 
 /// The bay that a faulty disk has left may hold a sound one.
 fn switch_off_leds_of_former_bays(context: &mut CaseContext, wanted: &BTreeSet<LocateTarget>) {
-    // `moves` lists the faulty parts that have changed bays.
-    if context.case.parts.moves.is_empty() {
+    if context.case.parts.moved_since_work_order.is_empty() {
         return;
     }
     let former = context.case.owed.locate.keys().filter(|target| !wanted.contains(*target)).cloned().collect();
@@ -182,7 +181,7 @@ mod tests {
         let debt = new_debt(&context, "");
         context.case.owed.locate = [(bay("1"), debt.clone()), (bay("2"), debt)].into();
         let fault = FaultKey { node: "pve2".into(), class: "disk".into(), component: "S7".into() };
-        context.case.parts.moves.push((fault, PartPlace::default()));
+        context.case.parts.moved_since_work_order.push((fault, PartPlace::default()));
         switch_off_leds_of_former_bays(&mut context, &[bay("2")].into());
         let actions: Vec<_> = context.steps.iter().map(|step| &step.action).collect();
         assert_eq!(actions, [&StepAction::Locate { node: "pve2".into(), target: bay("1"), to: OnOff::Off }]);

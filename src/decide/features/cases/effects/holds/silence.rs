@@ -62,9 +62,8 @@ pub(crate) fn observe_silence(context: &mut CaseContext) {
         context.case.owed.silence = None;
         return;
     }
-    // `told` keeps the error from being journaled in every turn.
-    if let Some(error) = last_silence_error(context, &owed, ours.is_some()).filter(|_| !owed.told) {
-        owed.told = true;
+    if let Some(error) = last_silence_error(context, &owed, ours.is_some()).filter(|_| !owed.is_failure_journaled) {
+        owed.is_failure_journaled = true;
         context.record_event(HoldEvent::SilenceNotSet { node: context.case.node.clone(), error: error.to_string() });
     }
     context.case.owed.silence = Some(owed);
@@ -130,7 +129,7 @@ fn record_silence_debt(context: &mut CaseContext, rules: &SilenceRules, until: T
         until,
         id: None,
         shown_until: None,
-        told: false,
+        is_failure_journaled: false,
         left: false,
     });
     context.case.owed.silence = Some(owed.clone());

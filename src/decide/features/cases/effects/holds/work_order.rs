@@ -47,7 +47,7 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
             why: String::new(),
             warning: None,
             warned: 0,
-            names: context.case.faults.clone(),
+            mentioned_faults: context.case.faults.clone(),
         });
         context.case.conversation.link.get_or_insert(SheetLink { renewals: 0, since: context.view.now });
         let title = compose_work_order(context)?.title;
@@ -83,7 +83,8 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
 /// Corrects the bay on the ticket. The comments are sent one by one, so that the last has the current bay.
 fn note_moved_parts_on_work_order(context: &mut CaseContext) {
     let keys = (1..).map(|number| StepKey::WorkOrder(WorkOrderStep::PartMoved(number)));
-    let unsent = keys.zip(&context.case.parts.moves).find(|(key, _)| context.completed_outcome(key).is_none());
+    let unsent =
+        keys.zip(&context.case.parts.moved_since_work_order).find(|(key, _)| context.completed_outcome(key).is_none());
     let Some((key, (fault, place))) = unsent else { return };
     let change = if place.unnamed_member == Some(UnnamedPoolMember::Resilvering) {
         "Leave all disks of the pool in place, because one may hold the last complete copy"
@@ -106,15 +107,14 @@ fn note_moved_parts_on_work_order(context: &mut CaseContext) {
 /// in the same visit.
 fn note_new_faults_on_work_order(context: &mut CaseContext) -> Result<(), Wait> {
     let Some(debt) = &context.case.owed.work_order else { return Ok(()) };
-    // `names` has the faults that the ticket mentions so far.
-    let Some(fault) = context.case.faults.difference(&debt.names).next().cloned() else { return Ok(()) };
+    let Some(fault) = context.case.faults.difference(&debt.mentioned_faults).next().cloned() else { return Ok(()) };
     let key = StepKey::WorkOrder(WorkOrderStep::FaultJoined {
         class: fault.class.clone(),
         component: fault.component.clone(),
     });
     if context.completed_outcome(&key).is_some() {
         if let Some(debt) = &mut context.case.owed.work_order {
-            debt.names.insert(fault.clone());
+            debt.mentioned_faults.insert(fault.clone());
         }
         context.record_event(RepairEvent::WorkOrderExtended { fault });
         return note_new_faults_on_work_order(context);
@@ -257,7 +257,7 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
         node: case.node.clone(),
         title: match enough.first() {
             None if let (CaseOrigin::Person { reason, .. }, false) = (&case.origin, case.schedule.has_begun())
-                && context.down_guests.is_some()
+                && context.guests_down_in_ongoing_outage.is_some()
                 && !reason.trim().is_empty() =>
             {
                 sanitize_title(reason)
@@ -329,7 +329,7 @@ mod tests {
             why: String::new(),
             warning: None,
             warned: 0,
-            names: case.faults.clone(),
+            mentioned_faults: case.faults.clone(),
         });
         let done = || StepAttempt { tries: 1, at, outcome: StepOutcome::Done { ticket: None } };
         let mut state = StoredState::default();

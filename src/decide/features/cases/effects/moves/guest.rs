@@ -68,17 +68,18 @@ pub(crate) fn record_guest_debt(context: &mut CaseContext, id: GuestId, guest: &
         .if_known("the cluster's list has the power state too")
         .and_then(|detail| detail.live.as_ref())
         .map_or(guest.power, |l| l.power);
-    let was = if live == PowerState::Stopped { PowerState::Stopped } else { PowerState::Running };
-    let native = context.view.guest_detail(id).is_known_and("the return reads the processor type again", |detail| {
-        is_host_cpu_passed_through(&detail.requirements)
-    });
+    let power_to_restore = if live == PowerState::Stopped { PowerState::Stopped } else { PowerState::Running };
+    let uses_host_cpu =
+        context.view.guest_detail(id).is_known_and("the return reads the processor type again", |detail| {
+            is_host_cpu_passed_through(&detail.requirements)
+        });
     context.case.owed.guests.entry(id).or_insert_with(|| GuestDebt {
         name: guest.name.clone(),
         kind: guest.kind,
         home: home.clone(),
-        was,
+        power_to_restore,
         ha: guest.ha,
-        native,
+        uses_host_cpu,
         no_failback: false,
         first_home: None,
         at: GuestLocation::OnNode,

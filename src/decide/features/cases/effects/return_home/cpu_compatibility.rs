@@ -38,8 +38,7 @@ pub(crate) fn record_return_conditions(context: &mut CaseContext, id: GuestId) {
         is_host_cpu_passed_through(&detail.requirements)
     }) && let Some(debt) = context.case.owed.guests.get_mut(&id)
     {
-        // `native` means `cpu: host`.
-        debt.native = true;
+        debt.uses_host_cpu = true;
     }
 }
 
@@ -107,7 +106,7 @@ fn why_live_return_is_incompatible(
             return Err(unread);
         }
         // If unknown, the guest stays where it runs.
-        Err(_) if debt.native => "its CPU cannot be read".to_owned(),
+        Err(_) if debt.uses_host_cpu => "its CPU cannot be read".to_owned(),
         Err(unread) => return Err(unread),
     };
     Ok(Some(format!("{home} differs from the node where it runs: {why}")))
@@ -128,7 +127,7 @@ fn find_home_conflict(
     }
     // Also use the recorded `cpu: host` setting, because a changed configuration does not affect a guest that is
     // already running. For a named model, QEMU itself refuses a target that lacks a feature.
-    if !debt.native && !is_host_cpu_passed_through(&view.guest_detail(id)?.requirements) {
+    if !debt.uses_host_cpu && !is_host_cpu_passed_through(&view.guest_detail(id)?.requirements) {
         return Ok(None);
     }
     for (node, machine) in [(&debt.home, target), (&guest.node, source)] {
@@ -168,7 +167,7 @@ pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<
             return Err(WorkWait::HaFailbackToOlder { guest: id, node: node.clone() }.into());
         }
         if brings && let Some(why) = why_live_return_is_incompatible(context, id, guest, debt)? {
-            if !debt.native {
+            if !debt.uses_host_cpu {
                 return Err(WorkWait::HaFailbackToOlder { guest: id, node: node.clone() }.into());
             }
             return Err(HaWait::HaFailbackCpuMismatch { guest: id, node: node.clone(), why }.into());

@@ -87,8 +87,8 @@ impl FailbackProgress {
 /// Reuses the stored plan if it covers every guest that has to return, and otherwise makes a new one. A guest for which
 /// there is no room stays, with a notice.
 fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> Result<Vec<PlannedMigration>, Wait> {
-    let Phase::GivingBack { course, .. } = &context.case.phase else { return Ok(Vec::new()) };
-    let known_plan = course.clone();
+    let Phase::GivingBack { return_moves, .. } = &context.case.phase else { return Ok(Vec::new()) };
+    let known_plan = return_moves.clone();
     let cluster = context.view.cluster()?;
     let mut request = PlacementRequest::default();
     let mut missing = false;
@@ -151,8 +151,8 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
         })
     });
     let moves: Vec<PlannedMigration> = moves.collect();
-    if let Phase::GivingBack { course, .. } = &mut context.case.phase {
-        course.clone_from(&moves);
+    if let Phase::GivingBack { return_moves, .. } = &mut context.case.phase {
+        return_moves.clone_from(&moves);
     }
     Ok(moves)
 }

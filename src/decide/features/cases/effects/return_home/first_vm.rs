@@ -33,7 +33,10 @@ pub(crate) fn send_first_vm_home(context: &mut CaseContext) -> Result<(), Wait> 
     }
     let mut vms = context.case.owed.guests.clone();
     vms.retain(|_, debt| {
-        !debt.ha && debt.kind == GuestKind::Qemu && debt.was == PowerState::Running && debt.home == context.case.node
+        !debt.ha
+            && debt.kind == GuestKind::Qemu
+            && debt.power_to_restore == PowerState::Running
+            && debt.home == context.case.node
     });
     if let Some((id, debt)) = vms.iter().find(|(id, debt)| has_had_its_try(context, **id, debt)) {
         return wait_for_arrival(context, *id, debt);

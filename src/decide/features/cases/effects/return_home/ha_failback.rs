@@ -98,7 +98,7 @@ pub(super) fn return_ha_guest(
         return Ok(());
     }
     // HA has recovered the stopped guest on another node, or a person has moved it there.
-    if debt.was == PowerState::Running && is_stopped_in_ha_by_case(context, id, guest)? {
+    if debt.power_to_restore == PowerState::Running && is_stopped_in_ha_by_case(context, id, guest)? {
         return start_guest_through_ha(context, id, guest, debt);
     }
     // HA reports a frozen guest as started, and would leave it frozen.

@@ -151,7 +151,7 @@ pub(crate) fn start_stopped_guests_at_home(context: &mut CaseContext) -> Result<
     for (id, debt) in context.case.owed.guests.clone() {
         let Some(guest) = cluster.guests.get(&id) else { continue };
         let is_home = guest.node == debt.home && debt.home == context.case.node;
-        let should_run = debt.was == PowerState::Running && !debt.is_settled();
+        let should_run = debt.power_to_restore == PowerState::Running && !debt.is_settled();
         let may_be_down = guest.power == PowerState::Stopped || may_be_shutting_down(context, id);
         if is_home && should_run && may_be_down && !guest.ha {
             complete_return(context, id, guest, &debt)?;
@@ -237,15 +237,14 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
     }
     let detail = context.view.guest_detail(id)?;
     ensure_guest_is_not_hung(context, id, guest)?;
-    if debt.was == PowerState::Running && starts::is_stopped_in_ha_by_case(context, id, guest)? {
+    if debt.power_to_restore == PowerState::Running && starts::is_stopped_in_ha_by_case(context, id, guest)? {
         return starts::start_guest_through_ha(context, id, guest, debt);
     }
     let power = detail.live.as_ref().map_or(guest.power, |live| live.power);
     if power == PowerState::Running && may_be_shutting_down(context, id) {
         return Ok(());
     }
-    // `was` is the power state from before the case.
-    if debt.was == PowerState::Running && power != PowerState::Running {
+    if debt.power_to_restore == PowerState::Running && power != PowerState::Running {
         match (debt.ha && guest.ha, ha_failback::why_ha_refuses_to_move_guest(context, id, guest)?) {
             // The guest is on its home node, and HA will not start it until a person intervenes.
             (true, Some(why)) => {
@@ -257,7 +256,7 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
             (true, None) => {}
             (false, _) => {
                 record_owner_stop_on_previous_node(context, id, guest, debt)?;
-                if context.case.owed.guests.get(&id).is_some_and(|owed| owed.was == PowerState::Running) {
+                if context.case.owed.guests.get(&id).is_some_and(|owed| owed.power_to_restore == PowerState::Running) {
                     starts::start_returned_guest(context, id, guest, debt)?;
                 }
             }
@@ -274,7 +273,7 @@ fn journal_return(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) {
     let name = debt.name.clone();
     let was_started_at_home = matches!(&debt.at, GuestLocation::Returning { from, .. } if *from == debt.home);
     if was_started_at_home || debt.at.is_shut_down_by_plan() {
-        if debt.was == PowerState::Running && !context.case.owed.running_again.contains(&id) {
+        if debt.power_to_restore == PowerState::Running && !context.case.owed.running_again.contains(&id) {
             context.record_event(DrainEvent::RunsAgain { guest: id, name });
         }
         return;

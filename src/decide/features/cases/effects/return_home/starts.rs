@@ -95,7 +95,7 @@ fn is_recovery_unfinished(context: &CaseContext, id: GuestId) -> bool {
     let outages = context.view.state.outages.iter().filter(|outage| outage.is_cause_present());
     outages
         .filter_map(|outage| outage.find_restore(id))
-        .any(|restore| restore.recovery_info.runs && restore.progress.is_open())
+        .any(|restore| restore.recovery_info.was_running && restore.progress.is_open())
 }
 
 /// Whether this return has sent the guest back because it does not start at home, and nobody has retried it since.
@@ -124,17 +124,22 @@ pub(super) fn start_guest_that_was_taken_back(
 /// Whether this is a running container, and no VM has shown yet that guests run on its home node.
 pub(super) fn would_be_first_restart_at_home(context: &CaseContext, debt: &GuestDebt) -> bool {
     debt.kind == GuestKind::Lxc
-        && debt.was == PowerState::Running
+        && debt.power_to_restore == PowerState::Running
         && !running_vms_of_same_home(context, debt).any(|(id, vm)| has_returned_unharmed(context, *id, vm))
 }
 
 /// Whether the first guest of this kind is on its way to the case's node. It goes alone, so that damage which the
 /// health checks cannot see hits only one guest.
 pub(super) fn must_wait_for_first_of_kind(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
-    if debt.home != context.case.node || debt.was != PowerState::Running || is_being_sent_home(context, id, debt) {
+    if debt.home != context.case.node
+        || debt.power_to_restore != PowerState::Running
+        || is_being_sent_home(context, id, debt)
+    {
         return false;
     }
-    let is_alike = |other: &GuestDebt| other.kind == debt.kind && other.home == debt.home && other.was == debt.was;
+    let is_alike = |other: &GuestDebt| {
+        other.kind == debt.kind && other.home == debt.home && other.power_to_restore == debt.power_to_restore
+    };
     let alike = || context.case.owed.guests.iter().filter(|(_, other)| is_alike(other));
     alike().any(|(id, other)| is_being_sent_home(context, *id, other))
         && !alike().any(|(id, other)| has_returned_unharmed(context, *id, other))
@@ -183,5 +188,7 @@ fn running_vms_of_same_home<'a>(
     debt: &'a GuestDebt,
 ) -> impl Iterator<Item = (&'a GuestId, &'a GuestDebt)> {
     let guests = context.case.owed.guests.iter();
-    guests.filter(|(_, vm)| vm.kind == GuestKind::Qemu && vm.was == PowerState::Running && vm.home == debt.home)
+    guests.filter(|(_, vm)| {
+        vm.kind == GuestKind::Qemu && vm.power_to_restore == PowerState::Running && vm.home == debt.home
+    })
 }

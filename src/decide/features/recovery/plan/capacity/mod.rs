@@ -52,7 +52,7 @@ impl<'a> RecoveryCapacity<'a> {
             .into_keys()
             .collect();
         let mut rooms = Self { facts, ledger, faulty, device_users: BTreeMap::new(), ha };
-        for recovery_info in facts.guests.values().filter(|recovery_info| recovery_info.runs) {
+        for recovery_info in facts.guests.values().filter(|recovery_info| recovery_info.was_running) {
             rooms.reserve_devices(recovery_info.guest, &recovery_info.setup, &recovery_info.node);
         }
         rooms
@@ -107,7 +107,7 @@ impl<'a> RecoveryCapacity<'a> {
                 && !self.has_better_target(recovery_info, restore_plan, node)
                 && match &restore_plan.way {
                     RestoreMethod::Move => {
-                        self.can_reach_disks(&recovery_info.without_disks(&restore_plan.without), node)
+                        self.can_reach_disks(&recovery_info.without_disks(&restore_plan.unrecovered_disks), node)
                     }
                     RestoreMethod::Restore { to, .. } => self.free_storage_bytes(node, to).is_some(),
                     RestoreMethod::Replica { .. } => !storages_used_after_recovery(restore)
@@ -216,7 +216,7 @@ impl<'a> RecoveryCapacity<'a> {
     ) -> Option<UnmetRequirement> {
         let demand = recovery_memory_demand(recovery_info, needs, self.facts.view);
         let memory = self.ledger.room_of(node).map(|room| &room.memory);
-        if recovery_info.runs
+        if recovery_info.was_running
             && let Some(short) = memory.and_then(|memory| memory.missing_huge_page_bytes(demand))
         {
             let reason = format!("{node} lacks {} of huge pages", format_size(short));
@@ -224,7 +224,7 @@ impl<'a> RecoveryCapacity<'a> {
         }
         let demand = memory.map_or(demand, |memory| memory.demand_outside_pool(demand));
         let short = i128::from(demand.by_size) - self.free_memory_bytes(node);
-        let short = u64::try_from(short).into_option().filter(|short| recovery_info.runs && *short > 0)?;
+        let short = u64::try_from(short).into_option().filter(|short| recovery_info.was_running && *short > 0)?;
         let mut reason = format!("{node} lacks {} of memory", format_size(short));
         let drained = self.facts.view.nodes_off_for_other_cases(&recovery_info.node);
         if !drained.is_empty() {
@@ -337,7 +337,7 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     fn reserve_devices_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) {
-        if recovery_info.runs && plan.obstacle.is_none() {
+        if recovery_info.was_running && plan.obstacle.is_none() {
             self.reserve_devices(recovery_info.guest, &recovery_info.needs_of_plan(plan).setup, target);
         }
     }

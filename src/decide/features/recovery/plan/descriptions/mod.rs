@@ -72,8 +72,8 @@ pub(crate) fn replan_with_new_descriptions(restore: &mut GuestRestore, facts: &R
             continue;
         }
         restore.recovery_info.descriptions.insert(volume.clone(), description.clone());
-        // A plan that gives up disks (`without`) may become a restore if the backup turns out to hold them.
-        if restore.is_from_backup() || !restore.restore_plan.without.is_empty() {
+        // A plan that gives up disks may become a restore if the backup turns out to hold them.
+        if restore.is_from_backup() || !restore.restore_plan.unrecovered_disks.is_empty() {
             restore.reset_restore_plan();
         }
     }

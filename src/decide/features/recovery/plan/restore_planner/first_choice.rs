@@ -35,7 +35,7 @@ impl RestorePlanner<'_> {
         match (&plan.way, &plan.target) {
             (RestoreMethod::Ha, _) => starts_on_all(capacity.guest_needs(guest, ArrivalMethod::StartByHa)),
             (RestoreMethod::Move, _) => {
-                plan.without.is_empty()
+                plan.unrecovered_disks.is_empty()
                     && nodes.iter().all(|node| capacity.can_reach_disks(guest, node))
                     && starts_on_all(capacity.guest_needs(guest, ArrivalMethod::StartByHand))
             }

@@ -14,12 +14,12 @@ use crate::rules::placement::ArrivalMethod;
 impl RestorePlanner<'_> {
     /// Plans the recovery of a guest without a usable replica.
     pub(super) fn plan_move_or_restore(&self, lost_disks: &[&GuestDisk]) -> RestorePlan {
-        let without = disk_keys(lost_disks);
-        let reduced = self.recovery_info.without_disks(&without);
+        let unrecovered_disks = disk_keys(lost_disks);
+        let reduced = self.recovery_info.without_disks(&unrecovered_disks);
         let is_worth_moving = reduced.setup.disks.iter().any(|disk| !disk.is_firmware_state())
             && !lost_disks.iter().any(|disk| disk.is_container_root() || self.is_worth_a_restore(disk))
             // A failed move without some disks is recorded under the key of the first of them.
-            && !without.iter().any(|key| self.has_failed(key));
+            && !unrecovered_disks.iter().any(|key| self.has_failed(key));
         let moved = is_worth_moving.then(|| RestorePlanner { recovery_info: &reduced, ..*self }.plan_config_move());
         let Some(mut moved) = moved.filter(|way| way.target.is_some()) else { return self.plan_restore() };
         for disk in lost_disks {
@@ -32,7 +32,7 @@ impl RestorePlanner<'_> {
                 self.recovery_info.guest
             ));
         }
-        RestorePlan { without, ..moved }
+        RestorePlan { unrecovered_disks, ..moved }
     }
 
     /// Plans a start from a replica. It prefers a current replica on a node that can run the guest; otherwise it takes
@@ -50,8 +50,8 @@ impl RestorePlanner<'_> {
                 && copied.iter().all(|disk| self.capacity.free_storage_bytes(node, disk.storage_name()).is_some())
         };
         let jobs = self.recovery_info.replicas.iter().filter(|job| !self.has_failed(&job.job));
-        let without = disk_keys(&left_out);
-        let reduced = self.recovery_info.without_disks(&without);
+        let unrecovered_disks = disk_keys(&left_out);
+        let reduced = self.recovery_info.without_disks(&unrecovered_disks);
         let needs = self.capacity.guest_needs(&reduced, ArrivalMethod::StartByHand);
         let max_lag = self.facts.view.rules.limits.recovery.replication_max_lag.0;
         let (synced, node, job) = jobs
@@ -61,7 +61,7 @@ impl RestorePlanner<'_> {
                 (can_start && age_at(self.at, *synced) <= max_lag, *synced, *node, *job)
             })?;
         let way = RestorePlan {
-            without,
+            unrecovered_disks,
             notes: left_out.iter().map(|disk| describe_disk_loss(disk, "was never replicated")).collect(),
             ..RestorePlan::new(
                 RestoreMethod::Replica { job: job.clone() },
@@ -85,7 +85,7 @@ impl RestorePlanner<'_> {
             _ => behind > limits.backup_max_age.0,
         };
         let restorable: Vec<_> = lost_disks.iter().filter(|disk| self.is_worth_a_restore(disk)).collect();
-        let why = match restorable.iter().find(|disk| replica.without.contains(&disk.key)) {
+        let why = match restorable.iter().find(|disk| replica.unrecovered_disks.contains(&disk.key)) {
             _ if restore.target.is_none() || restorable.is_empty() => return replica,
             Some(disk) => format!("{} was never replicated", disk.key),
             None if outdated => format!("it is from {}", format_timestamp(synced)),
@@ -115,7 +115,7 @@ pub(crate) fn firmware_state_finding(recovery_info: &GuestRecoveryInfo, plan: &R
     if matches!(plan.way, RestoreMethod::Restore { .. }) {
         return None;
     }
-    let lost_disks = |disk: &&GuestDisk| disk.is_firmware_state() && plan.without.contains(&disk.key);
+    let lost_disks = |disk: &&GuestDisk| disk.is_firmware_state() && plan.unrecovered_disks.contains(&disk.key);
     let lost_disks: Vec<_> = recovery_info.setup.disks.iter().filter(lost_disks).map(|disk| &disk.key).collect();
     (!lost_disks.is_empty()).then(|| RecoveryFinding {
         kind: FindingKind::FirmwareStateLocal,

@@ -71,8 +71,10 @@ impl RestorePlanner<'_> {
             }
             None if lost.is_empty() => self.plan_config_move(),
             None => match self.plan_replica_start(&lost) {
-                // HA can start a replica only if it has every lost disk. `without` lists those that it lacks.
-                Some(RestorePlan { without, data, .. }) if is_started_by_ha && without.is_empty() => {
+                // HA can start a replica only if it has every lost disk.
+                Some(RestorePlan { unrecovered_disks, data, .. })
+                    if is_started_by_ha && unrecovered_disks.is_empty() =>
+                {
                     let synced = recovery_info.replicas.iter().filter(|job| job.synced.is_some());
                     let replicas = synced.filter_map(|job| job.target.as_ref()).collect();
                     with_obstacles(

@@ -17,7 +17,7 @@ impl RestorePlanner<'_> {
         let destroyed = self.facts.lost_disks(self.recovery_info, self.loss);
         for (disk, fate) in self.recovery_info.volume_fates(plan, is_reachable) {
             if fate == VolumeFate::Lost {
-                plan.without.push(disk.key.clone());
+                plan.unrecovered_disks.push(disk.key.clone());
                 plan.unattached_disks.extend(is_reachable(disk).then(|| disk.key.clone()));
             }
             plan.notes.extend(self.describe_fate(disk, fate, &backup, plan.data));

@@ -113,7 +113,7 @@ fn a_customers_promise_replaces_the_general_one_and_an_accepted_guest_is_still_c
     let owner = Some("acme".parse().expect("a customer"));
     let mut cluster = cluster_with(GuestRecoveryInfo { owner, ..guest_with_backups(&[7200]) }, Period::hours(4));
     cluster.rules.recovery.promised_loss.insert("ACME".to_owned(), Period::hours(1));
-    cluster.rules.recovery.accept.insert(GuestId(1));
+    cluster.rules.recovery.guests_with_accepted_loss.insert(GuestId(1));
     let card = only_card(&cluster);
     assert_eq!((card.data_loss.promised, card.colour), (Some(Period::hours(1)), CardColour::Yellow));
     let counts = count_cards(&cluster.update_cache_and_assert_correct(""), None).readiness.expect("counted");

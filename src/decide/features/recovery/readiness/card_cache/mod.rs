@@ -192,7 +192,7 @@ fn has_same_findings(plan: &RestorePlan, other: &RestorePlan) -> bool {
         way,
         takes,
         basis,
-        without,
+        unrecovered_disks,
         backups_of_lost_disks,
         unattached_disks,
         intact_at_home,
@@ -204,7 +204,8 @@ fn has_same_findings(plan: &RestorePlan, other: &RestorePlan) -> bool {
         notes: _,
         is_overbooked: _,
     } = plan;
-    (way, takes, basis, without, data) == (&other.way, &other.takes, &other.basis, &other.without, &other.data)
+    (way, takes, basis, unrecovered_disks, data)
+        == (&other.way, &other.takes, &other.basis, &other.unrecovered_disks, &other.data)
         && (backups_of_lost_disks, unattached_disks) == (&other.backups_of_lost_disks, &other.unattached_disks)
         && intact_at_home == &other.intact_at_home
         && (obstacle, remedy, doubts.is_empty()) == (&other.obstacle, &other.remedy, other.doubts.is_empty())

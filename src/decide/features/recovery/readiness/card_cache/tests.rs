@@ -199,7 +199,7 @@ fn random_guest(id: u32, node_count: u32, rng: &mut StdRng) -> GuestRecoveryInfo
     }
     guest.memory = rng.random_range(1..=16) * GIB;
     guest.ha = rng.random_bool(0.3);
-    guest.runs = rng.random_bool(0.9);
+    guest.was_running = rng.random_bool(0.9);
     guest.setup.disks[0].bytes = rng.random_range(1..=40) * GIB;
     guest.setup.requirements.vcpus = Some(rng.random_range(1..=20));
     match rng.random_range(0..14) {
