@@ -31,21 +31,21 @@ const OWNER_READS_MAX: usize = 25;
 /// Publishes what has changed in this turn, and writes the letters that are due. Call it after the cases are decided,
 /// also for a round that has ended in this turn.
 pub(crate) fn announce_round(
-    turn: &mut RoundContext,
+    context: &mut RoundContext,
     cases: &[CaseContext],
     next_case_id: &mut u64,
     decision: &mut TurnDecision,
 ) {
-    let view = turn.view;
-    for context in cases.iter().filter(|context| round_announcing_case(&context.case, view).is_some()) {
-        adopt_effect_of_case(&mut turn.round, context);
+    let view = context.view;
+    for case in cases.iter().filter(|case| round_announcing_case(&case.case, view).is_some()) {
+        adopt_effect_of_case(&mut context.round, case);
     }
-    let hints = update_owner_hints(&turn.round, view, decision);
+    let hints = update_owner_hints(&context.round, view, decision);
     // Without a status page, nothing is announced.
     if !view.rules.public {
         return;
     }
-    let round = &mut turn.round;
+    let round = &mut context.round;
     let drains_nodes = round.latest_plan().is_some() && round.nodes_to_drain().next().is_some();
     if round.announcement.is_none() && drains_nodes && !round.status.has_ended() {
         round.announcement = Some(RoundAnnouncement::new(CaseId(*next_case_id)));
@@ -53,9 +53,9 @@ pub(crate) fn announce_round(
     }
     let Some(mut announcement) = round.announcement.clone() else { return };
     let open: Vec<Case> = cases.iter().filter(|one| one.case.is_open()).map(|one| one.case.clone()).collect();
-    let events = publish_progress(&turn.round, &mut announcement, hints.as_ref(), &open, view, decision);
-    turn.round.announcement = Some(announcement);
-    events.into_iter().for_each(|event| turn.record_event(event));
+    let events = publish_progress(&context.round, &mut announcement, hints.as_ref(), &open, view, decision);
+    context.round.announcement = Some(announcement);
+    events.into_iter().for_each(|event| context.record_event(event));
 }
 
 /// Returns the events for the round's journal.
@@ -193,12 +193,12 @@ pub(crate) fn plan_owner_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 
 /// Whether a request to proceed with this case number is meant for the round: it is the number of its announcement, or
 /// that of a node's case which waits for answers to the announcement.
-pub(crate) fn is_request_to_proceed_for_round(turn: &RoundContext, number: CaseId, is_emergency: bool) -> bool {
-    let case = turn.view.state.cases.iter().find(|case| case.id == number);
+pub(crate) fn is_request_to_proceed_for_round(context: &RoundContext, number: CaseId, is_emergency: bool) -> bool {
+    let case = context.view.state.cases.iter().find(|case| case.id == number);
     let waiting = case.filter(|case| matches!(case.phase, Phase::Preparing { .. }) && !is_emergency);
-    let announcing = waiting.and_then(|case| round_announcing_case(case, turn.view));
+    let announcing = waiting.and_then(|case| round_announcing_case(case, context.view));
     let announced = announcing.filter(|(round, _)| round.date.is_some()).map(|(_, announcement)| announcement.number);
-    turn.round.announcement_number() == Some(announced.unwrap_or(number))
+    context.round.announcement_number() == Some(announced.unwrap_or(number))
 }
 
 /// Lets the round go on without the answers that an operator may waive.
@@ -206,12 +206,12 @@ pub(crate) fn is_request_to_proceed_for_round(turn: &RoundContext, number: CaseI
 /// # Errors
 /// The round has asked nobody, `reason` is empty, or the request is for an emergency.
 pub(crate) fn waive_missing_answers(
-    turn: &mut RoundContext,
+    context: &mut RoundContext,
     operator: &Person,
     reason: &str,
     is_emergency: bool,
 ) -> Result<(), Message> {
-    let name = turn.round_name();
+    let name = context.round_name();
     if is_emergency {
         return Err(message!(
             "--emergency applies to the one node that waits: [pitlane proceed NODE --emergency --reason WHY]; \
@@ -221,15 +221,15 @@ pub(crate) fn waive_missing_answers(
     if reason.trim().is_empty() {
         return Err(message!("a reason is needed: [pitlane proceed {name} --reason TEXT]"));
     }
-    let has_asked = turn.round.date.is_some() && turn.round.plan.was_approved();
-    if turn.view.rules.customers.is_none() {
+    let has_asked = context.round.date.is_some() && context.round.plan.was_approved();
+    if context.view.rules.customers.is_none() {
         return Err(message!("rolling update {name} waits for no answer; see [pitlane update show {name}]"));
     }
-    let announcement = turn.round.announcement.as_mut().filter(|_| has_asked).ok_or_else(|| {
+    let announcement = context.round.announcement.as_mut().filter(|_| has_asked).ok_or_else(|| {
         message!("rolling update {name} waits for no answer: customers are asked when it has a date and is approved")
     })?;
-    announcement.waived_at = Some(turn.view.now);
+    announcement.waived_at = Some(context.view.now);
     announcement.waived_guests.extend(&announcement.unowned);
-    turn.record_event(CustomerEvent::AnswersWaived { by: operator.clone(), reason: reason.to_owned() });
+    context.record_event(CustomerEvent::AnswersWaived { by: operator.clone(), reason: reason.to_owned() });
     Ok(())
 }

@@ -23,27 +23,27 @@ use crate::view::{DecisionView, is_clock_trusted, is_time_unknown};
 ///
 /// # Errors
 /// What the round waits for.
-pub(super) fn advance_upcoming_round(turn: &mut RoundContext, running_round: Option<&str>) -> Result<(), Wait> {
-    end_if_stopped_or_missed(turn);
-    if !turn.round.is_upcoming() {
+pub(super) fn advance_upcoming_round(context: &mut RoundContext, running_round: Option<&str>) -> Result<(), Wait> {
+    end_if_stopped_or_missed(context);
+    if !context.round.is_upcoming() {
         return Ok(());
     }
-    keep_plan_current(turn)?;
-    if turn.round.has_nothing_to_do() {
-        ensure_date_has_come(turn)?;
-        finish_without_work(turn);
+    keep_plan_current(context)?;
+    if context.round.has_nothing_to_do() {
+        ensure_date_has_come(context)?;
+        finish_without_work(context);
         return Ok(());
     }
-    let beyond_standing_approval = approve_if_covered(turn);
-    turn.ensure_no_plan_awaits_approval(beyond_standing_approval.unwrap_or_default())?;
-    ensure_not_halted(&turn.round)?;
-    ensure_date_has_come(turn)?;
+    let beyond_standing_approval = approve_if_covered(context);
+    context.ensure_no_plan_awaits_approval(beyond_standing_approval.unwrap_or_default())?;
+    ensure_not_halted(&context.round)?;
+    ensure_date_has_come(context)?;
     if let Some(name) = running_round {
-        return Err(turn.waiting_for(RoundWaitReason::OtherRound { name: name.to_owned() }));
+        return Err(context.waiting_for(RoundWaitReason::OtherRound { name: name.to_owned() }));
     }
     // The approval may be a week old. A fault that came since then has its own case, and is no new alarm of this round.
-    turn.round.known_faults = turn.confirmed_firing_faults().map(|fault| fault.key.clone()).collect();
-    if let Some(date) = &mut turn.round.date {
+    context.round.known_faults = context.confirmed_firing_faults().map(|fault| fault.key.clone()).collect();
+    if let Some(date) = &mut context.round.date {
         // This makes it the cluster's running round.
         date.is_reached = true;
     }
@@ -59,24 +59,24 @@ pub(super) fn describe_idle_node(has_kept_back: bool) -> &'static str {
     }
 }
 
-fn finish_without_work(turn: &mut RoundContext) {
-    let nodes: Vec<_> = turn.round.remaining_nodes().map(|entry| entry.node.clone()).collect();
+fn finish_without_work(context: &mut RoundContext) {
+    let nodes: Vec<_> = context.round.remaining_nodes().map(|entry| entry.node.clone()).collect();
     for node in nodes {
-        let plan = turn.round.node_mut(&node).and_then(|entry| entry.plan.as_ref());
+        let plan = context.round.node_mut(&node).and_then(|entry| entry.plan.as_ref());
         let reason = describe_idle_node(plan.is_some_and(|plan| plan.has_kept_back));
-        turn.mark_node_skipped(&node, reason.to_owned());
+        context.mark_node_skipped(&node, reason.to_owned());
     }
-    turn.end_round(RoundEnding::Finished);
+    context.end_round(RoundEnding::Finished);
 }
 
 /// # Errors
 /// The round has a date that lies ahead, or the clock may be wrong.
-pub(super) fn ensure_date_has_come(turn: &RoundContext) -> Result<(), Wait> {
-    match turn.round.date {
-        Some(RoundDate { begins, .. }) if turn.view.now < begins => {
-            Err(turn.waiting_for(RoundWaitReason::Date { begins }))
+pub(super) fn ensure_date_has_come(context: &RoundContext) -> Result<(), Wait> {
+    match context.round.date {
+        Some(RoundDate { begins, .. }) if context.view.now < begins => {
+            Err(context.waiting_for(RoundWaitReason::Date { begins }))
         }
-        Some(date) if !date.is_reached && !is_time_reliable(turn.view) => Err(BudgetWait::ClocksDisagree.into()),
+        Some(date) if !date.is_reached && !is_time_reliable(context.view) => Err(BudgetWait::ClocksDisagree.into()),
         _ => Ok(()),
     }
 }
@@ -93,31 +93,32 @@ fn is_date_missed(round: &Round, own_case: Option<&Case>, view: &DecisionView) -
 
 /// Why the round's case, which has not begun, has to close: the round was moved or changed, or has missed its
 /// date.
-pub(super) fn reason_to_withdraw_case(turn: &mut RoundContext, case: &Case) -> Option<&'static str> {
-    remember_obstacle(turn, case);
-    if is_date_missed(&turn.round, Some(case), turn.view) {
+pub(super) fn reason_to_withdraw_case(context: &mut RoundContext, case: &Case) -> Option<&'static str> {
+    remember_obstacle(context, case);
+    if is_date_missed(&context.round, Some(case), context.view) {
         return Some("its rolling update has missed its date");
     }
     // The keys are the round's settings. It takes over those of its changed schedule only while it has no case.
-    if turn.has_outdated_keys {
+    if context.has_outdated_keys {
         return Some("the schedule of its rolling update has changed");
     }
-    if !turn.round.plan.was_approved() {
-        return Some(match turn.round.date {
+    if !context.round.plan.was_approved() {
+        return Some(match context.round.date {
             Some(_) => "the new date of its rolling update is not approved",
             None => "its rolling update has lost its approval",
         });
     }
-    ensure_date_has_come(turn).is_err().then_some("its rolling update has a later date")
+    ensure_date_has_come(context).is_err().then_some("its rolling update has a later date")
 }
 
 /// Keeps what holds up the round's case, to explain a missed date. In its last minutes every window is too short, which
 /// explains nothing.
-fn remember_obstacle(turn: &mut RoundContext, case: &Case) {
-    let Some(wait) = case.wait.as_ref().filter(|wait| turn.round.date.is_some() && !wait.needs_detailed_read()) else {
+fn remember_obstacle(context: &mut RoundContext, case: &Case) {
+    let Some(wait) = case.wait.as_ref().filter(|wait| context.round.date.is_some() && !wait.needs_detailed_read())
+    else {
         return;
     };
-    let obstacle = &mut turn.round.preparation.obstacle;
+    let obstacle = &mut context.round.preparation.obstacle;
     let is_news = |known: &Wait| {
         known.deduplication_key() != wait.deduplication_key()
             && !matches!(wait, Wait::Budget(BudgetWait::OutsideWindow { .. }))
@@ -128,34 +129,34 @@ fn remember_obstacle(turn: &mut RoundContext, case: &Case) {
 }
 
 /// Ends a round that was stopped or has missed its date. It must have no open case.
-pub(super) fn end_if_stopped_or_missed(turn: &mut RoundContext) {
-    if turn.round.status.is_stopping() {
-        turn.end_round(RoundEnding::Stopped);
+pub(super) fn end_if_stopped_or_missed(context: &mut RoundContext) {
+    if context.round.status.is_stopping() {
+        context.end_round(RoundEnding::Stopped);
     }
-    let has_work = !turn.round.status.has_ended() && turn.round.remaining_nodes().next().is_some();
-    if has_work && is_date_missed(&turn.round, None, turn.view) {
-        let cause = turn.round.preparation.obstacle.take().or_else(|| turn.round.wait.clone());
-        record_missed_date(turn, cause);
-        turn.end_round(RoundEnding::Missed);
+    let has_work = !context.round.status.has_ended() && context.round.remaining_nodes().next().is_some();
+    if has_work && is_date_missed(&context.round, None, context.view) {
+        let cause = context.round.preparation.obstacle.take().or_else(|| context.round.wait.clone());
+        record_missed_date(context, cause);
+        context.end_round(RoundEnding::Missed);
     }
 }
 
 /// Journals that the date was missed because of `cause`.
-fn record_missed_date(turn: &mut RoundContext, cause: Option<Wait>) {
-    let Some(date) = turn.round.date else { return };
+fn record_missed_date(context: &mut RoundContext, cause: Option<Wait>) {
+    let Some(date) = context.round.date else { return };
     let why = match cause {
         None | Some(Wait::Round(RoundWait::RoundWaiting { reason: RoundWaitReason::Date { .. }, .. })) => {
             "pitlane was not running at that time".to_owned()
         }
         Some(wait) => wait.to_string(),
     };
-    turn.note_event(RoundEvent::DateMissed { begins: date.begins, why });
+    context.note_event(RoundEvent::DateMissed { begins: date.begins, why });
 }
 
 /// Makes a running round upcoming again if it was moved before any node began, so that it holds up no other round.
-pub(super) fn postpone_if_date_lies_ahead(turn: &mut RoundContext) {
-    let has_begun = turn.round.has_begun();
-    if let Some(date) = turn.round.date.as_mut().filter(|date| !has_begun && turn.view.now < date.begins) {
+pub(super) fn postpone_if_date_lies_ahead(context: &mut RoundContext) {
+    let has_begun = context.round.has_begun();
+    if let Some(date) = context.round.date.as_mut().filter(|date| !has_begun && context.view.now < date.begins) {
         date.is_reached = false;
     }
 }
@@ -165,12 +166,12 @@ pub(super) fn postpone_if_date_lies_ahead(turn: &mut RoundContext) {
 /// # Errors
 /// A node is being updated, or the round cannot begin at that time.
 pub(super) fn reschedule_round(
-    turn: &mut RoundContext,
+    context: &mut RoundContext,
     begins: Time,
     operator: &Person,
     own_case: Option<&Case>,
 ) -> Result<(), Message> {
-    let name = turn.round_name();
+    let name = context.round_name();
     if let Some(case) =
         own_case.filter(|case| !matches!(case.phase, Phase::Preparing { .. }) || !case.owed.is_settled())
     {
@@ -179,35 +180,35 @@ pub(super) fn reschedule_round(
             case.node
         ));
     }
-    let date = validate_round_date(&turn.round.file, begins, turn.view)?;
-    if turn.round.date.is_none_or(|old| old.begins != begins) {
-        withdraw_approval_of_old_date(turn);
+    let date = validate_round_date(&context.round.file, begins, context.view)?;
+    if context.round.date.is_none_or(|old| old.begins != begins) {
+        withdraw_approval_of_old_date(context);
     }
-    turn.round.date = Some(RoundDate { is_reached: !turn.round.is_upcoming(), ..date });
-    turn.round.preparation.obstacle = None;
-    turn.note_event(RoundEvent::Rescheduled { by: operator.clone(), begins });
+    context.round.date = Some(RoundDate { is_reached: !context.round.is_upcoming(), ..date });
+    context.round.preparation.obstacle = None;
+    context.note_event(RoundEvent::Rescheduled { by: operator.clone(), begins });
     Ok(())
 }
 
 /// One person cannot move what two have to approve. A standing approval covers any date.
-fn withdraw_approval_of_old_date(turn: &mut RoundContext) {
-    let round = &mut turn.round;
-    if ApprovalRule::for_round(round, turn.view).needs_second_person && !is_approved_by_schedule(round) {
+fn withdraw_approval_of_old_date(context: &mut RoundContext) {
+    let round = &mut context.round;
+    if ApprovalRule::for_round(round, context.view).needs_second_person && !is_approved_by_schedule(round) {
         withdraw_approval(round);
     }
     round.plan.renew_offer_for_new_date();
 }
 
 /// A person's yes was for the date or the next window, and not for whenever somebody changes the mode afterwards.
-pub(super) fn withdraw_approval_if_due_while_observing(turn: &mut RoundContext) {
-    let round = &turn.round;
-    let view = turn.view;
+pub(super) fn withdraw_approval_if_due_while_observing(context: &mut RoundContext) {
+    let round = &context.round;
+    let view = context.view;
     let is_approved_by_person = round.plan.was_approved() && !is_approved_by_schedule(round);
     let is_observing = ApprovalRule::for_round(round, view).is_observing;
     if is_approved_by_person && is_observing && is_due_to_begin(round, view) && is_time_reliable(view) {
-        withdraw_approval(&mut turn.round);
-        turn.round.plan.renew_offer_for_new_date();
-        turn.note_event(RoundEvent::DueWhileObserving);
+        withdraw_approval(&mut context.round);
+        context.round.plan.renew_offer_for_new_date();
+        context.note_event(RoundEvent::DueWhileObserving);
     }
 }
 

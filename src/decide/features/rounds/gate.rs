@@ -34,11 +34,11 @@ pub(crate) fn ensure_not_halted(round: &Round) -> Result<(), Wait> {
 /// Waits for other cases: a faulty node goes first, and so does planned work whose date comes before this node would be
 /// back.
 pub(crate) fn ensure_no_other_case_has_priority(
-    turn: &RoundContext,
+    context: &RoundContext,
     node: &NodeName,
     cases: &[CaseContext],
 ) -> Result<(), Wait> {
-    let back_at = time_after(turn.view.now, time_needed_for_node(&turn.round, node));
+    let back_at = time_after(context.view.now, time_needed_for_node(&context.round, node));
     let mut others = cases.iter().map(|other| &other.case).filter(|other| !other.belongs_to_round());
     let first = others.find(|other| other.is_due_by(back_at));
     first.map_or(Ok(()), |first| {
@@ -47,10 +47,10 @@ pub(crate) fn ensure_no_other_case_has_priority(
 }
 
 /// A drain would move a guest that an outage has left down as if it were off on purpose.
-pub(super) fn ensure_no_guest_is_left_down(turn: &RoundContext, node: &NodeName) -> Result<(), Wait> {
-    let mut outages = turn.view.state.outages.iter().filter(|outage| &outage.node == node);
+pub(super) fn ensure_no_guest_is_left_down(context: &RoundContext, node: &NodeName) -> Result<(), Wait> {
+    let mut outages = context.view.state.outages.iter().filter(|outage| &outage.node == node);
     if outages.any(|outage| !outage.is_cause_present() && outage.guests_still_down().next().is_some()) {
-        return Err(turn.waiting_for(RoundWaitReason::GuestsDown { node: node.clone() }));
+        return Err(context.waiting_for(RoundWaitReason::GuestsDown { node: node.clone() }));
     }
     Ok(())
 }
@@ -59,14 +59,18 @@ pub(super) fn ensure_no_guest_is_left_down(turn: &RoundContext, node: &NodeName)
 /// that the round's time window is open.
 /// `case` is the node's open case, if any. The window does not apply if an operator gave that case a date or declared
 /// it an emergency.
-pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
-    let round = &turn.round;
-    let view = turn.view;
+pub(crate) fn ensure_node_may_begin_now(
+    context: &RoundContext,
+    node: &NodeName,
+    case: Option<&Case>,
+) -> Result<(), Wait> {
+    let round = &context.round;
+    let view = context.view;
     ensure_orders_act(view.rules)?;
     if let Some(until) = round.first_soak_end().filter(|until| *until > view.now) {
         return Err(RoundWait::FirstSoak { until }.into());
     }
-    ensure_other_cluster_went_first(turn, node)?;
+    ensure_other_cluster_went_first(context, node)?;
     let calendar = view.rules.rounds.calendar_for(&round.file).map_err(|why| node_unfit_wait(round, node, why))?;
     let Some(calendar) =
         calendar.filter(|_| case.is_none_or(|case| case.schedule.date.is_none() && !case.schedule.emergency))
@@ -104,59 +108,60 @@ pub(crate) fn wait_if_proxmox_services_restart(view: &DecisionView) -> Result<()
 /// Checks that the node can do the approved work. If it would get other packages, an adjusted plan is offered for
 /// approval.
 pub(crate) fn ensure_software_fits_approved_plan<'a>(
-    turn: &mut RoundContext<'a>,
+    context: &mut RoundContext<'a>,
     node: &NodeName,
 ) -> Result<&'a NodeSoftware, Wait> {
-    let view = turn.view;
+    let view = context.view;
     let software = view.node_software(node).map_err(|unseen| match view.cluster() {
-        Ok(cluster) if !cluster.is_online(node) => node_unfit_wait(&turn.round, node, "it is offline".to_owned()),
+        Ok(cluster) if !cluster.is_online(node) => node_unfit_wait(&context.round, node, "it is offline".to_owned()),
         _ => unseen,
     })?;
-    let Some(approved) = turn.round.plan.approved_plan().map(|approved| &approved.plan) else {
+    let Some(approved) = context.round.plan.approved_plan().map(|approved| &approved.plan) else {
         return Ok(software);
     };
-    let mut refusals = reasons_to_refuse_work(&turn.round.file, software);
-    refusals.extend(describe_script_mismatch(&turn.round.file, approved, software));
-    refusals.extend(why_running_versions_forbid_work(&turn.round, approved, node, software, view)?);
-    let other = adjusted_plan_and_package_differences(&turn.round.file, approved, software);
-    let other = add_needed_drains_to_offer(&turn.round, node, software, other, view);
-    let other = add_unapproved_reboot_to_offer(&turn.round, software, other, view);
+    let mut refusals = reasons_to_refuse_work(&context.round.file, software);
+    refusals.extend(describe_script_mismatch(&context.round.file, approved, software));
+    refusals.extend(why_running_versions_forbid_work(&context.round, approved, node, software, view)?);
+    let other = adjusted_plan_and_package_differences(&context.round.file, approved, software);
+    let other = add_needed_drains_to_offer(&context.round, node, software, other, view);
+    let other = add_unapproved_reboot_to_offer(&context.round, software, other, view);
     let (mut offer, differences) = other.filter(|_| refusals.is_empty()).unzip();
     let adds_drains = offer.as_ref().is_some_and(|offer| !offer.nodes_newly_drained(approved).is_empty());
     let mut ceph_news = Vec::new();
-    if refusals.is_empty() && changes_ceph_version(&turn.round.file, software, view) {
+    if refusals.is_empty() && changes_ceph_version(&context.round.file, software, view) {
         let mut plan = offer.as_ref().unwrap_or(approved).clone();
         ceph_news = add_multi_mds_filesystems(&mut plan, view)?;
         offer = if ceph_news.is_empty() { offer } else { Some(plan) };
     }
     match offer {
-        Some(plan) => turn.round.plan.offer_plan_for_approval(plan),
-        None => turn.round.plan.withdraw_changed_plan(),
+        Some(plan) => context.round.plan.offer_plan_for_approval(plan),
+        None => context.round.plan.withdraw_changed_plan(),
     }
-    align_node_plans(&mut turn.round, node, software, view);
+    align_node_plans(&mut context.round, node, software, view);
     if !refusals.is_empty() {
-        return Err(node_unfit_wait(&turn.round, node, refusals.join(". Also: ")));
+        return Err(node_unfit_wait(&context.round, node, refusals.join(". Also: ")));
     }
     let differences = differences.map(|differences| format!("{node} would end with {differences}"));
     if !ceph_news.is_empty() {
         ceph_news.extend(differences);
-        return turn.ensure_no_plan_awaits_approval(ceph_news.join("; ")).map(|()| software);
+        return context.ensure_no_plan_awaits_approval(ceph_news.join("; ")).map(|()| software);
     }
     let Some(differences) = differences else {
         return Ok(software);
     };
     // A schedule cannot approve more than its standing approval names, whatever `stop_on` says.
     let takes_any_packages =
-        !turn.round.file.stop_on.contains(&StopOn::OtherPackages) && !is_approved_by_schedule(&turn.round);
+        !context.round.file.stop_on.contains(&StopOn::OtherPackages) && !is_approved_by_schedule(&context.round);
     if takes_any_packages && !adds_drains {
-        turn.round.plan.adopt_changed_plan();
-        turn.record_event(UpdateEvent::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
+        context.round.plan.adopt_changed_plan();
+        context
+            .record_event(UpdateEvent::RoundTakesPackages { round: context.round_name(), news: differences.clone() });
     }
-    let differences = match approve_if_covered(turn) {
+    let differences = match approve_if_covered(context) {
         Some(beyond) => format!("{differences}; {beyond}"),
         None => differences,
     };
-    turn.ensure_no_plan_awaits_approval(differences).map(|()| software)
+    context.ensure_no_plan_awaits_approval(differences).map(|()| software)
 }
 
 fn node_unfit_wait(round: &Round, node: &NodeName, reason: String) -> Wait {

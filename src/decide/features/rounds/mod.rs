@@ -63,63 +63,63 @@ use crate::features::case_context::CaseContext;
 use crate::view::unread_source_wait;
 
 /// Opens the round's next case, or holds back the open one. Call it before the cases are decided.
-fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
+fn advance_round<'a>(context: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
     let own = cases.iter().position(|case| case.case.belongs_to_round());
-    outcome::halt_on_cluster_changes(turn, cases);
-    own_check::forget_results_during_work(&mut turn.round, cases);
+    outcome::halt_on_cluster_changes(context, cases);
+    own_check::forget_results_during_work(&mut context.round, cases);
     let result = match own {
         Some(own) => {
-            let result = own_case::continue_or_withdraw_round_case(turn, cases, own);
+            let result = own_case::continue_or_withdraw_round_case(context, cases, own);
             cases[own].reason_not_to_start = result.clone().err();
-            in_place_update::drain_if_approved_plan_does(&mut turn.round, &mut cases[own]);
+            in_place_update::drain_if_approved_plan_does(&mut context.round, &mut cases[own]);
             result
         }
-        None => open_next_case(turn, cases, next_case_id),
+        None => open_next_case(context, cases, next_case_id),
     };
-    turn.set_wait(result.err());
+    context.set_wait(result.err());
 }
 
 fn open_next_case<'a>(
-    turn: &mut RoundContext<'a>,
+    context: &mut RoundContext<'a>,
     cases: &mut Vec<CaseContext<'a>>,
     next_case_id: &mut u64,
 ) -> Result<(), Wait> {
-    dates::end_if_stopped_or_missed(turn);
-    if turn.round.status.has_ended() {
+    dates::end_if_stopped_or_missed(context);
+    if context.round.status.has_ended() {
         return Ok(());
     }
-    dates::postpone_if_date_lies_ahead(turn);
-    if turn.round.latest_plan().is_none() && !turn.round.is_upcoming() {
+    dates::postpone_if_date_lies_ahead(context);
+    if context.round.latest_plan().is_none() && !context.round.is_upcoming() {
         // A plan with refusals ends the round.
-        make_first_plan(turn)?;
+        make_first_plan(context)?;
     }
-    if turn.round.status.has_ended() {
+    if context.round.status.has_ended() {
         return Ok(());
     }
-    if !turn.round.plan.was_approved() {
-        turn.ensure_no_plan_awaits_approval(String::new())?;
-        return dates::ensure_date_has_come(turn);
+    if !context.round.plan.was_approved() {
+        context.ensure_no_plan_awaits_approval(String::new())?;
+        return dates::ensure_date_has_come(context);
     }
-    dates::ensure_date_has_come(turn)?;
-    gate::ensure_not_halted(&turn.round)?;
+    dates::ensure_date_has_come(context)?;
+    gate::ensure_not_halted(&context.round)?;
     loop {
-        own_check::ensure_check_passed_after_work(turn, cases)?;
-        planned_work::choose_next_node(turn, cases);
-        let Some(RoundNode { node, result: done, .. }) = turn.round.remaining_nodes().next().cloned() else {
-            restarts::ensure_no_boot_is_in_doubt(turn)?;
-            turn.end_round(RoundEnding::Finished);
+        own_check::ensure_check_passed_after_work(context, cases)?;
+        planned_work::choose_next_node(context, cases);
+        let Some(RoundNode { node, result: done, .. }) = context.round.remaining_nodes().next().cloned() else {
+            restarts::ensure_no_boot_is_in_doubt(context)?;
+            context.end_round(RoundEnding::Finished);
             return Ok(());
         };
-        gate::ensure_no_other_case_has_priority(turn, &node, cases)?;
-        let software = gate::ensure_software_fits_approved_plan(turn, &node)?;
+        gate::ensure_no_other_case_has_priority(context, &node, cases)?;
+        let software = gate::ensure_software_fits_approved_plan(context, &node)?;
         // If the order has changed, another node may be next.
-        if ceph_order::sort_nodes_for_unplanned_ceph_version(&mut turn.round, software, turn.view)? {
+        if ceph_order::sort_nodes_for_unplanned_ceph_version(&mut context.round, software, context.view)? {
             continue;
         }
-        if !software_checks::has_work_on_node(&turn.round.file, software, &done, turn.view) {
-            let has_kept_back = kept_back::kept_back_packages(&turn.round.file, software).is_some();
+        if !software_checks::has_work_on_node(&context.round.file, software, &done, context.view) {
+            let has_kept_back = kept_back::kept_back_packages(&context.round.file, software).is_some();
             let earlier = done.job_done || done.rebooted_at.is_some();
-            turn.mark_node_skipped(
+            context.mark_node_skipped(
                 &node,
                 if earlier {
                     "its work was done before its case was given up"
@@ -130,30 +130,30 @@ fn open_next_case<'a>(
             );
             continue;
         }
-        planned_work::ensure_own_maintenance_leaves_time(turn, &node, cases)?;
-        gate::ensure_node_may_begin_now(turn, &node, None)?;
-        restarts::ensure_no_boot_is_in_doubt(turn)?;
-        let work = new_node_work(&turn.round, &node, software, done, turn.view.now);
-        cases.push(open_round_case(turn, &node, work, CaseId(*next_case_id)));
+        planned_work::ensure_own_maintenance_leaves_time(context, &node, cases)?;
+        gate::ensure_node_may_begin_now(context, &node, None)?;
+        restarts::ensure_no_boot_is_in_doubt(context)?;
+        let work = new_node_work(&context.round, &node, software, done, context.view.now);
+        cases.push(open_round_case(context, &node, work, CaseId(*next_case_id)));
         *next_case_id += 1;
         return Ok(());
     }
 }
 
-fn make_first_plan(turn: &mut RoundContext) -> Result<(), Wait> {
-    if turn.round.is_planned_in_passes() {
-        return preparation::keep_plan_current(turn);
+fn make_first_plan(context: &mut RoundContext) -> Result<(), Wait> {
+    if context.round.is_planned_in_passes() {
+        return preparation::keep_plan_current(context);
     }
-    planning::plan_round(turn)?;
-    if turn.round.is_approved_in_advance && !turn.round.status.has_ended() {
-        turn.record_approval_given_in_advance();
+    planning::plan_round(context)?;
+    if context.round.is_approved_in_advance && !context.round.status.has_ended() {
+        context.record_approval_given_in_advance();
     }
     Ok(())
 }
 
-fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeWork, id: CaseId) -> CaseContext<'a> {
-    let view = turn.view;
-    let round = &mut turn.round;
+fn open_round_case<'a>(context: &mut RoundContext<'a>, node: &NodeName, work: NodeWork, id: CaseId) -> CaseContext<'a> {
+    let view = context.view;
+    let round = &mut context.round;
     let by = round.by.clone();
     let reason = format!("rolling update {}, {}", round.name(), round.file.describe_work());
     let origin = CaseOrigin::Person { by: by.clone(), reason: reason.clone(), yes: false };

@@ -19,10 +19,10 @@ use crate::features::case_context::CaseContext;
 use crate::view::{DecisionView, Reading};
 
 /// Halts the round on a new alarm, or if a finished node goes down.
-pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
+pub(crate) fn halt_on_cluster_changes(context: &mut RoundContext, cases: &[CaseContext]) {
     // If unknown, no node begins either.
-    let Ok(cluster) = turn.view.cluster() else { return };
-    if turn.round.plan_in_use().is_none() {
+    let Ok(cluster) = context.view.cluster() else { return };
+    if context.round.plan_in_use().is_none() {
         // The round is neither approved nor begun, so there is nothing to halt.
         return;
     }
@@ -34,21 +34,21 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
             .any(|CaseContext { case, .. }| case.node == key.node && case.belongs_to_round() && case.is_holding_node())
     };
     let alarms: BTreeSet<FaultKey> =
-        turn.confirmed_firing_faults().map(|fault| fault.key.clone()).filter(|key| !at_work(key)).collect();
-    let new = alarms.difference(&turn.round.known_faults).next();
-    if let Some(new) = new.filter(|_| turn.round.file.stop_on.contains(&StopOn::Alarm)) {
-        turn.halt_round(format!("a new alert, {new}"), None);
+        context.confirmed_firing_faults().map(|fault| fault.key.clone()).filter(|key| !at_work(key)).collect();
+    let new = alarms.difference(&context.round.known_faults).next();
+    if let Some(new) = new.filter(|_| context.round.file.stop_on.contains(&StopOn::Alarm)) {
+        context.halt_round(format!("a new alert, {new}"), None);
     }
-    turn.round.known_faults.extend(alarms);
-    turn.round.known_faults.retain(|key| !is_fault_cleared(key, turn.view));
+    context.round.known_faults.extend(alarms);
+    context.round.known_faults.retain(|key| !is_fault_cleared(key, context.view));
 
     let mut down = Vec::new();
     let uptimes = uptime_secs_by_member(cluster);
-    for entry in &mut turn.round.nodes {
+    for entry in &mut context.round.nodes {
         let RoundNodeState::Done { at, watched: watched @ true } = &mut entry.state else { continue };
-        let uptime = sample_uptime(&entry.node, &uptimes, turn.view.now);
-        let has_new_boot_id = detect_new_boot_id(&entry.node, &mut entry.boot, uptime, turn.view);
-        let restarted = has_restarted(&entry.node, &entry.uptimes_when_done, &uptimes, age_at(turn.view.now, *at));
+        let uptime = sample_uptime(&entry.node, &uptimes, context.view.now);
+        let has_new_boot_id = detect_new_boot_id(&entry.node, &mut entry.boot, uptime, context.view);
+        let restarted = has_restarted(&entry.node, &entry.uptimes_when_done, &uptimes, age_at(context.view.now, *at));
         // Another case has taken the node out, so its going down says nothing about the update.
         if cases.iter().any(|other| other.case.node == entry.node && other.case.is_holding_node()) {
             *watched = false;
@@ -58,10 +58,10 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
         }
     }
     for node in down {
-        turn.record_event(UpdateEvent::NodeDownAgain { round: turn.round_name(), node: node.clone() });
-        let halt = RoundHalt::new(format!("{node} went down"), None, turn.view.now);
+        context.record_event(UpdateEvent::NodeDownAgain { round: context.round_name(), node: node.clone() });
+        let halt = RoundHalt::new(format!("{node} went down"), None, context.view.now);
         // The update itself may be the cause, so no further job starts, even on a node that is already drained.
-        turn.add_halt(RoundHalt { holds_jobs: true, ..halt });
+        context.add_halt(RoundHalt { holds_jobs: true, ..halt });
     }
 }
 
@@ -90,17 +90,17 @@ fn detach_unrepaired_faults(case: &mut CaseContext) {
 }
 
 /// Updates the round from its case. Call it after the case is decided.
-pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseContext) {
+pub(crate) fn update_round_from_case(context: &mut RoundContext, case: &mut CaseContext) {
     detach_unrepaired_faults(case);
-    halt_if_case_became_repair(turn, case);
+    halt_if_case_became_repair(context, case);
     let (Some(work), node) = (&case.case.work, &case.case.node) else { return };
-    let Some(entry) = turn.round.node_mut(node) else { return };
+    let Some(entry) = context.round.node_mut(node) else { return };
     // A node stays `Waiting` until its case closes, unless an operator skips it.
     let skipped = entry.state != RoundNodeState::Waiting;
     entry.result.clone_from(&work.result);
     record_guest_outcome(entry, case);
     if case.case.is_working_on_node() {
-        entry.work_began_at.get_or_insert(turn.view.now);
+        entry.work_began_at.get_or_insert(context.view.now);
     } else if work.in_place_update.is_some() && matches!(case.case.phase, Phase::Preparing { .. }) {
         // The installation was postponed, so the node's time has not begun.
         entry.work_began_at = None;
@@ -114,30 +114,30 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
         .iter()
         .filter(|note| !is_repeated(&note.what))
         .filter_map(|note| halt_kind_and_reason(&note.what, skipped));
-    if let Some((_, why)) = halts.find(|(kind, _)| turn.round.file.stop_on.contains(kind))
-        && turn.round.status.halt_of_node(node).is_none_or(|halt| halt.why != why)
+    if let Some((_, why)) = halts.find(|(kind, _)| context.round.file.stop_on.contains(kind))
+        && context.round.status.halt_of_node(node).is_none_or(|halt| halt.why != why)
     {
-        turn.halt_round(why, Some(node.clone()));
+        context.halt_round(why, Some(node.clone()));
     }
     if let Phase::Closed { ending, .. } = &case.case.phase {
-        record_closed_case(turn, case, work, ending);
+        record_closed_case(context, case, work, ending);
     }
 }
 
 /// A fault that begins while an aborted case gives its node back takes the case away from its round, and becomes the
 /// case's origin.
-fn halt_if_case_became_repair(turn: &mut RoundContext, context: &CaseContext) {
-    let case = &context.case;
+fn halt_if_case_became_repair(context: &mut RoundContext, case_context: &CaseContext) {
+    let case = &case_context.case;
     let CaseOrigin::Alarm { fault } = &case.origin else { return };
-    let was_in_round = context.view.state.cases.iter().any(|old| old.id == case.id && old.belongs_to_round());
+    let was_in_round = case_context.view.state.cases.iter().any(|old| old.id == case.id && old.belongs_to_round());
     if !was_in_round || case.belongs_to_round() {
         return;
     }
-    let work_began_at = turn.round.node_mut(&case.node).and_then(|entry| entry.work_began_at.take());
-    turn.round.known_faults.insert(fault.clone());
+    let work_began_at = context.round.node_mut(&case.node).and_then(|entry| entry.work_began_at.take());
+    context.round.known_faults.insert(fault.clone());
     // Before the work on the node has begun, the round just waits for the repair.
-    if work_began_at.is_some() && !turn.round.status.is_stopping() {
-        turn.halt_round(format!("{fault} fails, so {} needs a repair", case.node), Some(case.node.clone()));
+    if work_began_at.is_some() && !context.round.status.is_stopping() {
+        context.halt_round(format!("{fault} fails, so {} needs a repair", case.node), Some(case.node.clone()));
     }
 }
 
@@ -185,28 +185,29 @@ fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
     }
 }
 
-fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWork, ending: &CaseEnding) {
-    let round = turn.round_name();
+fn record_closed_case(context: &mut RoundContext, case: &CaseContext, work: &NodeWork, ending: &CaseEnding) {
+    let round = context.round_name();
     let node = case.case.node.clone();
-    let Some(entry) = turn.round.node_mut(&node) else { return };
+    let Some(entry) = context.round.node_mut(&node) else { return };
     match ending {
         // The node was skipped while its case was open.
         _ if entry.state != RoundNodeState::Waiting => {}
         CaseEnding::Returned | CaseEnding::UpdatedInPlace if work.stage == WorkStage::Over => {
-            entry.state = RoundNodeState::Done { at: turn.view.now, watched: true };
-            entry.uptimes_when_done = turn
+            entry.state = RoundNodeState::Done { at: context.view.now, watched: true };
+            entry.uptimes_when_done = context
                 .view
                 .cluster()
                 .map(uptime_secs_by_member)
                 .or_assume(Default::default(), "a node that is seen offline still halts the round");
-            entry.boot.uptime = Some(sample_uptime(&node, &entry.uptimes_when_done, turn.view.now));
-            turn.record_event(UpdateEvent::NodeDone { round, node, result: work.result.describe_result() });
+            entry.boot.uptime = Some(sample_uptime(&node, &entry.uptimes_when_done, context.view.now));
+            context.record_event(UpdateEvent::NodeDone { round, node, result: work.result.describe_result() });
         }
-        CaseEnding::Retired { .. } => turn.mark_node_skipped(&node, ending.to_string()),
+        CaseEnding::Retired { .. } => context.mark_node_skipped(&node, ending.to_string()),
         _ => {
             entry.work_began_at = None;
-            if !turn.round.status.is_stopping() {
-                turn.halt_round(format!("the case of {node} closed with the work unfinished ({ending})"), Some(node));
+            if !context.round.status.is_stopping() {
+                context
+                    .halt_round(format!("the case of {node} closed with the work unfinished ({ending})"), Some(node));
             }
         }
     }

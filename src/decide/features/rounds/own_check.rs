@@ -34,17 +34,17 @@ const LINES_SHOWN: usize = 3;
 ///
 /// # Errors
 /// The check has not just passed on the case's node and on the node before it.
-pub(super) fn ensure_checks_pass_before_work(turn: &mut RoundContext, case: &Case) -> Result<(), Wait> {
-    let Some(check) = turn.round.file.check.clone() else { return Ok(()) };
-    let nodes: Vec<NodeName> = previous_node_to_check(turn).into_iter().chain([case.node.clone()]).collect();
-    let is_settled = nodes.iter().all(|node| has_just_passed(&check_state(&turn.round, node), turn.view.now));
+pub(super) fn ensure_checks_pass_before_work(context: &mut RoundContext, case: &Case) -> Result<(), Wait> {
+    let Some(check) = context.round.file.check.clone() else { return Ok(()) };
+    let nodes: Vec<NodeName> = previous_node_to_check(context).into_iter().chain([case.node.clone()]).collect();
+    let is_settled = nodes.iter().all(|node| has_just_passed(&check_state(&context.round, node), context.view.now));
     // The first time, only say that the check is due. The case stores that wait once nothing else holds it up.
     if !is_settled && case.wait.as_ref().and_then(Wait::own_check_progress).is_none() {
         let node = case.node.clone();
         let progress = CheckProgress::Due;
-        return Err(turn.waiting_for(RoundWaitReason::OwnCheck { check, node, progress }));
+        return Err(context.waiting_for(RoundWaitReason::OwnCheck { check, node, progress }));
     }
-    ensure_check_has_just_passed(turn, &nodes)
+    ensure_check_has_just_passed(context, &nodes)
 }
 
 /// Runs the check on the node whose turn has just ended, so that a failure is known before a long soak and before the
@@ -52,21 +52,22 @@ pub(super) fn ensure_checks_pass_before_work(turn: &mut RoundContext, case: &Cas
 ///
 /// # Errors
 /// The check has not passed there since its work.
-pub(super) fn ensure_check_passed_after_work(turn: &mut RoundContext, cases: &[CaseContext]) -> Result<(), Wait> {
-    let Some(node) = previous_node_to_check(turn).filter(|node| !check_state(&turn.round, node).has_passed) else {
+pub(super) fn ensure_check_passed_after_work(context: &mut RoundContext, cases: &[CaseContext]) -> Result<(), Wait> {
+    let Some(node) = previous_node_to_check(context).filter(|node| !check_state(&context.round, node).has_passed)
+    else {
         return Ok(());
     };
     // Replicated storage is incomplete while any node is out, so the check would fail for as long as that repair takes.
     if let Some(CaseContext { case, .. }) = cases.iter().find(|other| other.case.is_holding_node()) {
         return Err(RoundWait::OtherCaseFirst { case: case.id, node: case.node.clone() }.into());
     }
-    ensure_check_has_just_passed(turn, &[node])
+    ensure_check_has_just_passed(context, &[node])
 }
 
 /// Drops all results while a node is out of service or is being updated. What was true before says nothing about the
 /// time after.
 pub(super) fn forget_results_during_work(round: &mut Round, cases: &[CaseContext]) {
-    if !cases.iter().any(|context| context.case.is_working_on_node()) {
+    if !cases.iter().any(|case| case.case.is_working_on_node()) {
         return;
     }
     for entry in &mut round.nodes {
@@ -77,16 +78,16 @@ pub(super) fn forget_results_during_work(round: &mut Round, cases: &[CaseContext
 
 /// Lets the round go on without the check on a node whose work is over. Returns `false` if the round does not wait for
 /// that check.
-pub(super) fn try_waive_check(turn: &mut RoundContext, node: &NodeName, operator: &Person, reason: &str) -> bool {
-    let state = check_state(&turn.round, node);
+pub(super) fn try_waive_check(context: &mut RoundContext, node: &NodeName, operator: &Person, reason: &str) -> bool {
+    let state = check_state(&context.round, node);
     let is_awaited =
-        previous_node_to_check(turn).as_ref() == Some(node) && state.polled_at.is_some() && !state.has_passed;
-    let Some(check) = turn.round.file.check.clone().filter(|_| is_awaited) else { return false };
-    store_check_state(turn, node, NodeCheck { run_count: state.run_count, is_waived: true, ..NodeCheck::default() });
+        previous_node_to_check(context).as_ref() == Some(node) && state.polled_at.is_some() && !state.has_passed;
+    let Some(check) = context.round.file.check.clone().filter(|_| is_awaited) else { return false };
+    store_check_state(context, node, NodeCheck { run_count: state.run_count, is_waived: true, ..NodeCheck::default() });
     let node = node.clone();
     let by = operator.clone();
     let reason = reason.to_owned();
-    turn.note_event(RoundEvent::CheckWaived { check, node, by, reason });
+    context.note_event(RoundEvent::CheckWaived { check, node, by, reason });
     true
 }
 
@@ -134,10 +135,14 @@ pub(super) fn describe_drain_warning(warning: &Wait, file: &RoundFile) -> String
 }
 
 /// The node before the next one, unless an operator has given up on it or on its check.
-fn previous_node_to_check(turn: &RoundContext) -> Option<NodeName> {
-    let entry = turn.round.previous_node().filter(|entry| turn.round.file.check.is_some() && !entry.check.is_waived)?;
+fn previous_node_to_check(context: &RoundContext) -> Option<NodeName> {
+    let entry =
+        context.round.previous_node().filter(|entry| context.round.file.check.is_some() && !entry.check.is_waived)?;
     let is_given_up = matches!(entry.state, RoundNodeState::Skipped { .. })
-        && turn.view.cluster().is_known_and("the check is still required", |cluster| !cluster.is_online(&entry.node));
+        && context
+            .view
+            .cluster()
+            .is_known_and("the check is still required", |cluster| !cluster.is_online(&entry.node));
     (!is_given_up).then(|| entry.node.clone())
 }
 
@@ -149,34 +154,36 @@ fn check_state(round: &Round, node: &NodeName) -> NodeCheck {
     round.nodes.iter().find(|entry| &entry.node == node).map(|entry| entry.check.clone()).unwrap_or_default()
 }
 
-fn store_check_state(turn: &mut RoundContext, node: &NodeName, state: NodeCheck) {
-    if let Some(entry) = turn.round.node_mut(node) {
+fn store_check_state(context: &mut RoundContext, node: &NodeName, state: NodeCheck) {
+    if let Some(entry) = context.round.node_mut(node) {
         entry.check = state;
     }
 }
 
 /// Advances the check on all `nodes` at once. Of several waits it returns one that has a failure to tell.
-fn ensure_check_has_just_passed(turn: &mut RoundContext, nodes: &[NodeName]) -> Result<(), Wait> {
-    let Some(check) = turn.round.file.check.clone() else { return Ok(()) };
-    ensure_orders_act(turn.view.rules)?;
-    let hash = turn.round.plan.approved_plan().and_then(|approved| approved.plan.check.clone()).unwrap_or_default();
+fn ensure_check_has_just_passed(context: &mut RoundContext, nodes: &[NodeName]) -> Result<(), Wait> {
+    let Some(check) = context.round.file.check.clone() else { return Ok(()) };
+    ensure_orders_act(context.view.rules)?;
+    let hash = context.round.plan.approved_plan().and_then(|approved| approved.plan.check.clone()).unwrap_or_default();
     let mut waits = Vec::new();
     for node in nodes {
-        let state = check_state(&turn.round, node);
-        let mut runner = CheckRunner { turn: &mut *turn, node, check: &check, hash: &hash, state };
+        let state = check_state(&context.round, node);
+        let mut runner = CheckRunner { context: &mut *context, node, check: &check, hash: &hash, state };
         let progress = runner.advance_check();
         let state = runner.state;
-        store_check_state(turn, node, state);
-        ensure_not_halted(&turn.round)?;
+        store_check_state(context, node, state);
+        ensure_not_halted(&context.round)?;
         waits.extend(progress.map(|progress| (node.clone(), progress)));
     }
     let first = waits.into_iter().min_by_key(|(_, progress)| *progress == CheckProgress::Running);
-    first.map_or(Ok(()), |(node, progress)| Err(turn.waiting_for(RoundWaitReason::OwnCheck { check, node, progress })))
+    first.map_or(Ok(()), |(node, progress)| {
+        Err(context.waiting_for(RoundWaitReason::OwnCheck { check, node, progress }))
+    })
 }
 
 /// The check on one node during one turn.
 struct CheckRunner<'t, 'a> {
-    turn: &'t mut RoundContext<'a>,
+    context: &'t mut RoundContext<'a>,
     node: &'t NodeName,
     check: &'t str,
     /// The approved hash. The node refuses to run a script with another one.
@@ -187,7 +194,7 @@ struct CheckRunner<'t, 'a> {
 impl<'a> CheckRunner<'_, 'a> {
     /// Returns `None` if the check has just passed, or if the round has halted because of it.
     fn advance_check(&mut self) -> Option<CheckProgress> {
-        let now = self.turn.view.now;
+        let now = self.context.view.now;
         // After a closed window or an outage of pitlane, the time limit starts again.
         if self.state.polled_at.replace(now).is_some_and(|at| !is_within_last(now, at, PASS_AGE_MAX)) {
             self.state.awaited_since = None;
@@ -213,7 +220,7 @@ impl<'a> CheckRunner<'_, 'a> {
             return None;
         }
         let since = *self.state.awaited_since.get_or_insert(now);
-        let halts_at = time_after(since, self.turn.round.file.check_time_limit().0);
+        let halts_at = time_after(since, self.context.round.file.check_time_limit().0);
         if now >= halts_at {
             let why = self.state.failure.as_ref().map_or_else(|| "it has no result".to_owned(), ToString::to_string);
             let check = self.check;
@@ -240,7 +247,7 @@ impl<'a> CheckRunner<'_, 'a> {
 
     /// The node's software and the time of that reading, unless it is older than `earliest`.
     fn reading_since(&self, earliest: Time) -> Option<(&'a NodeSoftware, Time)> {
-        match self.turn.view.seen.software.get(self.node)? {
+        match self.context.view.seen.software.get(self.node)? {
             Seen::Known { value, at } if *at > earliest => Some((value, *at)),
             _ => None,
         }
@@ -250,8 +257,8 @@ impl<'a> CheckRunner<'_, 'a> {
         let Some(CheckRun::Requested { job_id, mut sent_at, mut unfinished_at }) = self.state.newest_run.clone() else {
             return;
         };
-        let now = self.turn.view.now;
-        let (listed, read_at) = match (self.reading_since(sent_at), self.turn.view.node_software(self.node)) {
+        let now = self.context.view.now;
+        let (listed, read_at) = match (self.reading_since(sent_at), self.context.view.node_software(self.node)) {
             (Some((software, at)), _) => (Ok(software.jobs.get(&job_id)), at),
             (None, Err(wait)) if !wait.needs_detailed_read() => (Err(wait), now),
             (None, _) => return,
@@ -295,7 +302,7 @@ impl<'a> CheckRunner<'_, 'a> {
 
     fn record_pass(&mut self) {
         if !self.state.has_passed {
-            self.turn.note_event(RoundEvent::CheckPassed { check: self.check.to_owned(), node: self.node.clone() });
+            self.context.note_event(RoundEvent::CheckPassed { check: self.check.to_owned(), node: self.node.clone() });
         }
         self.state.awaited_since = None;
         self.state.failure = None;
@@ -311,8 +318,8 @@ impl<'a> CheckRunner<'_, 'a> {
     /// The ID includes the round's start, because a node remembers the jobs of all rounds, and the time, because a store
     /// that was restored from a backup counts the same runs again.
     fn request_run(&mut self) {
-        let now = self.turn.view.now;
-        let started = self.turn.round.started_at;
+        let now = self.context.view.now;
+        let started = self.context.round.started_at;
         self.state.run_count += 1;
         let job_id = format!("check-{}-{}-{}", started.as_second(), now.as_second(), self.state.run_count);
         self.send_job(&job_id);
@@ -321,12 +328,12 @@ impl<'a> CheckRunner<'_, 'a> {
 
     fn send_job(&mut self, job_id: &str) {
         let job = HelperJob::Check { name: self.check.to_owned(), hash: self.hash.to_owned() };
-        self.turn.send_job(self.node, job_id, job);
+        self.context.send_job(self.node, job_id, job);
     }
 
     /// Halts the round. After `resume` the check has its whole time limit again.
     fn halt_round(&mut self, reason: String) -> Option<CheckProgress> {
-        self.turn.halt_round(reason, Some(self.node.clone()));
+        self.context.halt_round(reason, Some(self.node.clone()));
         self.state.awaited_since = None;
         self.state.failure = None;
         self.state.has_passed = false;

@@ -14,48 +14,51 @@ use crate::rules::planned_work::time_until_scheduled_date;
 use crate::view::{DecisionView, Reading};
 
 /// Puts the node that can begin first at the head of the remaining nodes.
-pub(super) fn choose_next_node(turn: &mut RoundContext, cases: &[CaseContext]) {
-    let view = turn.view;
+pub(super) fn choose_next_node(context: &mut RoundContext, cases: &[CaseContext]) {
+    let view = context.view;
     let calendar = view
         .rules
         .rounds
-        .calendar_for(&turn.round.file)
+        .calendar_for(&context.round.file)
         .if_known("a round without its calendar does not begin")
         .flatten();
-    turn.round.go_around_planned_work(calendar, cases.iter().map(|context| &context.case), view.now);
+    context.round.go_around_planned_work(calendar, cases.iter().map(|case| &case.case), view.now);
 }
 
 /// Checks that the node, which has work to do, has no case that must come before its update.
 pub(super) fn ensure_own_maintenance_leaves_time(
-    turn: &mut RoundContext,
+    context: &mut RoundContext,
     node: &NodeName,
     cases: &[CaseContext],
 ) -> Result<(), Wait> {
-    let Some(case) = find_case_in_the_way(turn, node, cases) else { return Ok(()) };
+    let Some(case) = find_case_in_the_way(context, node, cases) else { return Ok(()) };
     // New packages may have appeared since the plan. The round goes only around nodes that are known to have work.
-    if let Some(plan) = turn.round.node_mut(node).and_then(|entry| entry.plan.as_mut()) {
+    if let Some(plan) = context.round.node_mut(node).and_then(|entry| entry.plan.as_mut()) {
         plan.idle = false;
     }
     let id = case.id;
     let node = node.clone();
-    Err(match case.schedule.pending_date().filter(|date| date.begins > turn.view.now) {
-        Some(date) => {
-            Wait::Round(RoundWait::PlannedWorkFirst { round: turn.round_name(), case: id, node, begins: date.begins })
-        }
+    Err(match case.schedule.pending_date().filter(|date| date.begins > context.view.now) {
+        Some(date) => Wait::Round(RoundWait::PlannedWorkFirst {
+            round: context.round_name(),
+            case: id,
+            node,
+            begins: date.begins,
+        }),
         None => RoundWait::OtherCaseFirst { case: id, node }.into(),
     })
 }
 
 /// The node's other case, if the round may not overtake it.
 pub(super) fn find_case_in_the_way<'c>(
-    turn: &RoundContext,
+    context: &RoundContext,
     node: &NodeName,
     cases: &'c [CaseContext],
 ) -> Option<&'c Case> {
-    let entry = turn.round.nodes.iter().find(|entry| &entry.node == node)?;
+    let entry = context.round.nodes.iter().find(|entry| &entry.node == node)?;
     let mut others =
         cases.iter().map(|other| &other.case).filter(|case| &case.node == node && !case.belongs_to_round());
-    others.find(|case| !turn.round.may_overtake_case(entry, case, turn.view.now))
+    others.find(|case| !context.round.may_overtake_case(entry, case, context.view.now))
 }
 
 /// If a newer case is working on this case's node, returns what this case waits for meanwhile. It must not be

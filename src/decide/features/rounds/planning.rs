@@ -126,18 +126,18 @@ pub fn continue_planning(
     rules: &Rules,
 ) -> (Round, Result<(), Wait>) {
     let view = DecisionView::new(state, observed, rules);
-    let mut turn = RoundContext::new(&view, round);
-    let result = plan_round(&mut turn);
-    (turn.round, result)
+    let mut context = RoundContext::new(&view, round);
+    let result = plan_round(&mut context);
+    (context.round, result)
 }
 
 /// Builds the plan and offers it for approval. A round whose plan has refusals is ended.
 ///
 /// # Errors
 /// Some of the required facts have not been observed yet.
-pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
-    let view = turn.view;
-    let round = &mut turn.round;
+pub(super) fn plan_round(context: &mut RoundContext) -> Result<(), Wait> {
+    let view = context.view;
+    let round = &mut context.round;
     for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting && entry.plan.is_none()) {
         entry.plan = Some(plan_node_drain(&entry.node, &round.file, view)?);
     }
@@ -214,7 +214,7 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     let refused = !plan.refusals.is_empty();
     round.plan.offer_plan_for_approval(plan);
     if refused {
-        turn.end_round(RoundEnding::Refused);
+        context.end_round(RoundEnding::Refused);
     }
     Ok(())
 }

@@ -22,25 +22,25 @@ const PASS_INTERVAL_WHILE_REFUSED: Duration = Duration::from_secs(3600);
 ///
 /// # Errors
 /// A pass is under way, or the last one refused the plan.
-pub(super) fn keep_plan_current(turn: &mut RoundContext) -> Result<(), Wait> {
-    if turn.round.preparation.pass.is_none() && is_pass_due(&turn.round, turn.view.now) {
-        begin_pass(turn);
+pub(super) fn keep_plan_current(context: &mut RoundContext) -> Result<(), Wait> {
+    if context.round.preparation.pass.is_none() && is_pass_due(&context.round, context.view.now) {
+        begin_pass(context);
     }
-    let progress = advance_pass(turn);
+    let progress = advance_pass(context);
     // A refusal stands until a pass ends without it. So the hourly passes do not fill the journal.
-    match turn.round.preparation.refusals.as_slice() {
+    match context.round.preparation.refusals.as_slice() {
         [] => progress,
-        refusals => Err(turn.waiting_for(RoundWaitReason::PlanRefused { why: refusals.join(". Also: ") })),
+        refusals => Err(context.waiting_for(RoundWaitReason::PlanRefused { why: refusals.join(". Also: ") })),
     }
 }
 
-fn advance_pass(turn: &mut RoundContext) -> Result<(), Wait> {
-    if turn.round.preparation.pass.is_none() {
+fn advance_pass(context: &mut RoundContext) -> Result<(), Wait> {
+    if context.round.preparation.pass.is_none() {
         return Ok(());
     }
-    ensure_no_other_round_is_working(turn)?;
-    refresh_package_lists(turn)?;
-    plan_nodes_of_pass(turn)
+    ensure_no_other_round_is_working(context)?;
+    refresh_package_lists(context)?;
+    plan_nodes_of_pass(context)
 }
 
 fn is_pass_due(round: &Round, now: Time) -> bool {
@@ -50,9 +50,9 @@ fn is_pass_due(round: &Round, now: Time) -> bool {
     is_retry_due || (is_near(now) && !is_near(planned_at))
 }
 
-pub(super) fn begin_pass(turn: &mut RoundContext) {
-    let round = &mut turn.round;
-    let now = turn.view.now;
+pub(super) fn begin_pass(context: &mut RoundContext) {
+    let round = &mut context.round;
+    let now = context.view.now;
     let refreshes = round.file.refresh && round.file.work == RoundWork::Upgrade;
     round.preparation.pass = Some(PlanningPass {
         since: now,
@@ -83,21 +83,21 @@ pub(super) fn plan_again_for_changed_nodes(round: &mut Round) {
 }
 
 /// Waits while another round works on a node. The nodes differ at such a time, and their guests are elsewhere.
-fn ensure_no_other_round_is_working(turn: &mut RoundContext) -> Result<(), Wait> {
-    let state = turn.view.state;
+fn ensure_no_other_round_is_working(context: &mut RoundContext) -> Result<(), Wait> {
+    let state = context.view.state;
     let is_working = |other: &&Round| {
-        turn.round.is_upcoming()
+        context.round.is_upcoming()
             && (other.wait.is_none() || other.current_case(&state.cases).is_some_and(|case| case.is_working_on_node()))
     };
     let Some(other) = state.round.as_ref().filter(is_working) else { return Ok(()) };
-    abandon_pass(&mut turn.round);
-    Err(turn.waiting_for(RoundWaitReason::OtherRound { name: other.name().to_owned() }))
+    abandon_pass(&mut context.round);
+    Err(context.waiting_for(RoundWaitReason::OtherRound { name: other.name().to_owned() }))
 }
 
-fn plan_nodes_of_pass(turn: &mut RoundContext) -> Result<(), Wait> {
-    let Some(draft) = turn.round.draft_being_planned() else { return Ok(()) };
-    let mut draft = RoundContext::new(turn.view, draft);
-    let Some(pass) = &mut turn.round.preparation.pass else { return Ok(()) };
+fn plan_nodes_of_pass(context: &mut RoundContext) -> Result<(), Wait> {
+    let Some(draft) = context.round.draft_being_planned() else { return Ok(()) };
+    let mut draft = RoundContext::new(context.view, draft);
+    let Some(pass) = &mut context.round.preparation.pass else { return Ok(()) };
     let mut refusals = describe_refresh_failures(&pass.refresh_failures);
     if refusals.is_empty() {
         let result = plan_round(&mut draft);
@@ -106,33 +106,33 @@ fn plan_nodes_of_pass(turn: &mut RoundContext) -> Result<(), Wait> {
     }
     let mut plan = draft.round.latest_plan().cloned().unwrap_or_default();
     refusals.append(&mut plan.refusals);
-    plan.timing_changes = turn.round.latest_plan().map(|earlier| earlier.timing_changes).unwrap_or_default();
-    let was_planned = turn.round.latest_plan().is_some();
+    plan.timing_changes = context.round.latest_plan().map(|earlier| earlier.timing_changes).unwrap_or_default();
+    let was_planned = context.round.latest_plan().is_some();
     // The round of a schedule has its date in its name, which the hash covers.
-    if let Some(date) = turn.round.date
+    if let Some(date) = context.round.date
         && !was_planned
-        && turn.round.schedule.is_none()
+        && context.round.schedule.is_none()
     {
         plan.timing_changes.count_first_date(date.begins);
     }
-    turn.round.preparation.pass = None;
-    turn.round.preparation.planned_at = Some(turn.view.now);
+    context.round.preparation.pass = None;
+    context.round.preparation.planned_at = Some(context.view.now);
     // A round that waits for its date is planned again every hour instead, since the cause may be fixed by then.
-    if !turn.round.is_upcoming() && !refusals.is_empty() {
-        turn.round.plan.offer_plan_for_approval(RoundPlan { refusals, ..plan });
-        turn.end_round(RoundEnding::Refused);
+    if !context.round.is_upcoming() && !refusals.is_empty() {
+        context.round.plan.offer_plan_for_approval(RoundPlan { refusals, ..plan });
+        context.end_round(RoundEnding::Refused);
         return Ok(());
     }
-    turn.round.preparation.refusals = refusals;
-    if turn.round.preparation.refusals.is_empty() {
-        turn.round.nodes = draft.round.nodes;
-        offer_unless_approved(turn, plan, was_planned);
+    context.round.preparation.refusals = refusals;
+    if context.round.preparation.refusals.is_empty() {
+        context.round.nodes = draft.round.nodes;
+        offer_unless_approved(context, plan, was_planned);
     }
     Ok(())
 }
 
-fn offer_unless_approved(turn: &mut RoundContext, plan: RoundPlan, was_planned: bool) {
-    let round = &mut turn.round;
+fn offer_unless_approved(context: &mut RoundContext, plan: RoundPlan, was_planned: bool) {
+    let round = &mut context.round;
     let is_covered = round.plan.approved_plan().is_some_and(|approved| approved.plan.covers_plan(&plan, &round.file));
     let was_offered = round.plan.pending_offer().map(|offer| offer.plan.approval_hash(&round.file));
     let is_reminder = was_offered == Some(plan.approval_hash(&round.file));
@@ -147,11 +147,11 @@ fn offer_unless_approved(turn: &mut RoundContext, plan: RoundPlan, was_planned: 
         round.plan.adopt_changed_plan();
     } else if let Some(begins) = begins.filter(|_| round.has_nothing_to_do()) {
         if !was_planned {
-            turn.note_event(RoundEvent::NothingToDo { begins });
+            context.note_event(RoundEvent::NothingToDo { begins });
         }
     } else if round.is_approved_in_advance && !was_planned && matches!(round.plan, RoundPlanState::Offered(_)) {
-        turn.record_approval_given_in_advance();
+        context.record_approval_given_in_advance();
     } else if let Some(begins) = begins.filter(|_| is_reminder) {
-        turn.note_event(RoundEvent::StillUnapproved { begins });
+        context.note_event(RoundEvent::StillUnapproved { begins });
     }
 }

@@ -23,12 +23,12 @@ const LAST_CHANCE: Duration = Duration::from_secs(2 * 60);
 ///
 /// # Errors
 /// Some nodes have not finished yet.
-pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait> {
-    let view = turn.view;
-    let nodes = Vec::from_iter(turn.round.preparation.refreshing_nodes().cloned());
-    let Some(mut pass) = turn.round.preparation.pass.clone().filter(|_| !nodes.is_empty()) else { return Ok(()) };
+pub(super) fn refresh_package_lists(context: &mut RoundContext) -> Result<(), Wait> {
+    let view = context.view;
+    let nodes = Vec::from_iter(context.round.preparation.refreshing_nodes().cloned());
+    let Some(mut pass) = context.round.preparation.pass.clone().filter(|_| !nodes.is_empty()) else { return Ok(()) };
     if let Err(wait) = ensure_orders_act(view.rules) {
-        abandon_pass(&mut turn.round);
+        abandon_pass(&mut context.round);
         return Err(wait);
     }
     if is_silence_too_long(pass.progress_at, view.now, &JobLimits::REFRESH) {
@@ -37,7 +37,7 @@ pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait>
     let is_stalled = pass.stalled_at.is_some_and(|since| age_at(view.now, since) >= LAST_CHANCE);
     let job_id = format!("refresh-{}", pass.since.as_second());
     for node in nodes {
-        let failure = match follow_refresh_job(turn, &node, &job_id) {
+        let failure = match follow_refresh_job(context, &node, &job_id) {
             RefreshProgress::Succeeded => None,
             RefreshProgress::Failed(why) => Some(why),
             RefreshProgress::Pending(why) if is_stalled => Some(why),
@@ -48,9 +48,9 @@ pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait>
         pass.progress_at = view.now;
         pass.stalled_at = None;
     }
-    turn.round.preparation.pass = Some(pass);
+    context.round.preparation.pass = Some(pass);
     // Even if all nodes are done, the plan needs the readings of another turn.
-    Err(turn.waiting_for(RoundWaitReason::PackageLists))
+    Err(context.waiting_for(RoundWaitReason::PackageLists))
 }
 
 enum RefreshProgress {
@@ -61,12 +61,12 @@ enum RefreshProgress {
 }
 
 /// Reads the state of a node's job, and sends the job if the node does not list it.
-fn follow_refresh_job(turn: &mut RoundContext, node: &NodeName, job_id: &str) -> RefreshProgress {
-    let software = turn.view.node_software(node);
+fn follow_refresh_job(context: &mut RoundContext, node: &NodeName, job_id: &str) -> RefreshProgress {
+    let software = context.view.node_software(node);
     // If unknown, no job is sent.
     let is_unsupported = matches!(software, Ok(software) if !software.supports_job(&HelperJob::Refresh));
     let listed = software.map(|software| software.jobs.get(job_id));
-    match follow_job(listed, turn.view.now, JobHistory::Stored, &JobLimits::REFRESH) {
+    match follow_job(listed, context.view.now, JobHistory::Stored, &JobLimits::REFRESH) {
         JobProgress::Unread(wait) => RefreshProgress::Pending(wait.to_string()),
         JobProgress::Running(_) => RefreshProgress::Pending("apt-get update does not end".to_owned()),
         JobProgress::Ended(JobReport { code: Some(0), .. }) => RefreshProgress::Succeeded,
@@ -80,7 +80,7 @@ fn follow_refresh_job(turn: &mut RoundContext, node: &NodeName, job_id: &str) ->
         ),
         JobProgress::Unlisted(next) => {
             if next == UnlistedJob::Send {
-                turn.send_job(node, job_id, HelperJob::Refresh);
+                context.send_job(node, job_id, HelperJob::Refresh);
             }
             RefreshProgress::Pending("the node does not start the job; see journalctl -t pitlane-work there".to_owned())
         }

@@ -42,9 +42,9 @@ pub(crate) fn apply_round_request<'a>(
         }
         RoundRequest::Reschedule { round, at } => {
             rounds.schedules.ensure_before_next_date(round, *at, view)?;
-            let turn = rounds.find_by_name(round)?;
-            let own_case = turn.round.current_case(&view.state.cases);
-            reschedule_round(turn, *at, operator, own_case)?;
+            let context = rounds.find_by_name(round)?;
+            let own_case = context.round.current_case(&view.state.cases);
+            reschedule_round(context, *at, operator, own_case)?;
         }
         RoundRequest::SaveSchedule { schedule } => rounds.schedules.save_schedule(schedule, operator, view)?,
         RoundRequest::RemoveSchedule { name } => rounds.schedules.remove_schedule(name, operator, view)?,
@@ -56,39 +56,39 @@ pub(crate) fn apply_round_request<'a>(
             rounds.find_by_name(round)?.add_halt(RoundHalt { by: Some(operator.clone()), ..halt });
         }
         RoundRequest::Resume { round, reason } => {
-            let turn = rounds.find_by_name(round)?;
-            if !turn.round.status.is_halted() {
+            let context = rounds.find_by_name(round)?;
+            if !context.round.status.is_halted() {
                 return Err(message!(
                     "rolling update {round} is not halted; [pitlane update show] tells what it waits for"
                 ));
             }
-            turn.round.status.lift_all_halts();
-            turn.record_event(UpdateEvent::RoundResumed {
-                round: turn.round_name(),
+            context.round.status.lift_all_halts();
+            context.record_event(UpdateEvent::RoundResumed {
+                round: context.round_name(),
                 by: operator.clone(),
                 reason: reason.clone(),
             });
         }
         RoundRequest::Stop { round, reason } => {
-            let turn = rounds.find_by_name(round)?;
-            turn.round.status.request_stop(cancel(reason));
-            turn.record_event(UpdateEvent::RoundStops {
-                round: turn.round_name(),
+            let context = rounds.find_by_name(round)?;
+            context.round.status.request_stop(cancel(reason));
+            context.record_event(UpdateEvent::RoundStops {
+                round: context.round_name(),
                 by: operator.clone(),
                 reason: reason.clone(),
             });
         }
         RoundRequest::Skip { round, node, reason } => {
-            let turn = rounds.find_by_name(round)?;
-            let case = find_round_case(&turn.round, node, cases);
-            skip_node(turn, node, cancel(reason), case)?;
-            plan_again_for_changed_nodes(&mut turn.round);
+            let context = rounds.find_by_name(round)?;
+            let case = find_round_case(&context.round, node, cases);
+            skip_node(context, node, cancel(reason), case)?;
+            plan_again_for_changed_nodes(&mut context.round);
         }
         RoundRequest::Again { round, node } => {
-            let turn = rounds.find_by_name(round)?;
-            let case = find_round_case(&turn.round, node, cases);
-            retry_node(turn, node, operator, case)?;
-            plan_again_for_changed_nodes(&mut turn.round);
+            let context = rounds.find_by_name(round)?;
+            let case = find_round_case(&context.round, node, cases);
+            retry_node(context, node, operator, case)?;
+            plan_again_for_changed_nodes(&mut context.round);
         }
     }
     if let Some(name) = name_of_decided_round(kind) {
@@ -141,9 +141,9 @@ fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a Decisio
     let RoundStart { file, by, yes, date, schedule } = start;
     // Only one round runs at a time, but one with a date may wait beside it. Names must be unique in either case.
     let running = rounds.running.as_ref().filter(|_| date.is_none()).map(RoundContext::round_name);
-    if let Some(name) = running
-        .or_else(|| rounds.find_by_name(&file.round).if_known("no round has that name").map(|turn| turn.round_name()))
-    {
+    if let Some(name) = running.or_else(|| {
+        rounds.find_by_name(&file.round).if_known("no round has that name").map(|context| context.round_name())
+    }) {
         return Err(message!("rolling update {name} is not over; wait for it, or [pitlane cancel {name}]"));
     }
     if view
@@ -162,31 +162,31 @@ fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a Decisio
         nodes: round.nodes.len(),
         begins: date.map(|date| date.begins),
     });
-    let mut turn = RoundContext::new(view, Round { is_approved_in_advance: yes, date, schedule, ..round });
-    turn.record_event(started);
+    let mut context = RoundContext::new(view, Round { is_approved_in_advance: yes, date, schedule, ..round });
+    context.record_event(started);
     match date {
-        Some(_) => rounds.upcoming.push(turn),
-        None => rounds.running = Some(turn),
+        Some(_) => rounds.upcoming.push(context),
+        None => rounds.running = Some(context),
     }
     Ok(())
 }
 
-fn replan_round(turn: &mut RoundContext, operator: &Person) -> Result<(), Message> {
-    if !turn.round.is_upcoming() {
-        let name = turn.round_name();
+fn replan_round(context: &mut RoundContext, operator: &Person) -> Result<(), Message> {
+    if !context.round.is_upcoming() {
+        let name = context.round_name();
         return Err(message!(
             "rolling update {name} does not wait for a date; for a new plan, stop it and start it again"
         ));
     }
-    turn.round.preparation.refusals.clear();
-    begin_pass(turn);
-    turn.note_event(RoundEvent::ReplanRequested { by: operator.clone() });
+    context.round.preparation.refusals.clear();
+    begin_pass(context);
+    context.note_event(RoundEvent::ReplanRequested { by: operator.clone() });
     Ok(())
 }
 
-fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) -> Result<(), Message> {
-    let round = &turn.round;
-    let name = turn.round_name();
+fn approve_round(context: &mut RoundContext, operator: &Person, hash: &PlanHash) -> Result<(), Message> {
+    let round = &context.round;
+    let name = context.round_name();
     let offer = round
         .plan
         .pending_offer()
@@ -196,18 +196,18 @@ fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) ->
         .approval_hash(&round.file)
         .verify_starts_with(&hash.0)
         .map_err(|why| message!("rolling update {name}: {why}"))?;
-    turn.record_approval(operator).map_err(|why| message!("rolling update {name}: {why}"))
+    context.record_approval(operator).map_err(|why| message!("rolling update {name}: {why}"))
 }
 
 fn skip_node(
-    turn: &mut RoundContext,
+    context: &mut RoundContext,
     node: &NodeName,
     cancellation: CaseCancellation,
     case: Option<&mut CaseContext>,
 ) -> Result<(), Message> {
     // Skipping a node whose work is over, and whose check is awaited, waives only that check.
-    if try_waive_check(turn, node, &cancellation.by, &cancellation.reason) {
-        turn.round.status.lift_halt_of_node(node);
+    if try_waive_check(context, node, &cancellation.by, &cancellation.reason) {
+        context.round.status.lift_halt_of_node(node);
         return Ok(());
     }
     let differences = match case.as_ref().map(|case| (&case.case.phase, &case.case.wait)) {
@@ -220,10 +220,10 @@ fn skip_node(
         && case
             .as_ref()
             .is_some_and(|case| matches!(case.case.phase, Phase::Proving { .. } | Phase::GivingBack { .. }));
-    if (node_state(turn, node)? != RoundNodeState::Waiting && case.is_none()) || ends_by_itself {
+    if (node_state(context, node)? != RoundNodeState::Waiting && case.is_none()) || ends_by_itself {
         return Err(message!(
             "the work on {node} is over; [pitlane resume {}] resumes a halted rolling update",
-            turn.round_name()
+            context.round_name()
         ));
     }
     let why = format!("{} says so{}", cancellation.by, format_reason_as_suffix(&cancellation.reason));
@@ -238,18 +238,18 @@ fn skip_node(
             try_accept_difference(case, &difference.name, &accepted);
         }
     }
-    turn.mark_node_skipped(node, why);
-    turn.round.status.lift_halt_of_node(node);
+    context.mark_node_skipped(node, why);
+    context.round.status.lift_halt_of_node(node);
     Ok(())
 }
 
 fn retry_node(
-    turn: &mut RoundContext,
+    context: &mut RoundContext,
     node: &NodeName,
     operator: &Person,
     case: Option<&mut CaseContext>,
 ) -> Result<(), Message> {
-    node_state(turn, node)?;
+    node_state(context, node)?;
     let is_out = case.is_some();
     if let Some(CaseContext { case, .. }) = case {
         if matches!(case.wait, Some(Wait::Approval(ApprovalWait::Paused { .. }))) {
@@ -268,9 +268,9 @@ fn retry_node(
         work.reported = false;
         case.wait = None;
         work.result.lines.clear();
-        work.since = turn.view.now;
+        work.since = context.view.now;
     }
-    if let Some(entry) = turn.round.node_mut(node) {
+    if let Some(entry) = context.round.node_mut(node) {
         entry.state = RoundNodeState::Waiting;
         entry.retries += 1;
         entry.work_began_at = entry.work_began_at.filter(|_| is_out);
@@ -279,18 +279,22 @@ fn retry_node(
             entry.result.rebooted_at = None;
         }
     }
-    turn.record_event(UpdateEvent::NodeRetried { round: turn.round_name(), node: node.clone(), by: operator.clone() });
-    turn.round.status.lift_halt_of_node(node);
+    context.record_event(UpdateEvent::NodeRetried {
+        round: context.round_name(),
+        node: node.clone(),
+        by: operator.clone(),
+    });
+    context.round.status.lift_halt_of_node(node);
     Ok(())
 }
 
-fn node_state(turn: &RoundContext, node: &NodeName) -> Result<RoundNodeState, Message> {
-    let nodes = &turn.round.nodes;
+fn node_state(context: &RoundContext, node: &NodeName) -> Result<RoundNodeState, Message> {
+    let nodes = &context.round.nodes;
     let entry = nodes.iter().find(|entry| &entry.node == node).map(|entry| entry.state.clone());
     entry.ok_or_else(|| {
         message!(
             "rolling update {} has no node {node}; it has {}",
-            turn.round_name(),
+            context.round_name(),
             format_list(nodes.iter().map(|entry| &entry.node))
         )
     })

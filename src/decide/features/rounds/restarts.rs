@@ -45,10 +45,10 @@ pub(super) fn sample_uptime(node: &NodeName, uptimes: &BTreeMap<NodeName, u64>, 
 }
 
 /// Remembers the boot ID of the node that is being worked on.
-pub(super) fn record_boot_id(turn: &mut RoundContext, node: &NodeName) {
+pub(super) fn record_boot_id(context: &mut RoundContext, node: &NodeName) {
     // If unknown, the recorded ID stays.
-    let Ok(software) = turn.view.node_software(node) else { return };
-    if let Some(entry) = turn.round.node_mut(node) {
+    let Ok(software) = context.view.node_software(node) else { return };
+    if let Some(entry) = context.round.node_mut(node) {
         entry.boot.id = Some(software.boot_id.clone());
     }
 }
@@ -81,9 +81,9 @@ fn has_fallen_behind(earlier: UptimeSample, current: UptimeSample) -> bool {
 
 /// # Errors
 /// A finished node may have rebooted, and its boot ID has not been read.
-pub(super) fn ensure_no_boot_is_in_doubt(turn: &RoundContext) -> Result<(), Wait> {
-    let Some(entry) = turn.round.nodes.iter().find(|entry| entry.is_boot_in_doubt()) else { return Ok(()) };
+pub(super) fn ensure_no_boot_is_in_doubt(context: &RoundContext) -> Result<(), Wait> {
+    let Some(entry) = context.round.nodes.iter().find(|entry| entry.is_boot_in_doubt()) else { return Ok(()) };
     // Say why the node cannot be read. If it was read, that may predate the doubt, so wait for the next reading.
-    turn.view.node_software(&entry.node)?;
+    context.view.node_software(&entry.node)?;
     Err(unread_source_wait(ReadingSource::Software))
 }

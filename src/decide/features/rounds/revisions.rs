@@ -12,8 +12,8 @@ use super::round_turn::RoundContext;
 pub(crate) fn facts_of_round_request(request: &RoundRequest, rounds: &RoundSet) -> Option<SubjectFacts> {
     use FactTopic::{Approval, Halts, Identity, Node, Phase, Timing};
     let facts_of_round = |name: &str, topics: &[FactTopic]| {
-        let turn = rounds.all().find(|turn| turn.round.has_name_or_key(name))?;
-        Some(turn.round.facts().limited_to(topics))
+        let context = rounds.all().find(|context| context.round.has_name_or_key(name))?;
+        Some(context.round.facts().limited_to(topics))
     };
     match request {
         // The request names the plan itself.
@@ -35,11 +35,11 @@ pub(crate) fn facts_of_round_request(request: &RoundRequest, rounds: &RoundSet) 
 
 /// What going on without the customers' answers depends on, apart from those answers.
 pub(crate) fn facts_of_waiver(announcement: CaseId, rounds: &RoundSet) -> Option<SubjectFacts> {
-    let turn = rounds.all().find(|turn| is_request_to_proceed_for_round(turn, announcement, false))?;
-    Some(turn.round.facts().limited_to(&[FactTopic::Identity, FactTopic::Timing]))
+    let context = rounds.all().find(|context| is_request_to_proceed_for_round(context, announcement, false))?;
+    Some(context.round.facts().limited_to(&[FactTopic::Identity, FactTopic::Timing]))
 }
 
 /// Remembers who decided, so that the refusal of an older request can name them.
-pub(super) fn record_decision(turn: &mut RoundContext, operator: &Person) {
-    turn.round.last_decision = Some(LastDecision { by: operator.clone(), at: turn.view.now });
+pub(super) fn record_decision(context: &mut RoundContext, operator: &Person) {
+    context.round.last_decision = Some(LastDecision { by: operator.clone(), at: context.view.now });
 }

@@ -24,10 +24,10 @@ pub(crate) struct RoundSet<'a> {
 
 impl<'a> RoundSet<'a> {
     pub(crate) fn from_view(view: &'a DecisionView<'a>) -> Self {
-        let context = |round: &Round| RoundContext::new(view, round.clone());
+        let new_context = |round: &Round| RoundContext::new(view, round.clone());
         Self {
-            running: view.state.round.as_ref().map(context),
-            upcoming: view.state.upcoming_rounds.iter().map(context).collect(),
+            running: view.state.round.as_ref().map(new_context),
+            upcoming: view.state.upcoming_rounds.iter().map(new_context).collect(),
             schedules: ScheduleTracker::from_view(view),
         }
     }
@@ -46,13 +46,13 @@ impl<'a> RoundSet<'a> {
     /// There is none; the message names those that there are.
     pub(crate) fn find_by_name(&mut self, name: &str) -> Result<&mut RoundContext<'a>, Message> {
         let explanation = self.explain_missing_round(name);
-        self.all_mut().find(|turn| turn.round.has_name_or_key(name)).ok_or(explanation)
+        self.all_mut().find(|context| context.round.has_name_or_key(name)).ok_or(explanation)
     }
 
     fn explain_missing_round(&self, name: &str) -> Message {
-        let describe = |turn: &RoundContext| {
-            let state = if turn.round.is_upcoming() { "waits for its date" } else { "is running" };
-            message!("{} {state}", turn.round_name())
+        let describe = |context: &RoundContext| {
+            let state = if context.round.is_upcoming() { "waits for its date" } else { "is running" };
+            message!("{} {state}", context.round_name())
         };
         let others: Vec<_> = self.all().map(describe).collect();
         let listed = if others.is_empty() { Message::new() } else { message!(" ({})", format_list(&others)) };
@@ -78,11 +78,11 @@ impl<'a> RoundSet<'a> {
         }
         // The store must never hold two running rounds, so a round that ends in this turn still counts.
         let mut running = self.running.as_ref().map(RoundContext::round_name);
-        for turn in &mut self.upcoming {
-            let result = advance_upcoming_round(turn, running.as_deref());
-            turn.set_wait(result.err());
-            if turn.round.date.is_some_and(|date| date.is_reached) {
-                running = Some(turn.round_name());
+        for context in &mut self.upcoming {
+            let result = advance_upcoming_round(context, running.as_deref());
+            context.set_wait(result.err());
+            if context.round.date.is_some_and(|date| date.is_reached) {
+                running = Some(context.round_name());
             }
         }
         self.all_mut().for_each(update_precedent_outlook);
@@ -90,13 +90,13 @@ impl<'a> RoundSet<'a> {
 
     /// Advances no round, because pitlane is paused. A date can be missed meanwhile.
     pub(crate) fn hold_rounds_while_paused(&mut self, paused_by: &str) {
-        for turn in self.all_mut() {
-            withdraw_approval_if_due_while_observing(turn);
-            abandon_pass(&mut turn.round);
-            turn.set_wait(Some(pause_wait(paused_by, turn.view.seen)));
+        for context in self.all_mut() {
+            withdraw_approval_if_due_while_observing(context);
+            abandon_pass(&mut context.round);
+            context.set_wait(Some(pause_wait(paused_by, context.view.seen)));
         }
-        for turn in &mut self.upcoming {
-            end_if_stopped_or_missed(turn);
+        for context in &mut self.upcoming {
+            end_if_stopped_or_missed(context);
         }
     }
 
@@ -107,6 +107,6 @@ impl<'a> RoundSet<'a> {
         decision: &mut TurnDecision,
     ) -> bool {
         let all = self.running.into_iter().chain(self.upcoming);
-        all.fold(false, |is_busy, turn| turn.finish_turn_and_report_if_busy(actions, decision) | is_busy)
+        all.fold(false, |is_busy, context| context.finish_turn_and_report_if_busy(actions, decision) | is_busy)
     }
 }

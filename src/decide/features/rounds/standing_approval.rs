@@ -15,9 +15,9 @@ use crate::view::DecisionView;
 
 /// Approves the offered plan if the standing approval covers it. Otherwise returns what goes beyond that approval.
 /// Returns `None` as well if there is no such approval or no offer.
-pub(super) fn approve_if_covered(turn: &mut RoundContext) -> Option<String> {
-    let schedule = turn.round.schedule.clone()?;
-    let round = &turn.round;
+pub(super) fn approve_if_covered(context: &mut RoundContext) -> Option<String> {
+    let schedule = context.round.schedule.clone()?;
+    let round = &context.round;
     let standing = schedule.standing_approval.as_ref()?;
     let plan = &round.plan.pending_offer()?.plan;
     // What a person has approved needs no standing approval, and neither does what has been under way.
@@ -28,13 +28,13 @@ pub(super) fn approve_if_covered(turn: &mut RoundContext) -> Option<String> {
     }
     let hash = plan.approval_hash(&round.file);
     if settled.is_some() {
-        turn.round.plan.adopt_changed_plan();
+        context.round.plan.adopt_changed_plan();
     } else {
         let approval =
-            PlanApproval { by: schedule.acting_person(), at: turn.view.now, hash: hash.clone(), second: None };
-        turn.round.plan.approve_offer(approval);
+            PlanApproval { by: schedule.acting_person(), at: context.view.now, hash: hash.clone(), second: None };
+        context.round.plan.approve_offer(approval);
     }
-    turn.note_event(RoundEvent::ApprovedBySchedule { schedule: schedule.name, hash });
+    context.note_event(RoundEvent::ApprovedBySchedule { schedule: schedule.name, hash });
     None
 }
 
@@ -57,8 +57,8 @@ pub(super) fn add_unapproved_reboot_to_offer(
 
 /// Takes back what the `earlier` standing approval has approved, if the round's present one would not. An upcoming round
 /// asks for an approval again. A running one halts, so that a node that is out of service can still be finished.
-pub(super) fn withdraw_if_narrowed(turn: &mut RoundContext, earlier: &StandingApproval) {
-    let round = &turn.round;
+pub(super) fn withdraw_if_narrowed(context: &mut RoundContext, earlier: &StandingApproval) {
+    let round = &context.round;
     let Some((schedule, approved)) = round.schedule.as_ref().zip(round.plan.approved_plan()) else { return };
     // The schedule may have added to a plan that a person approved.
     let is_as_a_person_approved =
@@ -72,12 +72,12 @@ pub(super) fn withdraw_if_narrowed(turn: &mut RoundContext, earlier: &StandingAp
     }
     let name = schedule.name.clone();
     if !round.is_upcoming() {
-        return turn.halt_round(format!("schedule {name} has withdrawn the standing approval for its plan"), None);
+        return context.halt_round(format!("schedule {name} has withdrawn the standing approval for its plan"), None);
     }
     let offer = round.plan.pending_offer().cloned();
     let offer = offer.unwrap_or_else(|| PlanOffer { plan: approved.plan.clone(), first_approver: None });
-    turn.round.plan = RoundPlanState::Offered(offer);
-    turn.note_event(RoundEvent::StandingApprovalEnded { schedule: name });
+    context.round.plan = RoundPlanState::Offered(offer);
+    context.note_event(RoundEvent::StandingApprovalEnded { schedule: name });
 }
 
 /// The narrowest standing approval that covers what `plan` has beyond the plan that is `settled` already.

@@ -87,13 +87,13 @@ fn advance_work_stage(
 ) -> Result<(), Wait> {
     let Some(software) = poll_node_software_until_overdue(context, work)? else { return Ok(()) };
     let called_off = context.case.pending_cancellation().is_some();
-    let mut node = NodeWorker { turn: context, work, software, flags_held: flags_result };
+    let mut node = NodeWorker { context, work, software, flags_held: flags_result };
     match node.work.stage.clone() {
         WorkStage::Running { job, installs } => node.watch_job(&job, installs),
         WorkStage::Rebooting { boot_id, kernel } if software.boot_id != boot_id => node.record_reboot(kernel),
         WorkStage::Rebooting { .. } => {
             node.watch_job(&HelperJob::Reboot, PackageVersions::new())?;
-            enforce_reboot_start_deadline(node.turn, node.work)
+            enforce_reboot_start_deadline(node.context, node.work)
         }
         WorkStage::Back => node.enter_stage(WorkStage::Over),
         _ if called_off => node.enter_stage(WorkStage::Over),
@@ -110,7 +110,7 @@ fn advance_work_stage(
 
 /// The work on a node whose helper answers.
 struct NodeWorker<'t, 'a> {
-    turn: &'t mut CaseContext<'a>,
+    context: &'t mut CaseContext<'a>,
     work: &'t mut NodeWork,
     software: &'a NodeSoftware,
     flags_held: Result<(), Wait>,
@@ -118,7 +118,7 @@ struct NodeWorker<'t, 'a> {
 
 impl NodeWorker<'_, '_> {
     fn start_work(&mut self) -> Result<(), Wait> {
-        self.turn.reason_not_to_start.clone().map_or(Ok(()), Err)?;
+        self.context.reason_not_to_start.clone().map_or(Ok(()), Err)?;
         let upgrade =
             self.software.upgrade.clone().filter(|upgrade| self.work.work == RoundWork::Upgrade && !upgrade.is_empty());
         let script = self.work.script.as_ref().and_then(|name| self.software.scripts.get_key_value(name));
@@ -142,21 +142,21 @@ impl NodeWorker<'_, '_> {
             Some(_) => software.reboot_reason().or_else(|| ceph_restart_reason(installed)),
             None => software.reboot_reason_after_installing(installed),
         };
-        let due = due.or_else(|| outdated_osds_reason(software, self.turn.view));
+        let due = due.or_else(|| outdated_osds_reason(software, self.context.view));
         let wanted =
             self.work.reboot == RebootMode::Always || (self.work.reboot == RebootMode::IfNeeded && due.is_some());
         if !wanted || self.work.result.rebooted_at.is_some() {
             return self.enter_stage(WorkStage::Back);
         }
-        self.turn.reason_not_to_start.clone().map_or(Ok(()), Err)?;
+        self.context.reason_not_to_start.clone().map_or(Ok(()), Err)?;
         self.ensure_no_network_changes_staged()?;
         let stage = WorkStage::Rebooting { boot_id: software.boot_id.clone(), kernel: software.next_kernel.clone() };
         self.start_job(&HelperJob::Reboot, stage, due.unwrap_or_default())
     }
 
     fn ensure_no_network_changes_staged(&self) -> Result<(), Wait> {
-        let view = self.turn.view;
-        let node = &self.turn.case.node;
+        let view = self.context.view;
+        let node = &self.context.case.node;
         if age_at(view.now, self.work.since) < API_BACK_WITHIN {
             view.node_capabilities(node, node)?;
         }
@@ -166,13 +166,13 @@ impl NodeWorker<'_, '_> {
     fn start_job(&mut self, job: &HelperJob, stage: WorkStage, reason: String) -> Result<(), Wait> {
         self.request_job(job)?;
         if let Some(update) = &mut self.work.in_place_update {
-            let cluster = self.turn.view.cluster()?;
-            let node = &self.turn.case.node;
+            let cluster = self.context.view.cluster()?;
+            let node = &self.context.case.node;
             update.watched_guests = running_guests_with_uptimes(cluster, node);
         }
         self.enter_stage(stage)?;
-        self.turn.record_event(WorkEvent::JobAsked {
-            node: self.turn.case.node.clone(),
+        self.context.record_event(WorkEvent::JobAsked {
+            node: self.context.case.node.clone(),
             doing: self.work.describe_activity(),
             why: reason,
         });
@@ -184,7 +184,7 @@ impl NodeWorker<'_, '_> {
     fn request_job(&mut self, job: &HelperJob) -> Result<(), Wait> {
         let id = self.job_id(job);
         let key = job_step_key(self.work, job);
-        let context = &mut *self.turn;
+        let context = &mut *self.context;
         context.ensure_not_observe_only()?;
         self.flags_held.clone()?;
         if matches!(job, HelperJob::InPlace { .. }) {
@@ -209,7 +209,7 @@ impl NodeWorker<'_, '_> {
     fn watch_job(&mut self, job: &HelperJob, installs: PackageVersions) -> Result<(), Wait> {
         let listed = Ok::<_, Infallible>(self.software.jobs.get(&self.job_id(job)));
         // If unknown, no job is sent or given up.
-        let Some(Seen::Known { at, .. }) = self.turn.view.seen.software.get(&self.turn.case.node) else {
+        let Some(Seen::Known { at, .. }) = self.context.view.seen.software.get(&self.context.case.node) else {
             return Ok(());
         };
         let limits = JobLimits::for_node_work(self.work.back_within.0);
@@ -221,7 +221,7 @@ impl NodeWorker<'_, '_> {
         }
         match progress {
             JobProgress::Running(report) => {
-                if self.work.result.lines.is_empty() && is_work_overdue(self.turn, self.work) {
+                if self.work.result.lines.is_empty() && is_work_overdue(self.context, self.work) {
                     self.work.result.lines.clone_from(&report.lines);
                 }
                 // A job that runs is not stuck, even if an operator was paged. A reboot job that still runs has not
@@ -241,10 +241,10 @@ impl NodeWorker<'_, '_> {
 
     fn job_history(&self, job: &HelperJob) -> JobHistory {
         let key = job_step_key(self.work, job);
-        match self.turn.last_attempt(&key) {
+        match self.context.last_attempt(&key) {
             _ if self.work.was_job_listed => JobHistory::Listed,
             Some(call) if matches!(call.outcome, StepOutcome::Done { .. }) => JobHistory::Accepted { at: call.at },
-            Some(call) => JobHistory::Sent { at: call.at, failed_calls: self.turn.failed_attempt_count(&key) },
+            Some(call) => JobHistory::Sent { at: call.at, failed_calls: self.context.failed_attempt_count(&key) },
             None => JobHistory::Stored,
         }
     }
@@ -259,7 +259,7 @@ impl NodeWorker<'_, '_> {
                 result.job_done = true;
                 result.rebooted_at = None;
                 result.lines = Vec::new();
-                self.turn.record_event(WorkEvent::JobEnded { job: job.name().to_owned() });
+                self.context.record_event(WorkEvent::JobEnded { job: job.name().to_owned() });
                 return self.enter_stage(WorkStage::Installed);
             }
             // Nothing is installed, so this is no failure to page anybody for. The round asks for a drain instead.
@@ -288,10 +288,10 @@ impl NodeWorker<'_, '_> {
 
     /// Handles a job that the node has not begun.
     fn retry_job(&mut self, job: &HelperJob, next: UnlistedJob) -> Result<(), Wait> {
-        let now = self.turn.view.now;
-        let failing = self.turn.step_failure(&job_step_key(self.work, job));
+        let now = self.context.view.now;
+        let failing = self.context.step_failure(&job_step_key(self.work, job));
         // A cancelled case sends nothing more, but waits as long as its last call may still start the job.
-        if self.turn.case.pending_cancellation().is_some() {
+        if self.context.case.pending_cancellation().is_some() {
             let may_arrive = self.job_history(job).may_call_still_arrive(now);
             return if may_arrive { Ok(()) } else { self.enter_stage(WorkStage::Over) };
         }
@@ -301,7 +301,7 @@ impl NodeWorker<'_, '_> {
         {
             return self.enter_stage(WorkStage::NotBegun);
         }
-        self.turn.reason_not_to_start.clone().map_or(Ok(()), Err)?;
+        self.context.reason_not_to_start.clone().map_or(Ok(()), Err)?;
         match &failing {
             Some(wait) if next == UnlistedJob::GiveUp => {
                 return self.fail_job(job, wait.to_string());
@@ -312,7 +312,7 @@ impl NodeWorker<'_, '_> {
         self.work.since = now;
         failing.map_or(
             Err(Wait::Work(WorkWait::HelperWorking {
-                node: self.turn.case.node.clone(),
+                node: self.context.case.node.clone(),
                 doing: self.work.describe_activity(),
             })),
             Err,
@@ -322,13 +322,13 @@ impl NodeWorker<'_, '_> {
     /// Journals that the node has rebooted. A node that booted an unexpected kernel is still usable: it gets its guests
     /// back, and the round halts.
     fn record_reboot(&mut self, expected_kernel: Option<String>) -> Result<(), Wait> {
-        let took = age_at(self.turn.view.now, self.work.since);
-        let node = self.turn.case.node.clone();
+        let took = age_at(self.context.view.now, self.work.since);
+        let node = self.context.case.node.clone();
         let runs = self.software.kernel.clone();
         let took = whole_seconds(took);
-        self.turn.record_event(WorkEvent::Rebooted { node: node.clone(), kernel: runs.clone(), took });
+        self.context.record_event(WorkEvent::Rebooted { node: node.clone(), kernel: runs.clone(), took });
         if let Some(expected_kernel) = expected_kernel.filter(|expected_kernel| *expected_kernel != runs) {
-            self.turn.record_event(WorkEvent::OtherKernel { node, runs, expected: expected_kernel });
+            self.context.record_event(WorkEvent::OtherKernel { node, runs, expected: expected_kernel });
         }
         self.work.result.back_after = Some(took);
         self.work.result.rebooted_at = Some(self.work.since);
@@ -339,7 +339,7 @@ impl NodeWorker<'_, '_> {
         self.work.result.kernel = Some(self.software.kernel.clone());
         self.work.stage = stage;
         self.work.was_job_listed = false;
-        self.work.since = self.turn.view.now;
+        self.work.since = self.context.view.now;
         self.work.reported = false;
         Ok(())
     }
@@ -348,7 +348,7 @@ impl NodeWorker<'_, '_> {
         let at_reboot = *job == HelperJob::Reboot;
         self.work.result.failure = Some(reason.clone());
         self.work.stage = WorkStage::Failed { why: reason.clone(), at_reboot };
-        self.work.since = self.turn.view.now;
+        self.work.since = self.context.view.now;
         self.keep_output_of_installation_in_place();
         Err(self.work_failed_wait(reason))
     }
@@ -363,7 +363,7 @@ impl NodeWorker<'_, '_> {
 
     fn work_failed_wait(&self, reason: String) -> Wait {
         let round = self.work.round.clone();
-        let node = self.turn.case.node.clone();
+        let node = self.context.case.node.clone();
         match self.work.in_place_update {
             Some(_) => WorkWait::UpdateInPlaceFailed { round, node, why: reason }.into(),
             None => WorkWait::WorkFailed { round, node, why: reason }.into(),
@@ -371,7 +371,7 @@ impl NodeWorker<'_, '_> {
     }
 
     fn job_id(&self, job: &HelperJob) -> String {
-        job_id_in_case(&self.turn.case, &job_step_key(self.work, job))
+        job_id_in_case(&self.context.case, &job_step_key(self.work, job))
     }
 }
 

@@ -24,16 +24,16 @@ use crate::view::{DecisionView, unread_source_wait};
 ///
 /// # Errors
 /// The other cluster has not run them for long enough, or that is unknown.
-pub(super) fn ensure_other_cluster_went_first(turn: &RoundContext, node: &NodeName) -> Result<(), Wait> {
-    let round = &turn.round;
-    let view = turn.view;
+pub(super) fn ensure_other_cluster_went_first(context: &RoundContext, node: &NodeName) -> Result<(), Wait> {
+    let round = &context.round;
+    let view = context.view;
     let Some((after, plan)) = round.file.after.as_ref().zip(round.latest_plan()) else { return Ok(()) };
     let mut demands = collect_demands(round, after, plan, view);
     let software = view.node_software(node)?;
     let installs = software.upgrade.as_ref().map_or(&plan.packages, |upgrade| &upgrade.installs);
     demands.kernels.extend(find_new_kernel(round, software, installs).filter(|_| after.applies_to(ChangeKind::Kernel)));
     match judge_by_observation(after, &demands, view)?.obstacle {
-        Some(obstacle) => Err(turn.waiting_for(RoundWaitReason::Precedent(Box::new(to_wait(after, obstacle))))),
+        Some(obstacle) => Err(context.waiting_for(RoundWaitReason::Precedent(Box::new(to_wait(after, obstacle))))),
         None => Ok(()),
     }
 }
@@ -65,16 +65,16 @@ pub(super) fn add_precedent_warnings(plan: &mut RoundPlan, round: &mut Round, vi
 }
 
 /// Keeps the time from which the forecast lets nodes begin.
-pub(super) fn update_precedent_outlook(turn: &mut RoundContext) {
-    let round = &turn.round;
-    let view = turn.view;
+pub(super) fn update_precedent_outlook(context: &mut RoundContext) {
+    let round = &context.round;
+    let view = context.view;
     let Some((after, plan)) = round.file.after.as_ref().zip(round.latest_plan()) else { return };
     // If unknown, the forecast stays.
     let Ok(judgement) = judge_by_observation(after, &collect_demands(round, after, plan, view), view) else { return };
     // A reading that fails for some minutes must not withdraw a forecast that customers have been told.
     let is_unread = matches!(judgement.obstacle, Some(PrecedentObstacle::Unknown { .. }));
     if !round.status.has_ended() && (!is_unread || round.preparation.precedent.is_none()) {
-        turn.round.preparation.precedent = judgement.outlook;
+        context.round.preparation.precedent = judgement.outlook;
     }
 }
 

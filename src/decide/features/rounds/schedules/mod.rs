@@ -37,8 +37,8 @@ pub(crate) fn advance_schedules<'a>(
 ) {
     let mut tracker = std::mem::take(&mut rounds.schedules);
     let schedules = tracker.schedules_in_effect(view);
-    for turn in rounds.all_mut() {
-        tracker.align_round_with_schedule(turn, &schedules);
+    for context in rounds.all_mut() {
+        tracker.align_round_with_schedule(context, &schedules);
     }
     tracker.ledger.histories.retain(|name, _| schedules.iter().any(|schedule| schedule.name() == name));
     // A wrong clock would start rounds early, or record dates as missed.
@@ -56,8 +56,8 @@ pub(crate) fn advance_schedules<'a>(
 /// Records the results of the rounds that ended in this turn, and adds the ledger to the decision if it has changed.
 pub(crate) fn save_schedule_ledger(rounds: &mut RoundSet, view: &DecisionView, decision: &mut TurnDecision) {
     let mut ledger = std::mem::take(&mut rounds.schedules).ledger;
-    for turn in rounds.all_mut() {
-        own_rounds::record_result_if_ended(&mut ledger, &turn.round);
+    for context in rounds.all_mut() {
+        own_rounds::record_result_if_ended(&mut ledger, &context.round);
     }
     if ledger != view.state.schedules {
         decision.records.push(if ledger.is_unused() { ledger.to_removal() } else { ledger.to_write() });

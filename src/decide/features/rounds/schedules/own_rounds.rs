@@ -19,9 +19,9 @@ use crate::view::Reading;
 impl ScheduleTracker {
     /// A round always follows its schedule's standing approval. Until its first node begins, it also follows the keys
     /// and the date.
-    pub(super) fn align_round_with_schedule(&mut self, turn: &mut RoundContext, schedules: &[UpdateSchedule]) {
-        let round_name = turn.round_name();
-        let Some(origin) = &mut turn.round.schedule else { return };
+    pub(super) fn align_round_with_schedule(&mut self, context: &mut RoundContext, schedules: &[UpdateSchedule]) {
+        let round_name = context.round_name();
+        let Some(origin) = &mut context.round.schedule else { return };
         let name = origin.name.clone();
         let by = origin.acting_person();
         let schedule = schedules.iter().find(|schedule| schedule.name() == name);
@@ -32,40 +32,40 @@ impl ScheduleTracker {
             let event = ScheduleEvent::StandingApprovalChanged { round: round_name, is_withdrawn: approval.is_none() };
             self.events.push((name.clone(), event));
         }
-        if !turn.round.has_begun() && !turn.round.status.is_stopping() {
-            self.follow_keys_and_date(turn, schedule, name, by);
+        if !context.round.has_begun() && !context.round.status.is_stopping() {
+            self.follow_keys_and_date(context, schedule, name, by);
         }
-        if let Some(earlier) = earlier_approval.filter(|_| !turn.round.status.is_stopping()) {
-            withdraw_if_narrowed(turn, &earlier);
+        if let Some(earlier) = earlier_approval.filter(|_| !context.round.status.is_stopping()) {
+            withdraw_if_narrowed(context, &earlier);
         }
     }
 
     /// `schedule` is `None` if the schedule `name` was removed.
     fn follow_keys_and_date(
         &mut self,
-        turn: &mut RoundContext,
+        context: &mut RoundContext,
         schedule: Option<&UpdateSchedule>,
         name: String,
         by: Person,
     ) {
-        let Some(schedule) = schedule else { return cancel_round(turn, by, "the schedule was removed") };
+        let Some(schedule) = schedule else { return cancel_round(context, by, "the schedule was removed") };
         let Some(history) = self.ledger.histories.get_mut(&name) else { return };
-        let key = Some(turn.round.key());
+        let key = Some(context.round.key());
         let Some(record) = history.dates.iter_mut().find(|record| record.round == key) else { return };
         // A schedule has either fixed days (`every`) or `reboot_due`. A date of the one kind does not fit the other.
         let aligned = if schedule.every.is_some() == history.every.is_some() {
-            follow_date(turn, schedule, record, &by)
+            follow_date(context, schedule, record, &by)
         } else {
             Err("the schedule has another rule".to_owned())
         };
         let file = schedule.round_file_for_day(record.date.day);
-        match aligned.and_then(|()| follow_changed_keys(turn, file)) {
+        match aligned.and_then(|()| follow_changed_keys(context, file)) {
             Ok(false) => {}
-            Ok(true) => self.events.push((name, ScheduleEvent::RoundChanged { round: turn.round_name() })),
+            Ok(true) => self.events.push((name, ScheduleEvent::RoundChanged { round: context.round_name() })),
             Err(why) => {
                 // Nobody skipped this date, so it gets a round again if it comes back.
                 history.dates.retain(|record| record.round != key);
-                cancel_round(turn, by, &why);
+                cancel_round(context, by, &why);
             }
         }
     }
@@ -76,17 +76,17 @@ impl ScheduleTracker {
 /// # Errors
 /// The round's day is not a date of the schedule.
 fn follow_date(
-    turn: &mut RoundContext,
+    context: &mut RoundContext,
     schedule: &UpdateSchedule,
     record: &mut DateRecord,
     by: &Person,
 ) -> Result<(), String> {
     let day = record.date.day;
-    let now = turn.view.now;
+    let now = context.view.now;
     if schedule.every.as_ref().is_some_and(|rule| !rule.includes_day(day.0)) {
         return Err(format!("{day} is not one of the schedule's days"));
     }
-    let calendar = turn
+    let calendar = context
         .view
         .rules
         .rounds
@@ -94,7 +94,7 @@ fn follow_date(
         .if_known("a schedule without its calendar has no dates")
         .flatten();
     let calendar = calendar.ok_or("the schedule's calendar is not in the configuration")?;
-    let Some(own) = turn.round.date.as_mut().filter(|own| own.begins == record.date.begins) else { return Ok(()) };
+    let Some(own) = context.round.date.as_mut().filter(|own| own.begins == record.date.begins) else { return Ok(()) };
     let date = schedule.date_on_day(calendar, day.0);
     if !date.has_window {
         return Err(date.explain_missing_window(calendar));
@@ -106,7 +106,7 @@ fn follow_date(
     own.begin_by = date.begin_by;
     record.date = ScheduleDate { begins, ..date };
     if is_moved {
-        turn.note_event(RoundEvent::Rescheduled { by: by.clone(), begins });
+        context.note_event(RoundEvent::Rescheduled { by: by.clone(), begins });
     }
     Ok(())
 }
@@ -116,16 +116,16 @@ fn follow_date(
 ///
 /// # Errors
 /// No round can be drafted with these keys.
-fn follow_changed_keys(turn: &mut RoundContext, file: RoundFile) -> Result<bool, String> {
-    let view = turn.view;
-    let round = &mut turn.round;
+fn follow_changed_keys(context: &mut RoundContext, file: RoundFile) -> Result<bool, String> {
+    let view = context.view;
+    let round = &mut context.round;
     // No round can be drafted while the cluster is unreadable. That must not cancel this one, so a later turn tries.
     if round.file == file || view.cluster().is_err() {
         return Ok(false);
     }
     if round.current_case(&view.state.cases).is_some() {
         // This withdraws the open case. The keys are taken over once it is closed.
-        turn.has_outdated_keys = true;
+        context.has_outdated_keys = true;
         return Ok(false);
     }
     let mut nodes = draft_round(&file, round.by.clone(), view.state, view.seen, view.rules)?.nodes;
@@ -146,10 +146,14 @@ fn follow_changed_keys(turn: &mut RoundContext, file: RoundFile) -> Result<bool,
     Ok(true)
 }
 
-fn cancel_round(turn: &mut RoundContext, by: Person, reason: &str) {
+fn cancel_round(context: &mut RoundContext, by: Person, reason: &str) {
     let reason = reason.to_owned();
-    turn.round.status.request_stop(CaseCancellation { by: by.clone(), at: turn.view.now, reason: reason.clone() });
-    turn.record_event(UpdateEvent::RoundStops { round: turn.round_name(), by, reason });
+    context.round.status.request_stop(CaseCancellation {
+        by: by.clone(),
+        at: context.view.now,
+        reason: reason.clone(),
+    });
+    context.record_event(UpdateEvent::RoundStops { round: context.round_name(), by, reason });
 }
 
 pub(super) fn record_result_if_ended(ledger: &mut ScheduleLedger, round: &Round) {
