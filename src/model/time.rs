@@ -4,9 +4,10 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
+use crate::text::as_text::serialize_as_text;
+
 /// An instant, in UTC.
 pub use jiff::Timestamp as Time;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// The time from `then` to `now`, or zero if `then` is in the future.
 pub fn age_at(now: Time, then: Time) -> Duration {
@@ -139,17 +140,7 @@ impl FromStr for Period {
     }
 }
 
-impl Serialize for Period {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
-}
-
-impl<'de> Deserialize<'de> for Period {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
-    }
-}
+serialize_as_text!(Period);
 
 #[cfg(test)]
 mod tests {

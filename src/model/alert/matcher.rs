@@ -4,7 +4,8 @@ use std::fmt;
 use std::str::FromStr;
 
 use regex::Regex;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+
+use crate::text::as_text::serialize_as_text;
 
 pub use super::labels::Labels;
 
@@ -128,17 +129,7 @@ impl PartialEq for LabelMatcher {
     }
 }
 
-impl Serialize for LabelMatcher {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
-}
-
-impl<'de> Deserialize<'de> for LabelMatcher {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
-    }
-}
+serialize_as_text!(LabelMatcher);
 
 #[cfg(test)]
 mod tests {

@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use jiff::civil;
 use jiff::tz::{self, AmbiguousOffset, TimeZone, TimeZoneDatabase};
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
+use crate::text::as_text::serialize_as_text;
 use crate::time::Time;
 
 /// A time of day, to the minute: `07:00`. The end of a day is `24:00`.
@@ -138,21 +138,4 @@ impl FromStr for NamedTimeZone {
     }
 }
 
-/// Implements `Serialize` and `Deserialize` through `Display` and `FromStr`.
-macro_rules! as_text {
-    ($($type:ty),*) => {$(
-        impl Serialize for $type {
-            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                serializer.collect_str(self)
-            }
-        }
-
-        impl<'de> Deserialize<'de> for $type {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
-            }
-        }
-    )*};
-}
-
-as_text!(ClockTime, CalendarDate, NamedTimeZone);
+serialize_as_text!(ClockTime, CalendarDate, NamedTimeZone);

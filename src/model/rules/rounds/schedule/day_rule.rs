@@ -5,8 +5,8 @@ use std::fmt;
 use std::str::FromStr;
 
 use jiff::civil::{Date, Weekday};
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
+use crate::text::as_text::serialize_as_text;
 use crate::text::words::format_list;
 use crate::time::Period;
 
@@ -229,16 +229,6 @@ fn find_name(names: &[&str], word: &str) -> Option<usize> {
     names.iter().position(is_named)
 }
 
-impl Serialize for DayRule {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
-}
-
-impl<'de> Deserialize<'de> for DayRule {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
-    }
-}
+serialize_as_text!(DayRule);
 
 crate::text_format!(DayRule, "DayRule", "day-rule", "second Tuesday");
