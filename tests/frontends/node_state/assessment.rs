@@ -1,16 +1,22 @@
 //! The states that belong to no single node's failure: lost quorum, and a fault beside planned work.
 
+use std::time::Duration;
+
 use pitlane::model::assessment::{LostQuorum, MissingNode};
+use pitlane::model::case::time_box::TimeBox;
 use pitlane::model::fault::FaultKey;
-use pitlane::model::ids::GuestId;
+use pitlane::model::ids::{CaseId, GuestId};
 use pitlane::model::pause::OperatorPause;
+use pitlane::model::rates::ForecastBasis;
 use pitlane::model::seen::{PortError, Seen};
+use pitlane::model::time::Period;
 use pitlane::model::turn_snapshot::TurnSnapshot;
 use serde_json::json;
 
 use super::served_turn::ServedTurn;
 use super::situations::{
-    answered_while_another_node_is_out, awaiting_approval, failed, noon, quiet, state_of, storage_lost, with_technician,
+    answered_while_another_node_is_out, awaiting_approval, failed, noon, quiet, recovery_begun, state_of, storage_lost,
+    with_technician,
 };
 use super::{SERIAL, assert_says, banner_of};
 
@@ -178,4 +184,43 @@ async fn a_node_that_has_started_its_guests_asks_for_done() {
     let overview = served.page("operate", "/").await;
     assert_says(banner_of(&overview), &["pve2 is switched on again", "pitlane done 1"], &["Nothing for you to do"]);
     assert_says(&served.command("status").await, &["pitlane done pve2"], &["OPERATOR NEEDED"]);
+}
+
+#[tokio::test]
+async fn the_overview_promises_no_return_by_a_time_that_has_passed() {
+    let hour = Duration::from_secs(3600);
+    for (ends, is_promised) in [(noon() + hour, true), (noon() - hour, false)] {
+        let mut turn = with_technician();
+        let since = ends - 4 * hour;
+        let time_box = TimeBox {
+            within: Period(4 * hour),
+            since,
+            ends,
+            way_back: Period(hour),
+            abort_by: ends - hour,
+            done_by: None,
+            home: None,
+            empty: None,
+            basis: ForecastBasis::Default,
+        };
+        turn.display.time_boxes.insert(CaseId(1), time_box);
+
+        let overview = ServedTurn::start(turn, SERIAL).await.page("operate", "/").await;
+        assert_eq!(banner_of(&overview).contains("Back by"), is_promised, "{overview}");
+    }
+}
+
+#[tokio::test]
+async fn the_overview_does_not_call_a_returned_node_offline() {
+    let mut turn = with_technician();
+    let mut ended_outage = storage_lost().state.outages[0].clone();
+    ended_outage.storages.clear();
+    ended_outage.lines.clear();
+    ended_outage.case = Some(CaseId(1));
+    let state = state_of(&mut turn);
+    state.outages.push(ended_outage);
+    state.cases[0].origin = recovery_begun().state.cases[0].origin.clone();
+
+    let overview = ServedTurn::start(turn, SERIAL).await.page("operate", "/").await;
+    assert_says(banner_of(&overview), &["pve2", " since "], &["is offline"]);
 }
