@@ -4,7 +4,10 @@
 //! it in front of a simulated cluster. See `docs/development/architecture.md`.
 
 pub mod demo;
+mod program;
 pub mod service;
+
+pub use program::run_program;
 
 // These exports are for the integration tests, benchmarks and fuzz targets.
 pub use pitlane_adapters as adapters;

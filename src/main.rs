@@ -1,5 +1,5 @@
 //! The program's entry point. All the code is in the library, so that it is compiled only once.
 
 fn main() -> std::process::ExitCode {
-    pitlane::service::run_program()
+    pitlane::run_program()
 }

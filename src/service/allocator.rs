@@ -6,7 +6,7 @@
 /// free memory for each thread. After a flood of alerts this wastes a lot of memory, because several threads have freed
 /// lists and request bodies of many megabytes.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
-pub(super) fn limit_retained_memory() {
+pub(crate) fn limit_retained_memory() {
     /// Freed blocks of at least this size go back to the system. It is larger than the API responses of a large
     /// cluster, so that their memory is reused in every turn.
     const LARGE_BLOCK_BYTES: libc::c_int = 1 << 20;
@@ -17,4 +17,4 @@ pub(super) fn limit_retained_memory() {
 }
 
 #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
-pub(super) fn limit_retained_memory() {}
+pub(crate) fn limit_retained_memory() {}

@@ -1,4 +1,4 @@
-//! Parses the command line, and then either runs the service or acts as its client.
+//! Parses the command line, and then runs the service, runs the demo, or acts as a client.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -8,6 +8,7 @@ use tracing::level_filters::LevelFilter;
 
 use crate::demo;
 use crate::service::telemetry::{self, LogLineFormat};
+use crate::service::{InProcessBackend, limit_retained_memory, run_service};
 
 /// How long exit waits for tasks that are still running, such as a read from an unresponsive member.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
@@ -16,7 +17,7 @@ const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("PITLANE_COM
 
 /// The whole program, from its command line to its exit code.
 pub fn run_program() -> ExitCode {
-    super::allocator::limit_retained_memory();
+    limit_retained_memory();
     // Install the crypto provider before any use of TLS. This fails only if one is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     pitlane_cli::handle_completion_request();
@@ -41,7 +42,7 @@ async fn dispatch_command(cli: &CliArgs) -> CliExit {
     let global = &cli.global;
     let ended = match &cli.command {
         None => Err(CliError::new(CliExit::Usage, "no command given; see `pitlane --help`")),
-        Some(CliCommand::Run) => super::run_service(global).await,
+        Some(CliCommand::Run) => run_service(global).await,
         Some(CliCommand::Demo(args)) if args.command.is_none() => {
             telemetry::init_logging(LogLineFormat::Text, LevelFilter::ERROR);
             demo::run_demo(args, global.json)
@@ -49,7 +50,7 @@ async fn dispatch_command(cli: &CliArgs) -> CliExit {
                 .map(|()| CliExit::Done)
                 .map_err(|e| CliError::new(CliExit::Failed, format!("{e:#}")))
         }
-        Some(command) => return pitlane_cli::run_command(global, command, &super::InProcessBackend).await,
+        Some(command) => return pitlane_cli::run_command(global, command, &InProcessBackend).await,
     };
     ended.unwrap_or_else(|error| pitlane_cli::report_error(global, &error))
 }
