@@ -19,6 +19,30 @@ use crate::rules::parts_lists::{
 };
 use crate::view::{DecisionView, Reading, has_own_alert, is_same_part_name};
 
+/// What one source says about a part.
+enum SourceAnswer {
+    Reading(SensorReading),
+    /// The node has no such source, or the source is not asked about this part.
+    NotASource,
+    /// The source does not know this part, so the other sources decide.
+    PartUnknown(Wait),
+    /// The source cannot be read. It may know of a problem, so no other source can prove that the part is good.
+    Unreadable(Wait),
+}
+
+impl SourceAnswer {
+    fn from_result(result: PartReadingResult) -> Self {
+        match result {
+            Ok(reading) => Self::Reading(reading),
+            Err(wait) => Self::from_wait(wait),
+        }
+    }
+
+    fn from_wait(wait: Wait) -> Self {
+        if is_part_not_found(&wait) { Self::PartUnknown(wait) } else { Self::Unreadable(wait) }
+    }
+}
+
 /// Returns the part's current state, from every source that the policy names.
 ///
 /// # Errors
@@ -32,10 +56,10 @@ pub(crate) fn part_reading(
     let names = std::iter::once(fault).chain(case.aliases_of_fault(fault));
     let metrics = names.filter(|_| !query.promql.is_empty()).map(|name| metrics_reading(name, view));
     let reads_bmc = query.bmc && !case.parts.excluded_sources.contains_key(&PartSource::Bmc);
-    let controller = if reads_bmc { bmc_reading(fault, case, view) } else { None };
+    let bmc = if reads_bmc { bmc_reading(fault, case, view) } else { SourceAnswer::NotASource };
     let monitored = monitor::monitor_reading(fault, query, case, view);
-    let reading = combine_readings(metrics.chain(controller).chain(monitored));
-    match reading {
+
+    match combine_answers(metrics.chain([bmc, monitored])) {
         // Each source gives its own reason, such as a missing Prometheus, which misleads where that is not the alert's source.
         Err(wait) if has_no_sensor(&wait) && view.find_fault(fault)?.is_some_and(has_own_alert) => {
             Err(part_not_found_wait(fault))
@@ -54,11 +78,16 @@ pub(crate) fn sensor_query_for_fault<'a>(
     view: &DecisionView<'a>,
 ) -> Result<Option<&'a SensorQuery>, Wait> {
     static ONLY_THE_MONITOR: SensorQuery = SensorQuery { promql: Vec::new(), bmc: false };
-    let is_monitored = || {
-        let reading = monitor::monitor_reading(fault, &ONLY_THE_MONITOR, case, view);
-        reading.is_some_and(|reading| !reading.is_err_and(|wait| has_no_sensor(&wait)))
+    if let Some(query) = &view.fault_policy(case, fault)?.sensor {
+        return Ok(Some(query));
+    }
+
+    let is_monitored = match monitor::monitor_reading(fault, &ONLY_THE_MONITOR, case, view) {
+        SourceAnswer::Reading(_) => true,
+        SourceAnswer::NotASource | SourceAnswer::PartUnknown(_) => false,
+        SourceAnswer::Unreadable(wait) => !has_no_sensor(&wait),
     };
-    Ok(view.fault_policy(case, fault)?.sensor.as_ref().or_else(|| is_monitored().then_some(&ONLY_THE_MONITOR)))
+    Ok(is_monitored.then_some(&ONLY_THE_MONITOR))
 }
 
 /// Whether the reason for a missing reading is that no source knows the part, rather than that one cannot be read.
@@ -93,83 +122,90 @@ fn checked_event(fault: &FaultKey, case: &Case, view: &DecisionView) -> (Option<
 
 type PartReadingResult = Result<SensorReading, Wait>;
 
-fn combine_readings(readings: impl Iterator<Item = PartReadingResult>) -> PartReadingResult {
-    let mut good = None::<SensorReading>;
-    let mut blank = None;
-    let mut failed = None;
-    for result in readings {
-        match result {
-            Ok(reading) if !reading.good => return Ok(reading),
-            Ok(reading) => {
-                good = Some(match good {
-                    None => reading,
-                    Some(first) => SensorReading { good: true, text: format!("{}, {}", first.text, reading.text) },
-                });
-            }
-            Err(wait) if is_part_not_found(&wait) => blank = blank.or(Some(wait)),
-            Err(wait) => failed = failed.or(Some(wait)),
+fn combine_answers(answers: impl Iterator<Item = SourceAnswer>) -> PartReadingResult {
+    let mut good_texts = Vec::new();
+    let mut first_unknown = None;
+    let mut first_unreadable = None;
+    for answer in answers {
+        match answer {
+            SourceAnswer::Reading(reading) if !reading.good => return Ok(reading),
+            SourceAnswer::Reading(reading) => good_texts.push(reading.text),
+            SourceAnswer::NotASource => {}
+            SourceAnswer::PartUnknown(wait) => first_unknown = first_unknown.or(Some(wait)),
+            SourceAnswer::Unreadable(wait) => first_unreadable = first_unreadable.or(Some(wait)),
         }
     }
-    match (failed, good, blank) {
-        (Some(wait), _, _) => Err(wait),
-        (None, Some(reading), _) => Ok(reading),
-        (None, None, Some(wait)) => Err(wait),
-        (None, None, None) => {
-            let why = "no sensor or BMC is configured for this part".to_owned();
-            Err(Wait::Access(AccessWait::CannotSee {
-                source: ReadingSource::Sensor,
-                why: UnseenReason::Unknown(PortError::NotConfigured(why)),
-            }))
-        }
+
+    if let Some(wait) = first_unreadable {
+        return Err(wait);
     }
+    if !good_texts.is_empty() {
+        return Ok(SensorReading { good: true, text: good_texts.join(", ") });
+    }
+    if let Some(wait) = first_unknown {
+        return Err(wait);
+    }
+
+    let why = PortError::NotConfigured("no sensor or BMC is configured for this part".to_owned());
+    Err(AccessWait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::Unknown(why) }.into())
 }
 
 fn is_part_not_found(wait: &Wait) -> bool {
     matches!(wait, Wait::Access(AccessWait::CannotSee { why: UnseenReason::Unknown(PortError::NotFound(_)), .. }))
 }
 
-fn metrics_reading(fault: &FaultKey, view: &DecisionView) -> PartReadingResult {
-    match view.seen.sensors.get(fault) {
-        Some(seen) => view.fresh_value_or_wait(ReadingSource::Sensor, seen).cloned(),
-        None => Err(AccessWait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::NotAsked }.into()),
-    }
+fn metrics_reading(fault: &FaultKey, view: &DecisionView) -> SourceAnswer {
+    let Some(seen) = view.seen.sensors.get(fault) else {
+        let not_asked = AccessWait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::NotAsked };
+        return SourceAnswer::Unreadable(not_asked.into());
+    };
+    SourceAnswer::from_result(view.fresh_value_or_wait(ReadingSource::Sensor, seen).cloned())
 }
 
-/// The part's state according to the BMC, or `None` if no BMC is configured for this machine.
-fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<PartReadingResult> {
-    let cannot_see = |why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Bmc, why });
-    let Some(seen) = view.seen.inventory.get(&fault.node) else { return Some(Err(cannot_see(UnseenReason::NotAsked))) };
+fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> SourceAnswer {
+    let Some(seen) = view.seen.inventory.get(&fault.node) else {
+        return SourceAnswer::Unreadable(cannot_see_bmc(UnseenReason::NotAsked));
+    };
     if let Seen::Unknown { why: PortError::NotConfigured(_) } = &seen.bmc {
-        return None;
+        return SourceAnswer::NotASource;
     }
     let parts = match seen.bmc.fresh_value(view.now, max_age_of_parts_list(PartSource::Bmc)) {
         Ok(parts) => parts,
-        Err(why) => return Some(Err(cannot_see(why))),
+        Err(why) => return SourceAnswer::from_wait(cannot_see_bmc(why)),
     };
+
     // The BMC's list may be minutes old. It counts only if it was read after the event that is being checked.
-    let (since, than) = checked_event(fault, case, view);
+    let (since, event) = checked_event(fault, case, view);
     if seen.bmc.observed_at() < since {
-        return Some(Err(cannot_see(outdated_bmc_list_reason(than))));
+        return SourceAnswer::Unreadable(cannot_see_bmc(outdated_bmc_list_reason(event)));
     }
-    let nothing = || PortError::NotFound(format!("the BMC lists no {} {}", fault.class, fault.component));
-    let with_age = |reading: SensorReading| SensorReading {
-        text: reading.text + &format_reading_age_suffix(&seen.bmc, view.now),
-        ..reading
-    };
-    let listed_reading = reading_from_inventory(parts, fault).map(with_age);
-    let unseen = part_kinds_of_class(&fault.class).iter().find_map(|kind| Some((*kind, parts.unseen.get(kind)?)));
-    let base = case.parts.baseline.get(&PartSource::Bmc);
-    Some(match (listed_reading, unseen) {
+
+    let unread_kind = part_kinds_of_class(&fault.class).iter().find_map(|kind| Some((*kind, parts.unseen.get(kind)?)));
+    if let Some(mut reading) = reading_from_inventory(parts, fault) {
         // If the fault names no part, a good reading counts only if all parts of that kind could be read.
-        (Some(reading), _) if !reading.good || !fault.component.is_empty() => Ok(reading),
-        // The BMC could not report such parts before the work either, for lack of a licence or privilege, so it is not
-        // a source for them.
-        (_, Some((kind, _))) if base.is_some_and(|base| base.inventory.unseen.contains_key(&kind)) => {
-            Err(cannot_see(UnseenReason::Unknown(nothing())))
+        let may_overlook_part = reading.good && fault.component.is_empty() && unread_kind.is_some();
+        if !may_overlook_part {
+            reading.text.push_str(&format_reading_age_suffix(&seen.bmc, view.now));
+            return SourceAnswer::Reading(reading);
         }
-        (_, Some((kind, why))) => Err(unreadable_kind_wait(PartSource::Bmc, kind, why)),
-        (listed_reading, None) => listed_reading.ok_or_else(|| cannot_see(UnseenReason::Unknown(nothing()))),
-    })
+    }
+
+    if let Some((kind, why)) = unread_kind {
+        // A BMC that could not report such parts before the work either, for lack of a licence or privilege, does not
+        // know them.
+        let baseline = case.parts.baseline.get(&PartSource::Bmc);
+        let was_unread_before = baseline.is_some_and(|baseline| baseline.inventory.unseen.contains_key(&kind));
+        if !was_unread_before {
+            return SourceAnswer::Unreadable(unreadable_kind_wait(PartSource::Bmc, kind, why));
+        }
+    }
+
+    let why = PortError::NotFound(format!("the BMC lists no {} {}", fault.class, fault.component));
+    SourceAnswer::PartUnknown(cannot_see_bmc(UnseenReason::Unknown(why)))
+}
+
+fn cannot_see_bmc(why: UnseenReason) -> Wait {
+    AccessWait::CannotSee { source: ReadingSource::Bmc, why }.into()
 }
 
 /// Returns what the BMC lists for the fault's part or, if the fault names none, for all parts of that kind.
@@ -230,7 +266,8 @@ mod tests {
     fn a_part_is_good_if_one_source_sees_it_and_none_reports_it_bad() {
         let blank = || failed_reading(PortError::NotFound("no sample".into()));
         let dead = || failed_reading(PortError::TooSlow("no answer".into()));
-        let join = |readings: Vec<PartReadingResult>| combine_readings(readings.into_iter());
+        let join =
+            |readings: Vec<PartReadingResult>| combine_answers(readings.into_iter().map(SourceAnswer::from_result));
         assert_eq!(join(vec![good_reading("a"), blank()]), good_reading("a"));
         assert_eq!(join(vec![good_reading("a"), good_reading("b")]), good_reading("a, b"));
         assert_eq!(join(vec![good_reading("a"), bad_reading()]), bad_reading());

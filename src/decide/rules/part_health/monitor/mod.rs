@@ -11,25 +11,23 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
 use pitlane_model::monitor::status::SourceStatus;
-use pitlane_model::observed::{PartKey, PartKind, PartSource, SensorReading};
+use pitlane_model::observed::{PartInventory, PartKey, PartKind, PartSource, SensorReading};
 use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::time::Time;
 use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
-use super::{PartReadingResult, checked_event, combine_readings, part_not_found_wait};
+use super::{PartReadingResult, SourceAnswer, checked_event, combine_answers, part_not_found_wait};
 use crate::view::{
     DecisionView, Reading, baseline_inventory, find_disk_serial, has_vanished, is_same_part_name, monitor_classes_of,
 };
 
-/// The part's state according to the monitor, or `None` if the monitor does not read its node.
-pub(super) fn monitor_reading(
-    fault: &FaultKey,
-    query: &SensorQuery,
-    case: &Case,
-    view: &DecisionView,
-) -> Option<PartReadingResult> {
-    Some(PartSearch::for_fault(fault, query, case, view)?.read_part())
+/// The part's state according to the monitor, which is a source only for the nodes that it reads.
+pub(super) fn monitor_reading(fault: &FaultKey, query: &SensorQuery, case: &Case, view: &DecisionView) -> SourceAnswer {
+    match PartSearch::for_fault(fault, query, case, view) {
+        Some(search) => SourceAnswer::from_result(search.read_part()),
+        None => SourceAnswer::NotASource,
+    }
 }
 
 /// Whether the fault is about a ZFS pool that is resilvering.
@@ -125,7 +123,7 @@ impl<'a> PartSearch<'a> {
         if readings.is_empty() {
             return self.read_unlisted_part();
         }
-        combine_readings(readings.into_iter())
+        combine_answers(readings.into_iter().map(SourceAnswer::from_result))
     }
 
     fn matching_parts(&self, status: &'a SourceStatus) -> impl Iterator<Item = &'a PartReading> {
@@ -147,7 +145,7 @@ impl<'a> PartSearch<'a> {
     fn read_from_source(&self, source: MonitorSource, status: &'a SourceStatus) -> PartReadingResult {
         self.ensure_read_after_event(status)?;
         let readings = self.matching_parts(status).map(|part| self.judge_reading(part, source));
-        let reading = combine_readings(readings)?;
+        let reading = combine_answers(readings.map(SourceAnswer::from_result))?;
         if !reading.good || !self.fault.component.is_empty() {
             return Ok(reading);
         }
@@ -214,39 +212,44 @@ impl<'a> PartSearch<'a> {
         let list = self.find_source(MonitorSource::DiskList)?;
         let smart = self.find_source(MonitorSource::Smart)?;
         let before = baseline_inventory(self.case, PartSource::Proxmox)?;
-        let old_disk = self.disk_serial.and_then(|serial| before.find_disk(serial)).map(|(key, _)| key);
-        // A disk that vanished before its case was opened is in no list, once the monitor has seen its successor.
-        let is_forgotten_disk = self.is_raised_by_monitor
-            && !is_part_listed
-            && self.classes.is_some_and(|classes| classes.contains(&PartClass::Disk));
-        if self.matching_parts(list).next().is_some() || old_disk.is_none() && !is_forgotten_disk {
+        let is_still_listed = self.matching_parts(list).next().is_some();
+        if is_still_listed {
             return None;
         }
+
+        let old_disk = self.disk_serial.and_then(|serial| before.find_disk(serial)).map(|(key, _)| key);
+        // A disk that vanished before its case was opened is in no list, once the monitor has seen its successor.
+        let is_about_disk = self.classes.is_some_and(|classes| classes.contains(&PartClass::Disk));
+        let is_forgotten_disk = is_about_disk && self.is_raised_by_monitor && !is_part_listed;
+        if old_disk.is_none() && !is_forgotten_disk {
+            return None;
+        }
+
         if let Err(wait) = self.ensure_read_after_event(list) {
             return Some(Err(wait));
         }
-        let is_new = |disk: &&PartReading| {
-            let is_recorded_twin = disk.identity.has_shared_serial
-                && disk.identity.wwn.is_some()
-                && before.parts.values().any(|old| old.identity.wwn == disk.identity.wwn);
-            !has_vanished(disk)
-                && !is_recorded_twin
-                && !before.parts.contains_key(&PartKey::new(PartKind::Disk, disk.name.as_str()))
-        };
-        let new_disks: Vec<_> = list.readings.parts.iter().filter(is_new).collect();
+        let new_disks: Vec<_> = list.readings.parts.iter().filter(|disk| is_new_disk(disk, before)).collect();
         if !new_disks.is_empty() {
-            // Any of them may be the replacement, so a good one does not make up for one without a reading.
-            let readings: Result<Vec<_>, _> =
-                new_disks.into_iter().map(|disk| self.read_new_disk(disk, smart)).collect();
-            return Some(readings.and_then(|readings| combine_readings(readings.into_iter().map(Ok))));
+            return Some(self.read_new_disks(&new_disks, smart));
         }
-        // No new disk is listed. That is fine only if an operator has accepted the loss of the disk or of its OSDs.
+
+        // A forgotten disk without a successor is judged like any part that no source lists.
+        let old_disk = old_disk?;
         let parts = &self.case.parts;
-        Some(Ok(if parts.accepted.contains_key(old_disk?) || parts.osds_given_up.is_some() {
-            good_reading("the disk was removed on purpose")
-        } else {
-            SensorReading { good: false, text: "that the disk is gone, and no new disk is listed".to_owned() }
-        }))
+        let is_loss_accepted = parts.accepted.contains_key(old_disk) || parts.osds_given_up.is_some();
+        if is_loss_accepted {
+            return Some(Ok(good_reading("the disk was removed on purpose")));
+        }
+        Some(Ok(SensorReading { good: false, text: "that the disk is gone, and no new disk is listed".to_owned() }))
+    }
+
+    /// Any of them may be the replacement, so a good one does not make up for one without a reading.
+    fn read_new_disks(&self, disks: &[&PartReading], smart: &SourceStatus) -> PartReadingResult {
+        let mut answers = Vec::new();
+        for disk in disks {
+            answers.push(SourceAnswer::Reading(self.read_new_disk(disk, smart)?));
+        }
+        combine_answers(answers.into_iter())
     }
 
     fn read_new_disk(&self, disk: &PartReading, smart: &SourceStatus) -> PartReadingResult {
@@ -271,6 +274,14 @@ impl<'a> PartSearch<'a> {
         let outdated = || PortError::NotYet(format!("the monitor's last reading is from before {event}"));
         Err(cannot_see_monitor(UnseenReason::Unknown(status.failure.clone().unwrap_or_else(outdated))))
     }
+}
+
+fn is_new_disk(disk: &PartReading, before: &PartInventory) -> bool {
+    let is_recorded_by_name = before.parts.contains_key(&PartKey::new(PartKind::Disk, disk.name.as_str()));
+    let is_recorded_by_wwn = disk.identity.has_shared_serial
+        && disk.identity.wwn.is_some()
+        && before.parts.values().any(|old| old.identity.wwn == disk.identity.wwn);
+    !(has_vanished(disk) || is_recorded_by_name || is_recorded_by_wwn)
 }
 
 fn good_reading(text: &str) -> SensorReading {

@@ -4,7 +4,7 @@ use pitlane_model::monitor::reading::MonitorSource::{
     BmcDetails, BmcEventLog, BmcSummary, CephDevices, DiskList, Smart,
 };
 use pitlane_model::monitor::reading::PartHealth::{Absent, Critical, Good, Unknown, Warning};
-use pitlane_model::observed::{HardwarePart, PartInventory};
+use pitlane_model::observed::HardwarePart;
 use pitlane_model::state::StoredState;
 
 use super::*;
@@ -40,7 +40,9 @@ fn judge_part(origin: &str, class: &str, component: &str, reads: Vec<SourceRead>
     let state = StoredState::default();
     let rules = rules_for_fans_and_disks();
     let query = SensorQuery { promql: Vec::new(), bmc: true };
-    match monitor_reading(&fault, &query, &case, &DecisionView::new(&state, &seen, &rules)).expect("it is monitored") {
+    let view = DecisionView::new(&state, &seen, &rules);
+    let search = PartSearch::for_fault(&fault, &query, &case, &view).expect("it is monitored");
+    match search.read_part() {
         Ok(reading) if reading.good => "good",
         Ok(_) => "bad",
         Err(wait) if has_no_sensor(&wait) => "no sensor",
