@@ -38,6 +38,25 @@ fn is_updated_unattended(case: &Case) -> bool {
     matches!(case.worker(), Worker::Helper(work) if !work.is_stuck()) && case.owed.work_order.is_none()
 }
 
+fn node_condition(case: Option<&Case>, is_online: bool) -> NodeCondition {
+    if let Some(case) = case
+        && let Phase::HandedOver { handover, .. } = &case.phase
+    {
+        if is_online && matches!(handover, Handover::InPlace { .. }) {
+            return NodeCondition::DiskWork;
+        }
+        return if is_updated_unattended(case) { NodeCondition::Offline } else { NodeCondition::HandedOver };
+    }
+
+    if is_online { NodeCondition::InService } else { NodeCondition::Offline }
+}
+
+/// The case's phase and its start, if that phase judges the part by fresh readings.
+fn phase_waiting_for_readings(case: &Case) -> Option<(PhaseName, Time)> {
+    let is_waiting = matches!(case.phase, Phase::Confirming { .. } | Phase::Proving { .. });
+    is_waiting.then(|| (case.phase.name(), case.phase.since()))
+}
+
 impl NodeMonitor {
     /// Returns whether all sources are to be read at once.
     pub(super) fn follow_cases_and_report_if_reading_all(
@@ -48,17 +67,10 @@ impl NodeMonitor {
     ) -> bool {
         let case = state.cases.iter().find(|case| case.node == self.record.node && case.is_open());
         // A node that is updated in place keeps running, so its parts are judged as usual.
-        let phase = case.filter(|case| !case.is_updated_in_place()).map(|case| &case.phase);
-        let condition = match phase {
-            Some(Phase::HandedOver { handover: Handover::InPlace { .. }, .. }) if is_online => NodeCondition::DiskWork,
-            Some(Phase::HandedOver { .. }) if case.is_some_and(is_updated_unattended) => NodeCondition::Offline,
-            Some(Phase::HandedOver { .. }) => NodeCondition::HandedOver,
-            _ if is_online => NodeCondition::InService,
-            _ => NodeCondition::Offline,
-        };
-        let waiting_phase = phase
-            .filter(|phase| matches!(phase, Phase::Confirming { .. } | Phase::Proving { .. }))
-            .map(|phase| (phase.name(), phase.since()));
+        let excusing_case = case.filter(|case| !case.is_updated_in_place());
+        let condition = node_condition(excusing_case, is_online);
+        let waiting_phase = excusing_case.and_then(phase_waiting_for_readings);
+
         // Conditions are ordered by how much they excuse. When less is excused than before, the parts are judged
         // afresh.
         let needs_all_reads = condition < self.condition
@@ -67,12 +79,14 @@ impl NodeMonitor {
         if needs_all_reads {
             self.request_all_reads(time.elapsed);
         }
+
         if self.is_online && !is_online {
             self.withdraw_findings_of_power_off(time.now);
         }
         if is_work(self.condition) && !is_work(condition) {
             self.end_log_findings_after_work(time.now);
         }
+
         if let Some(log) = &mut self.record.log {
             log.condition = log.condition.max(condition);
         }
@@ -83,6 +97,7 @@ impl NodeMonitor {
         self.accepted_parts =
             case.iter().flat_map(|case| case.parts.accepted.keys()).map(|key| key.slot.clone()).collect();
         self.given_up_lists = case.iter().flat_map(|case| case.parts.excluded_sources.keys().copied()).collect();
+
         self.forget_explained_parts(state, time.elapsed);
         needs_all_reads
     }

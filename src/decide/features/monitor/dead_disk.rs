@@ -33,18 +33,18 @@ impl NodeMonitor {
     /// Makes the SMART reading critical if the disk once worked, and has looked dead for several reads.
     pub(super) fn judge_dead_disk(&mut self, reading: &mut PartReading, start: ReadStart, time: MonitorTime) {
         let is_expected = is_excused(start.condition.max(self.condition), PartClass::Disk);
-        let last_answer =
-            self.disks.values().filter(|disk| disk.failure.is_none()).filter_map(|disk| disk.asked_at).max();
-        let failing_calls = self.disks.values().filter(|disk| disk.failure.is_some()).count();
         let Some(part) = self.record.parts.get_mut(&part_id(reading)) else { return };
         let Some(disk) = self.disks.get_mut(&reading.name) else { return };
-        let has_lost_capacity = is_without_capacity(reading) && part.disk.size_bytes.is_some();
+
         let has_data = reading.health != PartHealth::Unknown;
         // Without a serial number or a WWN, the name may be that of another disk after a reboot.
-        if has_data && !is_without_capacity(reading) && (reading.serial.is_some() || reading.identity.wwn.is_some()) {
+        let is_identified = reading.serial.is_some() || reading.identity.wwn.is_some();
+        if has_data && is_identified && !is_without_capacity(reading) {
             part.disk.has_had_smart = true;
             part.disk.is_remnant = false;
         }
+
+        let has_lost_capacity = is_without_capacity(reading) && part.disk.size_bytes.is_some();
         let may_be_caused_by_disk = matches!(disk.failure, None | Some(PortError::TooSlow(_) | PortError::Refused(_)));
         let is_silent = !has_data && !reading.disk.is_smart_off && may_be_caused_by_disk;
         let looks_dead = part.disk.has_had_smart && (is_silent || has_lost_capacity);
@@ -52,27 +52,42 @@ impl NodeMonitor {
             disk.failed_reads = None;
             return;
         }
+
         // A disk without capacity may still pass its own assessment, which must not end its alert.
         if reading.health == PartHealth::Good {
             reading.health = PartHealth::Unknown;
         }
-        let failed = disk.failed_reads.get_or_insert(FailedReads { since: start.at, count: 0 });
+
+        let mut failed = disk.failed_reads.unwrap_or(FailedReads { since: start.at, count: 0 });
         failed.count = failed.count.saturating_add(1);
-        // A node that is busy or broken fails the calls for its healthy disks too.
-        let fails_alone = failing_calls == 1
-            && age_at(start.at, failed.since) >= FAILED_CALLS_FOR
-            && last_answer.is_some_and(|at| at > failed.since);
-        let failed = *failed;
+        disk.failed_reads = Some(failed);
         if failed.count < FAILED_READS_FOR_FAULT {
             disk.timer.request_at(time.elapsed + self.rules.poll_every.0);
             self.request_read_of_answering_disk(time.elapsed);
-        } else if has_lost_capacity {
+            return;
+        }
+
+        if has_lost_capacity {
             reading.health = PartHealth::Critical;
             reading.text = "it is still listed, but has lost its capacity".to_owned();
-        } else if fails_alone || (disk.failure.is_none() && !self.may_smartctl_be_broken(failed.since)) {
+            return;
+        }
+
+        let is_answer_empty = disk.failure.is_none();
+        let is_disk_to_blame = self.has_one_disk_failed_alone(failed.since, start.at)
+            || (is_answer_empty && !self.may_smartctl_be_broken(failed.since));
+        if is_disk_to_blame {
             reading.health = PartHealth::Critical;
             reading.text = "it had SMART data, and has stopped answering".to_owned();
         }
+    }
+
+    /// A node that is busy or broken fails the calls for its healthy disks too.
+    fn has_one_disk_failed_alone(&self, silent_since: Time, now: Time) -> bool {
+        let failing_calls = self.disks.values().filter(|disk| disk.failure.is_some()).count();
+        let has_later_answer =
+            self.disks.values().any(|disk| disk.failure.is_none() && disk.asked_at > Some(silent_since));
+        failing_calls == 1 && has_later_answer && age_at(now, silent_since) >= FAILED_CALLS_FOR
     }
 
     /// Proxmox answers `UNKNOWN` also if smartctl itself fails. A node's only disk with SMART data is still accused,

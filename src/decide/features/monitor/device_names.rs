@@ -3,7 +3,7 @@
 
 use pitlane_model::monitor::reading::MonitorSource::DiskList;
 use pitlane_model::monitor::reading::{PartClass, PartReadings};
-use pitlane_model::monitor::record::{FindingSeverity, PartId};
+use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedPart};
 use pitlane_model::time::Time;
 
 use super::ReadStart;
@@ -19,24 +19,25 @@ impl NodeMonitor {
         if is_expected || list.unread.contains_key(&PartClass::Disk) {
             return;
         }
-        let is_listed = |id: &PartId| list.parts.iter().any(|disk| disk.name == id.name);
-        // A disk that the last list has missed is counted already, possibly under its new name.
-        let was_listed = |id: &PartId| !self.missed_once.contains(&(DiskList, id.clone()));
-        let remembered = self.record.parts.iter().filter(|(id, part)| {
-            part.listed_by == Some(DiskList)
-                && part.missing_since.is_none()
-                && is_named_by_path(id, part)
-                && was_listed(id)
-        });
-        let mut faulty = remembered.clone().filter(|(_, part)| !part.findings.is_empty() && !part.has_successor);
+
         // A fault can be hidden only if its name is still listed. Any other loss is found by `track_missing_parts`.
-        if !faulty.any(|(id, _)| is_listed(id) && !self.is_ignored(id)) {
+        let is_listed = |id: &PartId| list.parts.iter().any(|disk| disk.name == id.name);
+        let remembered = self.unidentified_disks_of_last_list();
+        let may_hide_fault = remembered.iter().any(|(id, part)| {
+            let is_faulty = !part.findings.is_empty() && !part.has_successor;
+            is_faulty && is_listed(id) && !self.is_ignored(id)
+        });
+        if !may_hide_fault {
             return;
         }
+
         let listed = list.parts.iter().filter(|disk| disk.serial.is_none() && disk.identity.wwn.is_none());
-        let lost_count = remembered.clone().count().saturating_sub(listed.count());
-        let freed = remembered.filter(|(id, part)| !is_listed(id) && !self.may_be_missing(id) && !part.disk.is_remnant);
+        let lost_count = remembered.len().saturating_sub(listed.count());
+        let freed = remembered
+            .into_iter()
+            .filter(|(id, part)| !is_listed(id) && !self.may_be_missing(id) && !part.disk.is_remnant);
         let lost: Vec<PartId> = freed.take(lost_count).map(|(id, _)| id.clone()).collect();
+
         let has_log = self.record.log.is_some();
         for id in lost {
             let part = self.record.parts.entry(id).or_default();
@@ -46,5 +47,20 @@ impl NodeMonitor {
             part.missing_since = Some(now);
             raise_finding(part, DiskList, FindingSeverity::Critical, has_log);
         }
+    }
+
+    fn unidentified_disks_of_last_list(&self) -> Vec<(&PartId, &TrackedPart)> {
+        let mut disks = Vec::new();
+        for (id, part) in &self.record.parts {
+            if part.listed_by != Some(DiskList) || !is_named_by_path(id, part) {
+                continue;
+            }
+            // A disk that the last list has missed is counted already, possibly under its new name.
+            if part.missing_since.is_some() || self.missed_once.contains(&(DiskList, id.clone())) {
+                continue;
+            }
+            disks.push((id, part));
+        }
+        disks
     }
 }

@@ -28,23 +28,34 @@ impl NodeMonitor {
 
     fn find_vacated_slot(&self, source: MonitorSource, reading: &PartReading, all: &PartReadings) -> Option<PartId> {
         let serial = reading.serial.as_deref()?;
-        let is_distinct = |identity: &PartIdentity| !identity.has_shared_serial && !identity.is_ambiguous;
-        let occupant = self.record.parts.get(&part_id(reading));
-        let keeps_occupant = occupant
-            .is_some_and(|part| part.serial == reading.serial || part.listed_by.is_some_and(|lister| lister != source));
-        if keeps_occupant || !is_distinct(&reading.identity) || is_placeholder_serial(serial) {
+        if is_placeholder_serial(serial) || !is_distinct(&reading.identity) {
             return None;
         }
-        // HPE lists one drive twice.
-        let is_still_in = |id: &PartId| {
-            let mut present = all.parts.iter().filter(|one| one.health != PartHealth::Absent);
-            present.any(|one| one.serial == reading.serial && part_id(one) == *id)
-        };
-        self.record
-            .parts
-            .iter()
-            .filter(|(id, part)| id.class == reading.class && part.listed_by == Some(source))
-            .find(|(id, part)| part.serial == reading.serial && is_distinct(&part.identity) && !is_still_in(id))
-            .map(|(id, _)| id.clone())
+
+        if let Some(occupant) = self.record.parts.get(&part_id(reading)) {
+            let is_of_other_source = occupant.listed_by.is_some_and(|lister| lister != source);
+            if occupant.serial == reading.serial || is_of_other_source {
+                return None;
+            }
+        }
+
+        for (slot, part) in &self.record.parts {
+            let is_comparable = slot.class == reading.class && part.listed_by == Some(source);
+            let is_same_part = is_comparable && part.serial == reading.serial && is_distinct(&part.identity);
+            // HPE lists one drive twice.
+            if is_same_part && !is_listed_in_slot(serial, slot, all) {
+                return Some(slot.clone());
+            }
+        }
+        None
     }
+}
+
+fn is_distinct(identity: &PartIdentity) -> bool {
+    !identity.has_shared_serial && !identity.is_ambiguous
+}
+
+fn is_listed_in_slot(serial: &str, slot: &PartId, readings: &PartReadings) -> bool {
+    let mut present = readings.parts.iter().filter(|one| one.health != PartHealth::Absent);
+    present.any(|one| one.serial.as_deref() == Some(serial) && part_id(one) == *slot)
 }

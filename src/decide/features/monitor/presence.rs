@@ -35,55 +35,55 @@ impl NodeMonitor {
             if !is_present(source, reading, part) {
                 continue;
             }
+
             part.is_assumed_empty = false;
+            // A pool is remembered only while it is missing. A redundancy is a setting, which may be taken away.
             if id.class == PartClass::ZfsPool || reading.is_redundancy {
-                // A pool is remembered only while it is missing. A redundancy is a setting, which may be taken away.
                 part.listed_by = None;
             }
             // A disk that has recovered is in use beside the new one, so its loss is a fault again.
-            part.has_successor &= !part.findings.is_empty();
+            if part.findings.is_empty() {
+                part.has_successor = false;
+            }
+
             let has_first_rating = part.is_unrated && reading.health == PartHealth::Good;
             if source.is_from_bmc() {
                 track_rating(source, part, reading);
             }
-            if (part.listed_by.is_none() || has_first_rating)
-                && is_remembered(source, id.class)
-                && !reading.is_redundancy
-            {
+
+            let is_new = part.listed_by.is_none() || has_first_rating;
+            if is_new && is_remembered(source, id.class) && !reading.is_redundancy {
                 part.listed_by = Some(source);
                 arrivals.push(id);
             }
+
             if part.listed_by.is_none_or(|lister| lister == source) {
-                // A failed part may stop reporting the number that the technician finds on its label.
-                let has_failed =
-                    source.is_from_bmc() && matches!(reading.health, PartHealth::Warning | PartHealth::Critical);
-                let has_lost_serial =
-                    part.serial.is_some() && reading.serial.as_deref().is_none_or(is_placeholder_serial);
-                if has_failed && has_lost_serial && !reading.identity.is_ambiguous {
-                    reading.serial.clone_from(&part.serial);
-                    reading.identity.has_shared_serial = part.identity.has_shared_serial;
-                }
+                restore_serial_of_failed_part(source, part, reading);
                 update_identity(part, reading);
                 remember_disk_size(part, reading);
-                if part.missing_since.take().is_some() && source == MonitorSource::DiskList {
-                    part.findings.remove(&source);
-                }
+                end_absence(source, part);
             }
         }
+
         if !arrivals.is_empty() {
-            let mut predecessors = self.find_replaceable_parts(source, readings);
-            // Ceph may have reported a disk before the first list. Those that are listed with it do not replace it.
-            predecessors.retain(|(id, _)| !arrivals.contains(id));
-            for arrival in readings.parts.iter().filter(|reading| arrivals.contains(&part_id(reading))) {
-                if source == MonitorSource::DiskList {
-                    self.admit_new_disk(arrival, &predecessors);
-                } else {
-                    self.replace_part_by_arrival(source, &part_id(arrival), &predecessors);
-                }
-            }
+            self.admit_arrivals(source, &arrivals, readings);
         }
         self.link_disks_to_proxmox_names();
         self.mark_present_unrated_parts(source, readings);
+    }
+
+    fn admit_arrivals(&mut self, source: MonitorSource, arrivals: &[PartId], readings: &PartReadings) {
+        let mut predecessors = self.find_replaceable_parts(source, readings);
+        // Ceph may have reported a disk before the first list. Those that are listed with it do not replace it.
+        predecessors.retain(|(id, _)| !arrivals.contains(id));
+
+        for arrival in readings.parts.iter().filter(|reading| arrivals.contains(&part_id(reading))) {
+            if source == MonitorSource::DiskList {
+                self.admit_new_disk(arrival, &predecessors);
+            } else {
+                self.replace_part_by_arrival(source, &part_id(arrival), &predecessors);
+            }
+        }
     }
 
     /// Leaves out a disk that SMART can rate, and a class that is unread, as while the server is off.
@@ -126,31 +126,38 @@ impl NodeMonitor {
         arrival: &PartId,
         replaceable: &[(PartId, Option<PartHealth>)],
     ) {
-        let can_replace = |new: &&TrackedPart| !self.is_ignored(arrival) && !is_named_by_path(arrival, new);
-        let Some(new) = self.record.parts.get(arrival).filter(can_replace) else { return };
-        let peers = || {
-            let of_class = replaceable.iter().filter(|(id, _)| id.class == arrival.class);
-            let vacating = of_class.filter(|(id, health)| {
-                source != MonitorSource::DiskList || health.is_some() || !self.holds_bay(&id.name)
-            });
-            let tracked = vacating.filter_map(|(id, health)| Some((id, self.record.parts.get(id)?, *health)));
+        let Some(new) = self.record.parts.get(arrival) else { return };
+        if self.is_ignored(arrival) || is_named_by_path(arrival, new) {
+            return;
+        }
+
+        let mut candidates = Vec::new();
+        for (id, health) in replaceable.iter().filter(|(id, _)| id.class == arrival.class) {
+            let Some(old) = self.record.parts.get(id) else { continue };
+            let is_still_in_bay = source == MonitorSource::DiskList && health.is_none() && self.holds_bay(&id.name);
             // A part that had a health is replaced only by one that has one, too.
-            tracked.filter(|(_, part, _)| part.is_unrated || !new.is_unrated)
-        };
-        // A slot that is listed as empty is explained only by the same part in another slot.
-        let is_gone = |part: &TrackedPart, health: Option<PartHealth>| {
-            (health.is_none() && !is_unrelated(part, new))
-                || (health == Some(PartHealth::Absent) && part.serial.is_some() && part.serial == new.serial)
-        };
-        let likeness = |part: &TrackedPart| (!part.osds.is_disjoint(&new.osds), !part.findings.is_empty());
-        let gone = peers().filter(|(_, part, health)| is_gone(part, *health)).max_by_key(|(_, part, _)| likeness(part));
-        let faulty = peers().find(|(_, part, _)| !part.findings.is_empty() && !part.has_successor);
-        match (gone.map(|(id, ..)| id.clone()), faulty.map(|(id, ..)| id.clone())) {
-            (Some(gone), _) => drop(self.record.parts.remove(&gone)),
-            (None, Some(faulty)) if source == MonitorSource::DiskList => {
-                self.record.parts.entry(faulty).or_default().has_successor = true;
+            let would_lose_rating = new.is_unrated && !old.is_unrated;
+            if is_still_in_bay || would_lose_rating {
+                continue;
             }
-            _ => {}
+            candidates.push((id, old, *health));
+        }
+
+        // Of the parts that are gone, prefer one that had the same OSDs, and then a faulty one.
+        let gone = candidates.iter().filter(|(_, old, health)| is_absence_explained_by(new, old, *health));
+        let likeliest = gone.max_by_key(|(_, old, _)| (!old.osds.is_disjoint(&new.osds), !old.findings.is_empty()));
+        if let Some(&(id, ..)) = likeliest {
+            self.record.parts.remove(id);
+            return;
+        }
+
+        // A faulty disk may stay in the server beside its replacement.
+        if source != MonitorSource::DiskList {
+            return;
+        }
+        let faulty = candidates.iter().find(|(_, old, _)| !old.findings.is_empty() && !old.has_successor);
+        if let Some(&(id, ..)) = faulty {
+            self.record.parts.entry(id.clone()).or_default().has_successor = true;
         }
     }
 
@@ -192,18 +199,25 @@ impl NodeMonitor {
         let may_be_replaced = holds_bay && self.is_replacement_being_checked(&id.name);
         let is_replaced = !holds_bay && self.record.parts.get(id).is_some_and(|part| part.has_successor);
         let has_log = self.record.log.is_some();
-        let Some(part) = self.record.parts.get_mut(id).filter(|part| {
-            // Another source's finding about a missing part can still end.
-            part.missing_since.is_none() || part.listed_by != Some(source) || is_replaced
-        }) else {
+        let Some(part) = self.record.parts.get_mut(id) else { return };
+
+        // Only the source that lists the part is done with it. Another source's finding about it can still end.
+        let is_reported_missing = part.missing_since.is_some() && part.listed_by == Some(source);
+        if is_reported_missing && !is_replaced {
             return;
-        };
+        }
+
+        // Only a second miss counts. Ceph lists only the devices that it warns about, so there one read is enough.
+        if source != MonitorSource::CephDevices {
+            let is_first_miss = self.missed_once.insert((source, id.clone()));
+            if is_first_miss {
+                self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
+                return;
+            }
+        }
+
         let may_be_renamed = is_named_by_path(id, part) && part.findings.is_empty();
-        // Ceph lists only the devices that it warns about, so one read is enough.
-        if source != MonitorSource::CephDevices && self.missed_once.insert((source, id.clone())) {
-            // This is the first miss. Only a second one counts.
-            self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
-        } else if source == MonitorSource::ZfsPools && !may_be_missing {
+        if source == MonitorSource::ZfsPools && !may_be_missing {
             // The pool was faulty, so its import may have failed. Which member is to blame is no longer known.
             *part = TrackedPart { listed_by: Some(source), missing_since: Some(time.now), ..TrackedPart::default() };
             raise_finding(part, source, FindingSeverity::Critical, has_log);
@@ -217,6 +231,24 @@ impl NodeMonitor {
             raise_finding(part, source, FindingSeverity::Critical, has_log);
         }
     }
+}
+
+/// A failed part may stop reporting the number that the technician finds on its label.
+fn restore_serial_of_failed_part(source: MonitorSource, part: &TrackedPart, reading: &mut PartReading) {
+    let has_failed = source.is_from_bmc() && matches!(reading.health, PartHealth::Warning | PartHealth::Critical);
+    let has_lost_serial = part.serial.is_some() && reading.serial.as_deref().is_none_or(is_placeholder_serial);
+    if has_failed && has_lost_serial && !reading.identity.is_ambiguous {
+        reading.serial.clone_from(&part.serial);
+        reading.identity.has_shared_serial = part.identity.has_shared_serial;
+    }
+}
+
+fn end_absence(source: MonitorSource, part: &mut TrackedPart) {
+    // Proxmox's list has no health, so no good reading will come to end the finding.
+    if part.missing_since.is_some() && source == MonitorSource::DiskList {
+        part.findings.remove(&source);
+    }
+    part.missing_since = None;
 }
 
 /// A BMC may rate a part only while it is faulty, so a bad rating does not promise a good one after the repair.
@@ -252,6 +284,16 @@ fn is_present(source: MonitorSource, reading: &PartReading, part: &TrackedPart) 
 fn is_remembered(source: MonitorSource, class: PartClass) -> bool {
     source != MonitorSource::CephDevices
         && !matches!(class, PartClass::Temperature | PartClass::System | PartClass::ZfsPool)
+}
+
+/// Whether `old` is gone, and `new` accounts for that. `listed_health` is `None` if the readings do not list `old`.
+fn is_absence_explained_by(new: &TrackedPart, old: &TrackedPart, listed_health: Option<PartHealth>) -> bool {
+    match listed_health {
+        None => !is_unrelated(old, new),
+        // A slot that is listed as empty is explained only by the same part in another slot.
+        Some(PartHealth::Absent) => old.serial.is_some() && old.serial == new.serial,
+        Some(_) => false,
+    }
 }
 
 /// Whether `new` is another part in another bay. For a disk that Proxmox lists, that list decides what replaces it.

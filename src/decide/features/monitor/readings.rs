@@ -196,14 +196,15 @@ impl NodeMonitor {
         time: MonitorTime,
     ) {
         let id = part_id(reading);
-        let is_explained = id.class == PartClass::System && self.is_overall_health_explained(reading);
-        reading.is_explained = is_explained;
+        reading.is_explained = id.class == PartClass::System && self.is_overall_health_explained(reading);
+
         // A bad overall health raises no alert until the BMC's details are read, because a part there may explain it.
         let awaits_details = id.class == PartClass::System
             && self.timers.get(&MonitorSource::BmcDetails).is_none_or(ReadTimer::is_answer_pending);
         let is_expected =
             is_excused(start.condition.max(self.condition), id.class) || self.is_rebuilding_after_work(reading);
         let has_log = self.record.log.is_some();
+
         let part = self.record.parts.entry(id.clone()).or_default();
         let rating = reading.bmc_rating.unwrap_or(reading.health);
         if id.class == PartClass::Disk {
@@ -213,27 +214,38 @@ impl NodeMonitor {
         if source.is_from_bmc() && reading.health != PartHealth::Unknown {
             part.bmc_rating = (rating != reading.health).then_some(rating);
         }
-        if reading.health == PartHealth::Good || is_explained {
+
+        if reading.health == PartHealth::Good || reading.is_explained {
             part.findings.remove(&source);
             return;
         }
         // A part that is absent, or of unknown health, keeps its finding.
         let Some(severity) = finding_severity(reading.health) else { return };
-        let predates_logged_end = source.is_from_bmc()
-            && part.logged.as_ref().is_some_and(|logged| logged.health == PartHealth::Good)
-            && lags_behind_log(part, start);
-        if predates_logged_end {
+
+        // The log says that the fault is over, and the BMC's reading may be older than that entry.
+        let has_logged_end = part.logged.as_ref().is_some_and(|logged| logged.health == PartHealth::Good);
+        if source.is_from_bmc() && has_logged_end && lags_behind_log(part, start) {
             self.recheck_details_after_lag(source, time.elapsed);
-        } else if !is_expected && !awaits_details {
-            let is_new = raise_finding(part, source, severity, has_log);
-            if is_new && id.class == PartClass::Disk && !source.is_from_bmc() {
-                // The disk may have changed bays since the BMC's drives were read.
-                self.request_details(time.elapsed);
-            }
-            if is_new && id.class == PartClass::Disk && source != MonitorSource::Smart {
-                let name = self.alert_id_of_part(&id).name;
-                self.request_smart_read(&name, time.elapsed);
-            }
+            return;
+        }
+        if is_expected || awaits_details {
+            return;
+        }
+
+        let is_new = raise_finding(part, source, severity, has_log);
+        if is_new && id.class == PartClass::Disk {
+            self.request_other_reads_of_faulty_disk(source, &id, time.elapsed);
+        }
+    }
+
+    fn request_other_reads_of_faulty_disk(&mut self, found_by: MonitorSource, id: &PartId, elapsed: Duration) {
+        // The disk may have changed bays since the BMC's drives were read.
+        if !found_by.is_from_bmc() {
+            self.request_details(elapsed);
+        }
+        if found_by != MonitorSource::Smart {
+            let name = self.alert_id_of_part(id).name;
+            self.request_smart_read(&name, elapsed);
         }
     }
 
