@@ -3,10 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use pitlane_model::customers::{ContactStatus, Correspondence, has_worse_harm, worst_harm};
+use pitlane_model::case::Case;
+use pitlane_model::customers::{ContactStatus, Correspondence, GuestEffects, has_worse_harm, worst_harm};
 use pitlane_model::harm::GuestHarm;
 use pitlane_model::ids::CustomerId;
 use pitlane_model::plan::Plan;
+use pitlane_model::rounds::{Round, RoundAnnouncement};
 use pitlane_model::rules::customers::NoAnswerRule;
 use pitlane_model::status_page::maintenance::MaintenanceStage;
 use pitlane_model::time::{Period, time_after};
@@ -37,44 +39,34 @@ pub(crate) enum CustomerHold {
 pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Result<(), Wait> {
     let case = &context.case;
     let view = context.view;
-    let schedule = &context.case.schedule;
     let Some(rules) = &view.rules.customers else { return Ok(()) };
-    let round = round_announcing_case(case, view);
-    let mut guests = guest_effects_of_plan(plan, view);
-    let mut work = AnnouncedWork::of_case(case, view);
-    let mut has_round_begun = false;
-    if let Some((round, announcement)) = round.filter(|(round, _)| round.date.is_some()) {
-        work = AnnouncedWork::of_round(round, announcement, None, view);
-        // A customer who objects is promised that the work does not begin, so the first drain answers for all nodes.
-        let stage = latest_public_update(work.number, view).map(|last| last.stage);
-        has_round_begun = stage.is_some_and(MaintenanceStage::is_under_way);
-        if !has_round_begun {
-            let later_nodes = round.nodes_to_drain().filter(|entry| entry.node != case.node);
-            later_nodes.for_each(|entry| add_worse_effects(&mut guests, guest_effects_of_node(entry, view)));
-        }
-        if stage == Some(MaintenanceStage::Postponed) {
-            // The announced period is over, so the answers to it do not count.
-            work = AnnouncedWork::of_case(case, view);
-        }
+    if is_emergency(case) {
+        return Ok(());
     }
+
+    let round = round_announcing_case(case, view);
+    let ConsentScope { work, guests, has_round_begun } = consent_scope(case, plan, round, view);
     let hints = round.and_then(|(round, _)| view.state.owner_hints_of(round));
     let Some(audience) = AffectedCustomers::from_guests(&guests, hints, &work, view) else { return Ok(()) };
-    let mut new_harm = harm_by_guest(plan, view);
-    new_harm.retain(|id, harm| schedule.harm_begun.get(id) < Some(harm));
-    let undated = schedule.has_begun() || work.planned_start.is_none();
+
     // Work that is under way or has no date does not wait for an unreadable list of customers, if it harms nobody more.
-    if is_emergency(case) || ((undated || has_round_begun) && audience.is_err() && new_harm.is_empty()) {
+    let mut new_harm = harm_by_guest(plan, view);
+    new_harm.retain(|id, harm| case.schedule.harm_begun.get(id) < Some(harm));
+    let is_under_way = case.schedule.has_begun() || has_round_begun;
+    let is_undated = work.planned_start.is_none();
+    if audience.is_err() && (is_under_way || is_undated) && new_harm.is_empty() {
         return Ok(());
     }
     let audience = audience?;
-    let node = case.node.clone();
     let unowned = work.unowned_guests_holding_work(&audience.unowned, rules);
+
     // Answers do not stop work that has begun. Only a new plan that does more harm than `harm_begun` waits.
-    if schedule.has_begun() {
+    if case.schedule.has_begun() {
         let protected = audience.recipients().flat_map(|owner| owner.guests.keys()).chain(&unowned);
         let guests: Vec<_> = protected.filter(|id| new_harm.contains_key(id)).copied().collect();
         return if guests.is_empty() { Ok(()) } else { Err(CustomerWait::HarmNotAnnounced { guests }.into()) };
     }
+
     let mut awaited = customers_holding_up_work(&audience, &work, view);
     if has_round_begun {
         // Customers whose guests are on other nodes do not notice this one.
@@ -82,23 +74,73 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
         let has_guest_here = |one: &Correspondence| one.newest.guests.keys().any(|id| guests.contains_key(id));
         awaited.retain(|id, _| audience.owners.contains_key(id) || told.get(id).is_some_and(has_guest_here));
     }
-    let round = round.map(|(round, _)| round.name().to_owned());
-    let count = |hold: CustomerHold| awaited.values().filter(|known| **known == hold).count();
-    let objections = count(CustomerHold::Objection);
-    let calls = count(CustomerHold::Call);
-    let left = work.time_until_start(view.now);
-    if undated && !(awaited.is_empty() && unowned.is_empty()) {
-        Err(CustomerWait::WorkNotAnnounced { node, customers: awaited.len(), unowned, round }.into())
-    } else if objections + calls > 0 {
-        Err(CustomerWait::CustomersObject { node, objections, calls, round }.into())
-    } else if !unowned.is_empty() {
-        Err(CustomerWait::OwnerUnknown { guests: unowned }.into())
-    } else if !awaited.is_empty() && left <= rules.call_before.0 {
-        let needed = count(CustomerHold::Silence(NoAnswerRule::Wait));
-        Err(CustomerWait::CustomersSilent { customers: awaited.len(), needed, due: left.is_zero() }.into())
-    } else {
-        Ok(())
+    if awaited.is_empty() && unowned.is_empty() {
+        return Ok(());
     }
+
+    let node = case.node.clone();
+    let round = round.map(|(round, _)| round.name().to_owned());
+    if is_undated {
+        return Err(CustomerWait::WorkNotAnnounced { node, customers: awaited.len(), unowned, round }.into());
+    }
+
+    let objections = count_holds(&awaited, CustomerHold::Objection);
+    let calls = count_holds(&awaited, CustomerHold::Call);
+    if objections + calls > 0 {
+        return Err(CustomerWait::CustomersObject { node, objections, calls, round }.into());
+    }
+    if !unowned.is_empty() {
+        return Err(CustomerWait::OwnerUnknown { guests: unowned }.into());
+    }
+
+    // Only silent customers remain.
+    let left = work.time_until_start(view.now);
+    if left > rules.call_before.0 {
+        return Ok(());
+    }
+    let needed = count_holds(&awaited, CustomerHold::Silence(NoAnswerRule::Wait));
+    Err(CustomerWait::CustomersSilent { customers: awaited.len(), needed, due: left.is_zero() }.into())
+}
+
+/// The work whose answers count for a case, and the guests whose owners must agree.
+struct ConsentScope<'a> {
+    work: AnnouncedWork<'a>,
+    guests: GuestEffects,
+    has_round_begun: bool,
+}
+
+fn consent_scope<'a>(
+    case: &Case,
+    plan: &Plan,
+    round: Option<(&Round, &RoundAnnouncement)>,
+    view: &DecisionView<'a>,
+) -> ConsentScope<'a> {
+    let mut guests = guest_effects_of_plan(plan, view);
+    let dated_round = round.filter(|(round, _)| round.date.is_some());
+    let Some((round, announcement)) = dated_round else {
+        return ConsentScope { work: AnnouncedWork::of_case(case, view), guests, has_round_begun: false };
+    };
+
+    // A customer who objects is promised that the work does not begin, so the first drain answers for all nodes.
+    let stage = latest_public_update(announcement.number, view).map(|last| last.stage);
+    let has_round_begun = stage.is_some_and(MaintenanceStage::is_under_way);
+    if !has_round_begun {
+        for entry in round.nodes_to_drain().filter(|entry| entry.node != case.node) {
+            add_worse_effects(&mut guests, guest_effects_of_node(entry, view));
+        }
+    }
+
+    let work = if stage == Some(MaintenanceStage::Postponed) {
+        // The announced period is over, so the answers to it do not count.
+        AnnouncedWork::of_case(case, view)
+    } else {
+        AnnouncedWork::of_round(round, announcement, None, view)
+    };
+    ConsentScope { work, guests, has_round_begun }
+}
+
+fn count_holds(awaited: &BTreeMap<&CustomerId, CustomerHold>, wanted: CustomerHold) -> usize {
+    awaited.values().filter(|hold| **hold == wanted).count()
 }
 
 /// The customers who hold the work up. An objection counts even if its customer is missing from the current list or

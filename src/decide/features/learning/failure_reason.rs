@@ -33,21 +33,37 @@ const OUTPUT_LINES: usize = 6;
 /// The last specific error in the log, if there is one.
 pub fn parse_failure_reason(log: &TaskLog) -> Option<String> {
     let lines: Vec<&str> = log.lines.iter().map(|line| split_timestamp_secs_and_rest(line).1.trim()).collect();
-    let errors = lines.iter().enumerate().rev().filter_map(|(at, line)| Some((at, error_text(line)?)));
-    let errors = errors.filter(|(_, text)| text.chars().any(char::is_alphanumeric));
-    let specific = errors.clone().find(|(_, text)| !is_vague_error(text)).map(|(_, text)| text);
-    let before = || {
-        errors.clone().next_back().and_then(|(at, text)| {
-            let above = at.checked_sub(1).and_then(|above| lines.get(above)).copied();
-            above.filter(|line| looks_like_error(line)).or(Some(text))
-        })
+    let error = find_most_specific_error(&lines)?;
+
+    let reason = match shorten_quoted_command(error) {
+        Some(short) => clean_error_text(output_of_failed_command(&lines).unwrap_or(short.as_str())),
+        None => clean_error_text(error),
     };
-    let text = specific.or_else(before).or_else(|| lines.iter().rev().find_map(|line| task_error_text(line)))?;
-    let text = match shorten_quoted_command(text) {
-        Some(short) => output_of_failed_command(&lines).map_or_else(|| clean_error_text(&short), clean_error_text),
-        None => clean_error_text(text),
+    (!reason.is_empty()).then_some(reason)
+}
+
+fn find_most_specific_error<'a>(lines: &[&'a str]) -> Option<&'a str> {
+    let mut first_vague = None;
+    for (at, &line) in lines.iter().enumerate().rev() {
+        let Some(text) = error_text(line) else { continue };
+        if !text.chars().any(char::is_alphanumeric) {
+            continue;
+        }
+        if !is_vague_error(text) {
+            return Some(text);
+        }
+        first_vague = Some((at, text));
+    }
+
+    // A log without an error line has only the task's exit status.
+    let Some((at, vague)) = first_vague else {
+        return lines.iter().rev().copied().find_map(task_error_text);
     };
-    (!text.is_empty()).then_some(text)
+
+    match lines[..at].last() {
+        Some(&above) if looks_like_error(above) => Some(above),
+        _ => Some(vague),
+    }
 }
 
 /// Shortens `copying failed - command 'a | b' failed: exit code 255` to `copying failed - a command failed: exit code

@@ -102,16 +102,26 @@ impl LogParser {
     }
 
     fn into_measurement(mut self, task: &PveTask, ended: Time, is_log_truncated: bool) -> Option<MeasuredMigration> {
-        let all = millis_between(self.first?, self.finished?)?;
-        let memory = self.memory_transfer().filter(|sent| sent.millis <= all);
+        if self.failed {
+            return None;
+        }
+        let finished = self.finished?;
+        let total_ms = millis_between(self.first?, finished)?;
+
+        let memory = self.memory_transfer().filter(|sent| sent.millis <= total_ms);
         // A truncated log lacks lines in the middle, which may include a drive's last progress line.
         let disks = if is_log_truncated { None } else { self.disk_transfer() };
-        let wire = [memory, disks].into_iter().flatten().fold(0u64, |all, sent| all.saturating_add(sent.millis));
+
         // The fixed overhead is the total time minus the time of the transfers. It can be computed only if the duration
         // of every transfer is known.
-        let whole = !self.copied && (memory.is_some() || !self.live) && (disks.is_some() || self.drives.is_empty());
-        let fixed_ms = if whole { all.checked_sub(wire) } else { None };
+        let is_memory_untimed = self.live && memory.is_none();
+        let is_disk_untimed = self.copied || (!self.drives.is_empty() && disks.is_none());
+        let transfer_ms = [memory, disks].into_iter().flatten().fold(0u64, |sum, sent| sum.saturating_add(sent.millis));
+        let fixed_ms = if is_memory_untimed || is_disk_untimed { None } else { total_ms.checked_sub(transfer_ms) };
+
         self.dirty.sort_unstable();
+        let median_dirty_rate = self.dirty.get(self.dirty.len() / 2).copied();
+
         Some(MeasuredMigration {
             task: task.upid.clone(),
             guest: task.guest?,
@@ -122,13 +132,13 @@ impl LogParser {
             ran: self.live || self.shut_down.is_some(),
             memory,
             disks,
-            dirty: self.dirty.get(self.dirty.len() / 2).copied(),
+            dirty: median_dirty_rate,
             downtime_ms: match self.shut_down {
-                Some(down) => millis_between(down, self.finished?),
+                Some(down) => millis_between(down, finished),
                 None => self.downtime_ms,
             },
             fixed_ms,
-            to: self.to.filter(|_| !self.failed)?,
+            to: self.to?,
         })
     }
 

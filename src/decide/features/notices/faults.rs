@@ -3,14 +3,14 @@
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::case::Worker;
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::fault::FaultKey;
+use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::NoticeEvent;
 use pitlane_model::monitor::labels::{AlertOrigin, BMC_REFUSAL_LABEL, is_about_silent_bmc};
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeRecipients;
-use pitlane_model::rules::FaultResponse;
+use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_list;
@@ -27,59 +27,93 @@ const NODE_DOWN: &str = "node-down";
 /// Adds notices for faults that open no case. Each fault is paged or recorded once, and again only if it clears and
 /// comes back.
 pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision) {
-    // Known faults are reported even while Ceph is down and some alerts cannot be mapped to a node.
-    let faults = view.derived.faults.as_slice();
     for storm in view.storms.iter().filter(|storm| storm.confirmed) {
         add_storm_notice(storm, view, decision);
     }
     for episode in view.seen.episodes.iter().filter(|episode| episode.is_firing()) {
         add_refused_bmc_notice(episode, view, decision);
     }
-    for fault in faults {
+
+    // Known faults are reported even while Ceph is down and some alerts cannot be mapped to a node.
+    for fault in view.derived.faults.as_slice() {
         let Some(policy) = view.rules.find_policy(&fault.policy) else { continue };
-        let node = &fault.key.node;
-        if policy.class == NODE_DOWN && (is_rebooting_in_round(node, view) || is_with_the_technician(node, view)) {
-            continue;
+        if let Some(response) = response_due_to_fault(fault, policy, view) {
+            add_fault_notice(fault, policy, response, view, decision);
         }
-        let id_prefix = format!("fault/{node}/{}/", fault.key.class);
-        // The node's outage pages, and names the guests. An alert that has paged first keeps its need until then.
-        let is_paged = view.state.needs.iter().any(|need| need.notice.0.starts_with(&id_prefix));
-        let outage = view.state.outages.iter().find(|outage| &outage.node == node && outage.is_node_offline());
-        let has_outage = outage.is_some_and(|outage| outage.response.is_reported() || !is_paged);
-        let action = match policy.respond.action {
-            FaultResponse::Page if policy.class == NODE_DOWN && has_outage => FaultResponse::Record,
-            action => action,
-        };
-        // A fault that opens a case is reported by that case.
-        if action.needs_case() || fault_confirmation(fault, policy, view.now).is_none() {
-            continue;
-        }
-        // A storm's page stands for all its faults.
-        let is_in_storm = view.storms.iter().any(|storm| storm.faults.contains(&fault.key));
-        if action == FaultResponse::Page && (is_in_storm || !fault.is_firing()) {
-            continue;
-        }
-        let FaultKey { node, class, component } = &fault.key;
-        let part = find_part_place(&fault.key, None, view.seen).describe_part(component);
-        let since = latest_period_start(fault, policy, view.now);
-        let text = notice_text(
-            if action == FaultResponse::Page { Page(PageCause::Alert) } else { Tell },
-            &format!("{id_prefix}{component}/{since}"),
-            format!("{node}: {class} {part}").trim_end().to_owned(),
-            "moves nothing: the policy pages the on-call person for this.",
-            format!("look at {node}; it fires since {since}"),
-        );
-        let draft = NoticeDraft::new(text, view).under_policy(Some(policy), view);
-        let draft = NoticeDraft { node: Some(node.clone()), ..draft };
-        let fault = fault.key.clone();
-        if action == FaultResponse::Record {
-            // The notice reaches nobody. Its stored id prevents a second record.
-            let recipients = NoticeRecipients { page: Some(Vec::new()), tell: Some(Vec::new()) };
-            let event = |_| NoticeEvent::FaultRecorded { fault };
-            add_journaled_notice(NoticeDraft { recipients, ..draft }, event, view, decision);
-        } else {
-            add_journaled_notice(draft, |nobody| NoticeEvent::Paged { fault, nobody }, view, decision);
-        }
+    }
+}
+
+/// How the fault is reported; `None` if it gets no notice of its own in this turn.
+fn response_due_to_fault(fault: &Fault, policy: &Policy, view: &DecisionView) -> Option<FaultResponse> {
+    let node = &fault.key.node;
+    let is_node_down = policy.class == NODE_DOWN;
+    if is_node_down && (is_rebooting_in_round(node, view) || is_with_the_technician(node, view)) {
+        return None;
+    }
+
+    // A fault that opens a case is reported by that case.
+    let response = policy.respond.action;
+    if response.needs_case() || fault_confirmation(fault, policy, view.now).is_none() {
+        return None;
+    }
+    if response != FaultResponse::Page {
+        return Some(response);
+    }
+
+    if is_node_down && is_page_left_to_outage(&fault.key, view) {
+        return Some(FaultResponse::Record);
+    }
+
+    // A storm's page stands for all its faults.
+    let is_in_storm = view.storms.iter().any(|storm| storm.faults.contains(&fault.key));
+    if is_in_storm || !fault.is_firing() {
+        return None;
+    }
+    Some(FaultResponse::Page)
+}
+
+/// The node's outage pages, and names the guests. An alert that has paged first keeps its need until then.
+fn is_page_left_to_outage(fault: &FaultKey, view: &DecisionView) -> bool {
+    let outage = view.state.outages.iter().find(|outage| outage.node == fault.node && outage.is_node_offline());
+    let Some(outage) = outage else { return false };
+
+    let id_prefix = notice_id_prefix(fault);
+    let has_alert_paged = view.state.needs.iter().any(|need| need.notice.0.starts_with(&id_prefix));
+    outage.response.is_reported() || !has_alert_paged
+}
+
+fn notice_id_prefix(fault: &FaultKey) -> String {
+    format!("fault/{}/{}/", fault.node, fault.class)
+}
+
+fn add_fault_notice(
+    fault: &Fault,
+    policy: &Policy,
+    response: FaultResponse,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    let FaultKey { node, class, component } = &fault.key;
+    let part = find_part_place(&fault.key, None, view.seen).describe_part(component);
+    let since = latest_period_start(fault, policy, view.now);
+    let text = notice_text(
+        if response == FaultResponse::Page { Page(PageCause::Alert) } else { Tell },
+        &format!("{}{component}/{since}", notice_id_prefix(&fault.key)),
+        format!("{node}: {class} {part}").trim_end().to_owned(),
+        "moves nothing: the policy pages the on-call person for this.",
+        format!("look at {node}; it fires since {since}"),
+    );
+    let draft = NoticeDraft::new(text, view).under_policy(Some(policy), view);
+    let draft = NoticeDraft { node: Some(node.clone()), ..draft };
+
+    let fault = fault.key.clone();
+    if response == FaultResponse::Record {
+        // The notice reaches nobody. Its stored id prevents a second record.
+        let recipients = NoticeRecipients { page: Some(Vec::new()), tell: Some(Vec::new()) };
+        let event = |_| NoticeEvent::FaultRecorded { fault };
+        add_journaled_notice(NoticeDraft { recipients, ..draft }, event, view, decision);
+    } else {
+        add_journaled_notice(draft, |nobody| NoticeEvent::Paged { fault, nobody }, view, decision);
     }
 }
 

@@ -12,7 +12,7 @@ use pitlane_model::rounds::RoundNodeState;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 
-use crate::view::{ConversionResult, LastReading};
+use crate::view::LastReading;
 
 pub enum SoftwareReading {
     Helper(Box<NodeSoftware>),
@@ -47,22 +47,22 @@ pub fn apply_software_reading(
 
 /// When the node was last booted or worked on. A reading from before that is outdated, however recent.
 pub fn last_work_or_boot(snapshot: &TurnSnapshot, node: &NodeName) -> Option<Time> {
-    let row = snapshot
-        .observed
-        .pve
-        .first
-        .last_known("it only makes the packages be read sooner")
-        .and_then(|cluster| cluster.nodes.get(node));
-    let uptime =
-        row.and_then(|row| row.capacity.as_ref()).and_then(|capacity| i64::try_from(capacity.uptime).into_option());
-    let booted = uptime
-        .filter(|secs| *secs > 0)
-        .and_then(|secs| Time::from_second(snapshot.observed.at.as_second().checked_sub(secs)?).into_option());
     let closed = snapshot.state.past.iter().filter(|case| case.node == *node).map(|case| case.closed_at);
+
     let entries = snapshot.state.round.iter().flat_map(|round| &round.nodes).filter(|entry| entry.node == *node);
     let done = entries.filter_map(|entry| match entry.state {
         RoundNodeState::Done { at, .. } => Some(at),
         _ => None,
     });
-    closed.chain(done).chain(booted).max()
+
+    closed.chain(done).chain(last_boot(snapshot, node)).max()
+}
+
+fn last_boot(snapshot: &TurnSnapshot, node: &NodeName) -> Option<Time> {
+    let cluster = snapshot.observed.pve.first.last_known("it only makes the packages be read sooner")?;
+    let uptime_secs = cluster.nodes.get(node)?.capacity.as_ref()?.uptime;
+    if uptime_secs == 0 {
+        return None;
+    }
+    summary::time_of_age(uptime_secs, snapshot.observed.at)
 }

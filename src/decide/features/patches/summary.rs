@@ -25,27 +25,18 @@ pub(super) fn summarize_helper_reading(
     previous: Option<&SoftwareSummary>,
     at: Time,
 ) -> SoftwareSummary {
-    let time_of_age =
-        |secs: u64| Time::from_second(at.as_second().checked_sub(i64::try_from(secs).into_option()?)?).into_option();
-    let lists_fetched_at = software.lists_age.and_then(time_of_age).map(|fetched| {
-        let is_same = |known: &Time| age_at(fetched, *known).max(age_at(*known, fetched)) <= SAME_EVENT_WITHIN;
-        previous.and_then(|previous| previous.lists_fetched_at).filter(is_same).unwrap_or(fetched)
-    });
     // A second kernel does not make an overdue reboot younger, so only a boot resets the time.
     let same_boot = previous.filter(|previous| previous.boot_id.as_ref() == Some(&software.boot_id));
-    let since = due_since(same_boot).or(software.reboot_due_age.and_then(time_of_age)).unwrap_or(at);
-    let broken = (!software.broken.is_empty())
-        .then(|| format!("half installed: {}; run dpkg --configure -a", format_list(&software.broken)));
-    // A failed simulation lists no packages. With packages, the refusal is only about installing them.
-    let unsimulated = upgrade.refusal.clone().filter(|_| upgrade.is_empty() && broken.is_none());
-    let problems = broken.iter().chain(&unsimulated).chain(&software.repository_problems);
+    let reported_since = software.reboot_due_age.and_then(|secs| time_of_age(secs, at));
+    let since = due_since(same_boot).or(reported_since).unwrap_or(at);
+
     SoftwareSummary {
         source: PatchSource::Helper,
         pending: upgrade.installs.len() + upgrade.removals.len(),
         security: upgrade.security.as_ref().map(BTreeSet::len),
         held: software.held.clone(),
         kept_back: upgrade.kept_back.clone(),
-        lists_fetched_at,
+        lists_fetched_at: time_of_last_fetch(software, previous, at),
         reboot_due: software.reboot_reason().map(|reason| RebootDue { reason, since }),
         boot_id: Some(software.boot_id.clone()),
         kernel: software.kernel.clone(),
@@ -53,8 +44,37 @@ pub(super) fn summarize_helper_reading(
         pinned_kernel: software.pinned_kernel.clone(),
         proxmox: version_of(&software.packages, PROXMOX_PACKAGE),
         ceph: version_of(&software.packages, CEPH_PACKAGE),
-        problems: problems.take(PROBLEMS_MAX).map(|problem| join_into_one_line(problem)).collect(),
+        problems: list_problems(software, upgrade),
     }
+}
+
+/// When the package lists were fetched. The previous summary's time stays if it is that of the same fetch.
+fn time_of_last_fetch(software: &NodeSoftware, previous: Option<&SoftwareSummary>, at: Time) -> Option<Time> {
+    let fetched = time_of_age(software.lists_age?, at)?;
+    let Some(known) = previous.and_then(|previous| previous.lists_fetched_at) else { return Some(fetched) };
+
+    let difference = age_at(fetched, known).max(age_at(known, fetched));
+    Some(if difference <= SAME_EVENT_WITHIN { known } else { fetched })
+}
+
+/// The time of an event that was `age_secs` old in a reading from `at`.
+pub(super) fn time_of_age(age_secs: u64, at: Time) -> Option<Time> {
+    let age_secs = i64::try_from(age_secs).into_option()?;
+    Time::from_second(at.as_second().checked_sub(age_secs)?).into_option()
+}
+
+fn list_problems(software: &NodeSoftware, upgrade: &PendingUpgrade) -> Vec<String> {
+    let package_problem = if !software.broken.is_empty() {
+        Some(format!("half installed: {}; run dpkg --configure -a", format_list(&software.broken)))
+    } else if upgrade.is_empty() {
+        // A failed simulation lists no packages. With packages, the refusal is only about installing them.
+        upgrade.refusal.clone()
+    } else {
+        None
+    };
+
+    let problems = package_problem.iter().chain(&software.repository_problems);
+    problems.take(PROBLEMS_MAX).map(|problem| join_into_one_line(problem)).collect()
 }
 
 pub(super) fn list_pending_packages(software: &NodeSoftware, upgrade: &PendingUpgrade) -> Vec<PendingPackage> {

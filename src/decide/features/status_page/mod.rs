@@ -102,54 +102,78 @@ pub(crate) fn next_maintenance_update(
     let last = maintenance.latest;
     let stage = progress.stage;
     let harm = progress.harm.unwrap_or(last.harm);
-    let same = MaintenanceUpdate { at: view.now, change: MaintenanceChange::Stage, stage, ..last };
-    let fresh = MaintenanceUpdate { harm, stage, ..progress.first_update };
+    let stage_update = MaintenanceUpdate { at: view.now, change: MaintenanceChange::Stage, stage, ..last };
+    let new_start = MaintenanceUpdate { harm, stage, ..progress.first_update };
+
+    // Finished work is reopened only if it starts again, as when a fault returns before the case is closed.
     let starting_stage = if last.rolling { MaintenanceStage::Working } else { MaintenanceStage::Moving };
-    let moved = (fresh.begins, fresh.ends, stage) != (last.begins, last.ends, last.stage);
-    Some(match stage {
-        // Finished work is reopened only if it starts again, as when a fault returns before the case is closed.
-        _ if last.stage.is_over() && stage != starting_stage => return None,
-        MaintenanceStage::Announced if moved && progress.has_date => {
-            let is_same_date = (fresh.begins, fresh.ends) == (last.begins, last.ends);
-            if !is_same_date && !progress.is_date_approved {
-                // Customers learn only that the date they know has passed without the work.
-                let has_passed = last.stage == MaintenanceStage::Announced && view.now > last.begins;
-                return has_passed.then_some(MaintenanceUpdate { stage: MaintenanceStage::Postponed, ..same });
+    if last.stage.is_over() && stage != starting_stage {
+        return None;
+    }
+
+    if stage == MaintenanceStage::Announced {
+        let postponement = MaintenanceUpdate { stage: MaintenanceStage::Postponed, ..stage_update };
+        let was_announced = last.stage == MaintenanceStage::Announced;
+        let has_known_date_passed = view.now > last.begins;
+        let has_other_date = (new_start.begins, new_start.ends) != (last.begins, last.ends);
+
+        if progress.has_date && has_other_date {
+            if progress.is_date_approved {
+                return Some(MaintenanceUpdate { change: MaintenanceChange::Moved, ..new_start });
             }
-            MaintenanceUpdate {
-                change: if is_same_date { MaintenanceChange::Stage } else { MaintenanceChange::Moved },
-                ..fresh
-            }
+            // Customers learn only that the date they know has passed without the work.
+            return (was_announced && has_known_date_passed).then_some(postponement);
         }
-        MaintenanceStage::Announced if !progress.has_date && view.now > last.begins => {
-            MaintenanceUpdate { stage: MaintenanceStage::Postponed, ..same }
+        if progress.has_date && !was_announced {
+            return Some(MaintenanceUpdate { change: MaintenanceChange::Stage, ..new_start });
         }
-        MaintenanceStage::Done => MaintenanceUpdate {
-            ends: view.now,
-            eta: if last.eta == EtaStatus::OnTime { EtaStatus::OnTime } else { EtaStatus::Late },
-            ..same
-        },
-        _ if stage.is_under_way() && !last.stage.is_under_way() => fresh,
-        _ if stage != last.stage => same,
-        // If the expected harm to guests has grown, publish that at once. A reduction is published only when the work
-        // begins, because a guest that is stopped now may run again by then.
-        _ if harm > last.harm => MaintenanceUpdate { change: MaintenanceChange::Effect, harm, ..same },
-        _ if stage.is_under_way() && view.now >= last.ends => {
-            let (eta, ends) = estimate_new_end(maintenance, progress.expected_end, view);
-            MaintenanceUpdate { change: MaintenanceChange::Late, eta, ends, ..same }
+        if !progress.has_date && has_known_date_passed {
+            return Some(postponement);
         }
-        // A rolling update that loses a window knows a day ahead that it will be late. An unknown end promises nothing.
-        _ if stage.is_under_way() && last.rolling && last.eta != EtaStatus::Unknown => {
-            let end = progress.expected_end.filter(|end| *end > time_after(last.ends, FORESEEN_DELAY_MIN))?;
-            MaintenanceUpdate {
-                change: MaintenanceChange::Late,
-                eta: EtaStatus::Late,
-                ends: time_after(end, ESTIMATE_MARGIN),
-                ..same
-            }
-        }
-        _ => return None,
-    })
+    }
+
+    if stage == MaintenanceStage::Done {
+        let eta = if last.eta == EtaStatus::OnTime { EtaStatus::OnTime } else { EtaStatus::Late };
+        return Some(MaintenanceUpdate { ends: view.now, eta, ..stage_update });
+    }
+    if stage.is_under_way() && !last.stage.is_under_way() {
+        return Some(new_start);
+    }
+    if stage != last.stage {
+        return Some(stage_update);
+    }
+
+    // If the expected harm to guests has grown, publish that at once. A reduction is published only when the work
+    // begins, because a guest that is stopped now may run again by then.
+    if harm > last.harm {
+        return Some(MaintenanceUpdate { change: MaintenanceChange::Effect, harm, ..stage_update });
+    }
+
+    if !stage.is_under_way() {
+        return None;
+    }
+    let (eta, ends) = find_delay_to_publish(maintenance, progress.expected_end, view)?;
+    Some(MaintenanceUpdate { change: MaintenanceChange::Late, eta, ends, ..stage_update })
+}
+
+/// The new end of work that is under way, if it is late or is known to become so.
+fn find_delay_to_publish(
+    maintenance: &PublicMaintenance,
+    expected_end: Option<Time>,
+    view: &DecisionView,
+) -> Option<(EtaStatus, Time)> {
+    let last = maintenance.latest;
+    if view.now >= last.ends {
+        return Some(estimate_new_end(maintenance, expected_end, view));
+    }
+
+    // A rolling update that loses a window knows a day ahead that it will be late. An unknown end promises nothing.
+    if !last.rolling || last.eta == EtaStatus::Unknown {
+        return None;
+    }
+    let end = expected_end?;
+    let is_much_later = end > time_after(last.ends, FORESEEN_DELAY_MIN);
+    is_much_later.then(|| (EtaStatus::Late, time_after(end, ESTIMATE_MARGIN)))
 }
 
 fn public_stage(case: &Case, last_stage: MaintenanceStage, view: &DecisionView) -> MaintenanceStage {
