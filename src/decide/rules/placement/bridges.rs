@@ -1,7 +1,7 @@
 //! Checks that every bridge of the guest exists on the node and leads somewhere. Bridges are listed only with
 //! `SDN.Audit`, so a node that shows none is not checked.
 
-use pitlane_model::observed::{InterfaceKind, NetworkInterface, NodeNetwork, StagedSetting};
+use pitlane_model::observed::{InterfaceKind, NodeNetwork, StagedSetting};
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::staged_network_remedy;
 
@@ -56,6 +56,7 @@ fn find_first_defect(
     let bridge = network.interfaces.get(name)?;
     let on_source = || guest.source_network()?.interfaces.get(name);
     let remedy = || format!("repair {name} on {} (ip -br link shows its interfaces)", node.name);
+
     if !bridge.is_active {
         // The guest works on its own node, so there the flag says nothing about this bridge.
         if on_source().is_some_and(|bridge| !bridge.is_active) {
@@ -64,14 +65,9 @@ fn find_first_defect(
         let remedy = if network.staged_changes.is_some() { staged_network_remedy(node.name) } else { remedy() };
         return Some(UnmetRequirement::new_certain(format!("has no active bridge {name}"), remedy));
     }
-    // The listed ports are those of the next boot, and may not exist yet. Only the node's script knows the link.
+
     if network.is_staged(StagedSetting::Uplinks) {
-        if node.machine?.links().is_some_and(|links| links.bridges.contains(name)) {
-            return None;
-        }
-        let reason = format!("has staged changes to its uplinks, so that of {name} is not checked");
-        let unchecked = UnmetRequirement::new_possible(reason, staged_network_remedy(node.name));
-        return Some(find_missing_link(name, guest, node).filter(|link| link.is_certain).unwrap_or(unchecked));
+        return find_defect_of_staged_uplinks(name, guest, node);
     }
     if !network.is_working(name) {
         return Some(UnmetRequirement {
@@ -81,9 +77,27 @@ fn find_first_defect(
             is_certain: guest.source_network().is_none_or(|source| source.is_working(name)),
         });
     }
-    let has_ports = |bridge: &NetworkInterface| !bridge.uplinks.is_empty();
-    if !has_ports(bridge) && !guest.is_going_home && on_source().is_some_and(has_ports) {
+
+    let loses_ports = bridge.uplinks.is_empty() && on_source().is_some_and(|bridge| !bridge.uplinks.is_empty());
+    if loses_ports && !guest.is_going_home {
         return Some(UnmetRequirement::new_certain(format!("has no port on {name}"), remedy()));
     }
+
     find_missing_link(name, guest, node)
+}
+
+/// The listed ports are those of the next boot, and may not exist yet. Only the node's script knows the link.
+fn find_defect_of_staged_uplinks(name: &str, guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+    let has_link = node.machine?.links().is_some_and(|links| links.bridges.contains(name));
+    if has_link {
+        return None;
+    }
+    if let Some(missing) = find_missing_link(name, guest, node)
+        && missing.is_certain
+    {
+        return Some(missing);
+    }
+
+    let reason = format!("has staged changes to its uplinks, so that of {name} is not checked");
+    Some(UnmetRequirement::new_possible(reason, staged_network_remedy(node.name)))
 }

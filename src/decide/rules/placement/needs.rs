@@ -84,12 +84,18 @@ impl<'a> GuestNeeds<'a> {
         let is_shared =
             |volume: &str| source.row.storages.get(storage_name_of_volume(volume)).is_some_and(|one| one.shared);
         let snippets = files_with_role(&detail.requirements, FileRole::CloudInitSnippet);
-        // A live migration does not regenerate the cloud-init drive, so it does not read the snippets.
-        let read = detail.requirements.files.iter();
-        let read = read.filter(|(_, role)| !is_live || **role != FileRole::CloudInitSnippet);
-        let storages =
-            detail.storages.iter().map(String::as_str).chain(read.map(|(file, _)| storage_name_of_volume(file)));
         let is_seen = |bridge: &&String| source.machine.is_some_and(|machine| is_bridge_visible(bridge, machine));
+
+        let mut storages: BTreeSet<&str> = detail.storages.iter().map(String::as_str).collect();
+        for (file, role) in &detail.requirements.files {
+            // A live migration does not regenerate the cloud-init drive, so it does not read the snippets.
+            if is_live && *role == FileRole::CloudInitSnippet {
+                continue;
+            }
+            storages.insert(storage_name_of_volume(file));
+        }
+        storages.retain(|name| source.row.storages.contains_key(*name));
+
         Self {
             id,
             kind: guest.kind,
@@ -99,7 +105,7 @@ impl<'a> GuestNeeds<'a> {
             source: source.name,
             source_machine: source.machine,
             source_architecture: source.row.architecture.as_deref(),
-            storages: storages.filter(|name| source.row.storages.contains_key(*name)).collect(),
+            storages,
             bridges: detail.bridges.iter().filter(is_seen).map(String::as_str).collect(),
             devices: detail.devices.iter().map(String::as_str).collect(),
             local_volumes: detail.local_disks.keys().map(String::as_str).collect(),
@@ -128,29 +134,20 @@ impl<'a> GuestNeeds<'a> {
         let is_local = |volume: &str| !cluster.is_storage_shared(storage_name_of_volume(volume));
         let script = setup.hookscript.as_deref().map(|script| (FileRole::HookScript, script));
         let snippets = script.into_iter().chain(files_with_role(&setup.requirements, FileRole::CloudInitSnippet));
-        let files = setup.requirements.files.iter();
-        let files = files.filter(|(file, role)| match role {
-            FileRole::CdImage => !is_local(file),
-            FileRole::CloudInitDrive => arrival == ArrivalMethod::StartByHa,
-            FileRole::CloudInitSnippet | FileRole::HookScript => true,
-        });
-        let storages = setup
-            .disks
-            .iter()
-            .map(|disk| disk.storage_name())
-            .chain(files.map(|(file, _)| storage_name_of_volume(file)));
-        let settings = setup.requirements.settings.iter();
-        let storages = storages
-            .chain(settings.filter_map(|need| need.mounted_storage(&recovery_info.node, Some(&cluster.stores))));
-        let is_seen = |bridge: &&str| {
-            source_machine.is_none_or(|machine| machine.bridges.is_empty() || is_bridge_visible(bridge, machine))
-        };
-        let is_shared_mount = |need: &SettingNeed| {
-            let storage = need.mounted_storage(&recovery_info.node, Some(&cluster.stores));
-            need.is_raw_mount() && storage.and_then(|name| cluster.stores.get(name)).is_some_and(|store| store.shared)
-        };
-        let unmapped = setup.devices.iter().filter(|key| !setup.requirements.mappings.contains_key(*key));
         let local_cd = setup.discs.iter().find(|(_, image)| is_local(image));
+        let unmapped = setup.devices.iter().filter(|key| !setup.requirements.mappings.contains_key(*key));
+
+        let mut bridges: BTreeSet<&str> = setup.network_option_values("bridge").collect();
+        // Only a node that lists some bridges shows which of them the API token cannot see.
+        if let Some(machine) = source_machine
+            && !machine.bridges.is_empty()
+        {
+            bridges.retain(|bridge| is_bridge_visible(bridge, machine));
+        }
+
+        let mut settings: Vec<&SettingNeed> = setup.requirements.settings.iter().collect();
+        settings.retain(|need| !is_raw_mount_of_shared_storage(need, &recovery_info.node, cluster));
+
         Self {
             id: recovery_info.guest,
             kind: recovery_info.kind,
@@ -160,13 +157,13 @@ impl<'a> GuestNeeds<'a> {
             source: &recovery_info.node,
             source_machine,
             source_architecture: cluster.nodes.get(&recovery_info.node).and_then(|row| row.architecture.as_deref()),
-            storages: storages.filter(|name| cluster.stores.contains_key(*name)).collect(),
-            bridges: setup.network_option_values("bridge").filter(is_seen).collect(),
+            storages: storages_needed_for_recovery(&recovery_info.node, setup, cluster, arrival),
+            bridges,
             devices: unmapped.map(String::as_str).collect(),
             local_volumes: Vec::new(),
             local_cd: local_cd.map(|(drive, image)| LocalCd { image, drive: Some(drive), snapshots: None }),
             local_snippets: snippets.filter(|(_, file)| is_local(file)).collect(),
-            settings: setup.requirements.settings.iter().filter(|need| !is_shared_mount(need)).collect(),
+            settings,
             declared_offers: None,
             huge_page_pools: None,
             compares_host_processor: false,
@@ -233,6 +230,39 @@ impl<'a> NodeOffer<'a> {
     pub(crate) fn known_processor(&self) -> Option<&'a NodeCapabilities> {
         self.machine.filter(|machine| !machine.flags.is_empty())
     }
+}
+
+fn storages_needed_for_recovery<'a>(
+    source: &NodeName,
+    setup: &'a GuestSetup,
+    cluster: &'a ClusterSetup,
+    arrival: ArrivalMethod,
+) -> BTreeSet<&'a str> {
+    let mut storages: BTreeSet<&str> = setup.disks.iter().map(|disk| disk.storage_name()).collect();
+
+    for (file, role) in &setup.requirements.files {
+        let storage = storage_name_of_volume(file);
+        let is_needed = match role {
+            FileRole::CdImage => cluster.is_storage_shared(storage),
+            FileRole::CloudInitDrive => arrival == ArrivalMethod::StartByHa,
+            FileRole::CloudInitSnippet | FileRole::HookScript => true,
+        };
+        if is_needed {
+            storages.insert(storage);
+        }
+    }
+
+    for need in &setup.requirements.settings {
+        storages.extend(need.mounted_storage(source, Some(&cluster.stores)));
+    }
+
+    storages.retain(|name| cluster.stores.contains_key(*name));
+    storages
+}
+
+fn is_raw_mount_of_shared_storage(need: &SettingNeed, source: &NodeName, cluster: &ClusterSetup) -> bool {
+    let storage = need.mounted_storage(source, Some(&cluster.stores));
+    need.is_raw_mount() && storage.is_some_and(|name| cluster.is_storage_shared(name))
 }
 
 /// Whether the token may see the guest's bridge. One whose removal is staged is not listed either, but is still needed.

@@ -11,21 +11,29 @@ use super::uplink_tags::vlan_id_in_name;
 use crate::view::ConversionResult;
 
 pub(super) fn find_signs_of_other_segment(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
-    let source = guest.source_network().filter(|_| !guest.is_going_home)?;
+    if guest.is_going_home {
+        return None;
+    }
+    let source = guest.source_network()?;
     let machine = node.machine?;
     let target = machine.network.as_ref()?;
-    guest.bridges.iter().find_map(|&name| {
+
+    for &name in &guest.bridges {
         if guest.is_declared_on_every_node(name) || guest.requirements.disconnected_bridges.contains(name) {
-            return None;
+            continue;
         }
+
         let is_linked = machine.links().is_some_and(|links| links.bridges.contains(name));
-        let reason = find_other_vxlan(name, source, target)
+        let sign = find_other_vxlan(name, source, target)
             .or_else(|| find_diverted_vlan(name, guest, source, target))
-            .or_else(|| find_unlisted_ports(name, source, target).filter(|_| !is_linked))
-            .or_else(|| find_other_subnet(name, source, target))?;
-        let remedy = format!("configure {name} alike on both nodes, or add it to packing.every_node_offers");
-        Some(UnmetRequirement::new_possible(reason, remedy))
-    })
+            .or_else(|| if is_linked { None } else { find_unlisted_ports(name, source, target) })
+            .or_else(|| find_other_subnet(name, source, target));
+        if let Some(reason) = sign {
+            let remedy = format!("configure {name} alike on both nodes, or add it to packing.every_node_offers");
+            return Some(UnmetRequirement::new_possible(reason, remedy));
+        }
+    }
+    None
 }
 
 fn find_other_vxlan(bridge: &str, source: &NodeNetwork, target: &NodeNetwork) -> Option<String> {

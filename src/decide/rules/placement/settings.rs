@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{NodeCapabilities, SettingNeed, SettingNeedKind, storage_name_of_volume};
+use pitlane_model::observed::{SettingNeed, SettingNeedKind, storage_name_of_volume};
 use pitlane_model::text::words::format_list;
 
 use super::UnmetRequirement;
@@ -46,43 +46,49 @@ fn compare_with_node(need: &SettingNeed, guest: &GuestNeeds, node: &NodeOffer) -
     let setting = &need.setting;
     match &need.kind {
         SettingNeedKind::HostCpus { required, .. } => {
-            let threads = thread_count(node).filter(|threads| threads <= required)?;
+            let threads = thread_count(node)?;
+            if threads > *required {
+                return None;
+            }
+
             let reason = format!("has {threads} threads, and the setting {setting} needs CPU {required}");
             Some(UnmetRequirement::new_certain(reason, advise_change(need, guest)))
         }
         // The API shows only sockets, and one socket can have several NUMA nodes. So sockets decide only if they explain
         // why the guest runs on its own node.
         SettingNeedKind::HostNumaNode(number) => {
-            let is_missing = node.machine?.sockets? <= *number && guest.source_machine?.sockets? > *number;
-            is_missing.then(|| {
-                let reason = format!("has too few sockets for NUMA node {number}, which the setting {setting} needs");
-                let remedy = format!("{}; or, {}", advise_change(need, guest), advise_declaration(&[need]));
-                UnmetRequirement::new_certain(reason, remedy)
-            })
+            let fits_target = node.machine?.sockets? > *number;
+            let fits_source = guest.source_machine?.sockets? > *number;
+            if fits_target || !fits_source {
+                return None;
+            }
+
+            let reason = format!("has too few sockets for NUMA node {number}, which the setting {setting} needs");
+            let remedy = format!("{}; or, {}", advise_change(need, guest), advise_declaration(&[need]));
+            Some(UnmetRequirement::new_certain(reason, remedy))
         }
         SettingNeedKind::HugePages { .. } if would_recovery_lose_pool(guest, node) => {
             let reason = format!("has no declared pool of huge pages, which the setting {setting} needs");
             Some(UnmetRequirement::new_certain(reason, RESERVE_HUGE_PAGES.to_owned()))
         }
-        SettingNeedKind::HugePages { needs_gib_pages } => {
-            let has_flag = |machine: &NodeCapabilities| machine.flags.contains(GIB_PAGES_FLAG);
-            let is_missing = *needs_gib_pages && has_flag(guest.source_machine?) && !has_flag(node.known_processor()?);
-            is_missing.then(|| {
-                let reason = format!("lacks the CPU feature {GIB_PAGES_FLAG}, which the setting {setting} needs");
-                UnmetRequirement::new_certain(reason, advise_change(need, guest))
-            })
+        SettingNeedKind::HugePages { needs_gib_pages: true } if would_lose_cpu_flag(GIB_PAGES_FLAG, guest, node) => {
+            let reason = format!("lacks the CPU feature {GIB_PAGES_FLAG}, which the setting {setting} needs");
+            Some(UnmetRequirement::new_certain(reason, advise_change(need, guest)))
         }
+        SettingNeedKind::UnusedVolume(_) if guest.is_recovery_after_node_failure() => None,
         SettingNeedKind::UnusedVolume(volume) => {
             let storage = storage_name_of_volume(volume);
-            let is_missing = is_node_reporting(node.row) && !node.row.storages.contains_key(storage);
-            (is_missing && !guest.is_recovery_after_node_failure()).then(|| {
-                UnmetRequirement::new_certain(
-                    format!("has no storage {storage} for the unused volume {volume} ({setting})"),
-                    format!("move that volume to another storage, or remove it if guest {} does not need it", guest.id),
-                )
-            })
+            if !is_node_reporting(node.row) || node.row.storages.contains_key(storage) {
+                return None;
+            }
+
+            Some(UnmetRequirement::new_certain(
+                format!("has no storage {storage} for the unused volume {volume} ({setting})"),
+                format!("move that volume to another storage, or remove it if guest {} does not need it", guest.id),
+            ))
         }
-        SettingNeedKind::Unknown
+        SettingNeedKind::HugePages { .. }
+        | SettingNeedKind::Unknown
         | SettingNeedKind::Unchecked(_)
         | SettingNeedKind::NodeResource(_)
         | SettingNeedKind::MountedPath(_) => None,
@@ -125,6 +131,12 @@ fn is_address_width(need: &SettingNeed) -> bool {
 fn has_same_processor(guest: &GuestNeeds, node: &NodeOffer) -> bool {
     let machines = guest.source_machine.zip(node.machine);
     machines.is_some_and(|(source, target)| !source.model.is_empty() && source.model == target.model)
+}
+
+/// `false` if either processor is unknown.
+fn would_lose_cpu_flag(flag: &str, guest: &GuestNeeds, node: &NodeOffer) -> bool {
+    let (Some(source), Some(target)) = (guest.source_machine, node.known_processor()) else { return false };
+    source.flags.contains(flag) && !target.flags.contains(flag)
 }
 
 /// For a drain, the planner keeps the guest on nodes with a pool.

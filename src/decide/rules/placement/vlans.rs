@@ -14,22 +14,37 @@ pub(super) fn find_missing_vlan(guest: &GuestNeeds, node: &NodeOffer) -> Option<
 
 /// A card without `tag` and `trunks` gets every VLAN of a VLAN-aware bridge. Only the guest knows whether it uses any.
 pub(super) fn find_narrower_trunk(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
-    let source = guest.source_network().filter(|_| !guest.is_going_home)?;
+    if guest.is_going_home {
+        return None;
+    }
+    let source = guest.source_network()?;
     let target = node.machine?.network.as_ref()?;
-    guest.bridges.iter().find_map(|&name| {
-        let is_trunk = source.interfaces.get(name)?.is_vlan_aware
-            && !guest.network_cards().any(|card| card.bridge == name && card.has_vlans())
-            && !guest.requirements.disconnected_bridges.contains(name);
-        if !is_trunk || guest.is_declared_on_every_node(name) {
-            return None;
+
+    for &name in &guest.bridges {
+        if !may_use_every_vlan(name, guest, source) || guest.is_declared_on_every_node(name) {
+            continue;
         }
+
         let card = NetworkCard { bridge: name.to_owned(), trunks: VlanSet::parse("2-4094")?, ..NetworkCard::default() };
-        let vlan = find_lost_vlan(&card, Some(source), target)?;
-        Some(UnmetRequirement::new_possible(
-            format!("lacks VLANs on {name}, such as {vlan}, which a card without a tag can use"),
-            format!("add them on {}; if no guest sets tags itself, add {name} to packing.every_node_offers", node.name),
-        ))
-    })
+        if let Some(vlan) = find_lost_vlan(&card, Some(source), target) {
+            return Some(UnmetRequirement::new_possible(
+                format!("lacks VLANs on {name}, such as {vlan}, which a card without a tag can use"),
+                format!(
+                    "add them on {}; if no guest sets tags itself, add {name} to packing.every_node_offers",
+                    node.name
+                ),
+            ));
+        }
+    }
+    None
+}
+
+fn may_use_every_vlan(bridge: &str, guest: &GuestNeeds, source: &NodeNetwork) -> bool {
+    let is_vlan_aware = source.interfaces.get(bridge).is_some_and(|interface| interface.is_vlan_aware);
+    if !is_vlan_aware || guest.requirements.disconnected_bridges.contains(bridge) {
+        return false;
+    }
+    !guest.network_cards().any(|card| card.bridge == bridge && card.has_vlans())
 }
 
 pub(super) fn check_card(
@@ -73,17 +88,26 @@ fn needs_vlan_awareness(card: &NetworkCard, network: &NodeNetwork) -> bool {
     })
 }
 
+/// The lowest VLAN of the card that the target drops.
 fn find_lost_vlan(card: &NetworkCard, source: Option<&NodeNetwork>, target: &NodeNetwork) -> Option<u16> {
-    let is_lost = |vlan: &u16| {
-        !target.is_vlan_carried(&card.bridge, *vlan)
-            && source.is_none_or(|source| source.is_vlan_carried(&card.bridge, *vlan))
-    };
+    let is_lost = |vlan: &u16| is_vlan_lost(*vlan, &card.bridge, source, target);
     if card.trunks.is_empty() {
         return card.tag.filter(is_lost);
     }
+
     // A trunk may have thousands of VLANs. The answer changes only at the edge of a range, and after the untagged VLAN 1.
-    let interfaces = source.into_iter().chain([target]).flat_map(|network| network.interfaces.values());
-    let lists = interfaces.filter_map(|interface| interface.vlans.as_ref()).chain([&card.trunks]);
-    let edges = lists.flat_map(|vlans| vlans.range_edges()).chain([2]);
-    edges.filter(|vlan| card.trunks.contains(*vlan)).chain(card.tag).filter(is_lost).min()
+    let networks = [source, Some(target)].into_iter().flatten();
+    let edges = networks.flat_map(vlan_range_edges).chain(card.trunks.range_edges()).chain([2]);
+    let candidates = edges.filter(|vlan| card.trunks.contains(*vlan)).chain(card.tag);
+    candidates.filter(is_lost).min()
+}
+
+/// A VLAN that the guest's own node is known to drop too is no loss.
+fn is_vlan_lost(vlan: u16, bridge: &str, source: Option<&NodeNetwork>, target: &NodeNetwork) -> bool {
+    !target.is_vlan_carried(bridge, vlan) && source.is_none_or(|source| source.is_vlan_carried(bridge, vlan))
+}
+
+fn vlan_range_edges(network: &NodeNetwork) -> impl Iterator<Item = u16> {
+    let lists = network.interfaces.values().filter_map(|interface| interface.vlans.as_ref());
+    lists.flat_map(|vlans| vlans.range_edges())
 }
