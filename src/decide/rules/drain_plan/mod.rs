@@ -1,20 +1,22 @@
 //! The plan for one node: the one that is shown, approved and carried out.
 
+mod departures;
+
 use std::collections::{BTreeMap, BTreeSet};
 
+use departures::DeparturePlanner;
 use pitlane_model::case::{Case, CaseOrigin, Worker};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
+use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::{MoveMethod, MoveTiming, Plan, PlannedMigration};
 use pitlane_model::rates::{DrainForecast, MigrationRates};
 use pitlane_model::rules::{AutomationMode, HelperSetup, Policy, Rules};
 use pitlane_model::seen::{PortError, UnseenReason};
-use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, HaWait, ReadingSource, TargetWait, Wait};
+use pitlane_model::wait::{AccessWait, DrainWait, HaWait, ReadingSource, TargetWait, Wait};
 
 use crate::rules::capacity::processor_load::overload_warning;
-use crate::rules::ha::{HaForecast, candidate_nodes};
-use crate::rules::ha_targets::find_unfit_ha_target;
+use crate::rules::ha::HaForecast;
 use crate::rules::migratability::{
     Migratability, MigrationTargets, forecast_ha_moves_after_shutdowns, migratability_in_case,
 };
@@ -159,65 +161,65 @@ fn build_plan(
 ) -> Result<PlanWithProblems, Wait> {
     let is_reviewed = is_reviewed_by_person(case, policy, view.rules);
     let cluster = view.cluster()?;
-    let mut request = PlacementRequest { leaving: Some(node.clone()), targets, ..PlacementRequest::default() };
+
     // A canary is needed only if no guest has moved yet; after that, migration is known to work.
-    request.canary = policy.respond.canary && case.is_none_or(|case| case.owed.guests.is_empty());
+    let canary = policy.respond.canary && case.is_none_or(|case| case.owed.guests.is_empty());
+    let mut request = PlacementRequest { leaving: Some(node.clone()), targets, canary, ..PlacementRequest::default() };
     apply_prior_plan(&mut request, case, prior, cluster);
-    let mut plan = empty_plan(node);
-    plan.maintenance = needs_ha_maintenance(view)?;
-    plan.noout = view.crush_host_unless_split(node)?.cloned();
+
+    let plan = Plan {
+        maintenance: needs_ha_maintenance(view)?,
+        noout: view.crush_host_unless_split(node)?.cloned(),
+        ..empty_plan(node)
+    };
+
     let predicted = forecast_ha_moves_after_shutdowns(node, case, view)?;
     let mut departures = DeparturePlanner { view, predicted, plan, stuck: Vec::new(), warnings: Vec::new() };
-    let mut scripts: BTreeMap<&String, Vec<GuestId>> = BTreeMap::new();
     for (id, guest) in cluster.guests_on(node) {
         check_memory_size_known(*id, guest)?;
         let migratability = migratability_in_case(*id, guest, case, policy, is_reviewed, view)?;
-        if matches!(migratability, Migratability::Move(how) if prior.is_some_and(|prior| !prior.is_move_approved(*id, how)))
+        if let Some(prior) = prior
+            && let Migratability::Move(how) = &migratability
+            && !prior.is_move_approved(*id, *how)
         {
             continue;
         }
-        let Some(departure) = departures.plan_departure(*id, guest, migratability)? else { continue };
-        if matches!(departure, GuestDeparture::Ours(_) | GuestDeparture::Ha(_))
-            && let Some(script) = view
-                .guest_detail(*id)
-                .if_known("only a guest that HA already moves may be unread")
-                .and_then(|detail| detail.hookscript.as_ref())
-        {
-            scripts.entry(script).or_default().push(*id);
+        if let Some(departure) = departures.plan_departure(*id, guest, migratability)? {
+            request.going.insert(*id, departure);
         }
-        request.going.insert(*id, departure);
     }
     let DeparturePlanner { predicted, mut plan, stuck, mut warnings, .. } = departures;
     if !policy.respond.hookscripts_everywhere {
-        let needed = scripts.into_iter();
-        warnings.extend(
-            needed
-                .map(|(script, guests)| Wait::Target(TargetWait::HookscriptNeeded { script: script.clone(), guests })),
-        );
+        warnings.extend(hook_script_warnings(&request.going, view));
     }
-    if prior.is_none() {
+
+    let is_first_plan = prior.is_none();
+    if is_first_plan {
         request.promised = targets_planned_by_other_cases(node, view);
     }
     let mut placement = place_guests(&request, view)?;
     // Guests that may make room count with their real use, also if they stay. That could spoil a plan that fits.
-    if prior.is_none() && !guests_wanting_room(&placement, view).is_empty() {
+    if is_first_plan && !guests_wanting_room(&placement, view).is_empty() {
         request.residents = guests_movable_to_make_room(node, policy, is_reviewed, view)?;
         if !request.residents.is_empty() {
             placement = place_guests(&request, view)?;
         }
     }
     let guests_to_read = room_making_guests_needing_details(node, &placement, view)?;
-    let is_stuck = |(_, departure): &(&GuestId, &GuestDeparture)| matches!(departure, GuestDeparture::Stuck);
-    let mut guests_in_the_way: BTreeSet<GuestId> = request.going.iter().filter(is_stuck).map(|(id, _)| *id).collect();
+
+    let stuck_guests = request.going.iter().filter(|(_, departure)| **departure == GuestDeparture::Stuck);
+    let mut guests_in_the_way: BTreeSet<GuestId> = stuck_guests.map(|(id, _)| *id).collect();
     let mut unplaced = Vec::new();
     for (guest, blockers) in placement.left {
         guests_in_the_way.insert(guest);
         let overfilled = predicted.as_ref().and_then(|predicted| ha_overfill_wait(guest, predicted, &blockers));
         unplaced.push(overfilled.unwrap_or_else(|| no_target_wait(guest, blockers)));
     }
-    plan.moves = migrations_made_by_pitlane(&placement.hops, &request, cluster, view.migration_rates());
+
     warnings.extend(target_warnings(&placement.hops, node, policy, view)?);
     warnings.extend(overload_warning(placement.hops.iter().map(|hop| (hop.guest, &hop.to)), cluster));
+
+    plan.moves = migrations_made_by_pitlane(&placement.hops, &request, cluster, view.migration_rates());
     let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
     plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_move_timing(hop, view.migration_rates()))).collect();
     plan.canary = placement.canary;
@@ -228,14 +230,10 @@ fn build_plan(
     if request.canary && plan.canary.is_none() {
         warnings.push(DrainWait::NoCanary.into());
     }
-    plan.forecast = (!placement.hops.is_empty()).then(|| DrainForecast {
-        secs: view.migration_rates().padded_forecast_secs(placement.secs),
-        stream: view.migration_rates().stream.value.min(
-            view.migration_rates()
-                .network_bytes_per_sec(node, view.rules.packing.configured_network_bytes_per_sec(node)),
-        ),
-        basis: view.migration_rates().forecast_basis(),
-    });
+
+    if !placement.hops.is_empty() {
+        plan.forecast = Some(drain_forecast(node, placement.secs, view));
+    }
     Ok(PlanWithProblems {
         plan,
         stuck,
@@ -278,81 +276,32 @@ fn apply_prior_plan(
     }
 }
 
-/// Decides how each guest leaves the node, and collects what that means for the plan.
-struct DeparturePlanner<'a> {
-    view: &'a DecisionView<'a>,
-    /// Where HA will put its guests; `None` where that cannot be predicted.
-    predicted: Option<HaForecast>,
-    plan: Plan,
-    stuck: Vec<Wait>,
-    warnings: Vec<Wait>,
+/// One warning for each hook script that a moving guest needs on its target.
+fn hook_script_warnings(going: &BTreeMap<GuestId, GuestDeparture>, view: &DecisionView) -> Vec<Wait> {
+    let mut guests_by_script: BTreeMap<&String, Vec<GuestId>> = BTreeMap::new();
+    for (id, departure) in going {
+        if !matches!(departure, GuestDeparture::Ours(_) | GuestDeparture::Ha(_)) {
+            continue;
+        }
+        let detail = view.guest_detail(*id).if_known("only a guest that HA already moves may be unread");
+        if let Some(script) = detail.and_then(|detail| detail.hookscript.as_ref()) {
+            guests_by_script.entry(script).or_default().push(*id);
+        }
+    }
+
+    let scripts = guests_by_script.into_iter();
+    scripts
+        .map(|(script, guests)| Wait::Target(TargetWait::HookscriptNeeded { script: script.clone(), guests }))
+        .collect()
 }
 
-impl DeparturePlanner<'_> {
-    /// Returns `None` if the guest stays on the node.
-    fn plan_departure(
-        &mut self,
-        id: GuestId,
-        guest: &Guest,
-        migratability: Migratability,
-    ) -> Result<Option<GuestDeparture>, Wait> {
-        Ok(Some(match migratability {
-            Migratability::Ha => self.plan_ha_departure(id, guest)?,
-            Migratability::Move(how) => {
-                if how.is_restart() {
-                    self.warnings.push(GuestWait::ContainerRestarts { guest: id }.into());
-                }
-                GuestDeparture::Ours(how)
-            }
-            Migratability::ShutDown(why) => {
-                self.warnings.push(GuestWait::ShutsDown { guest: id }.into());
-                self.plan.stops.insert(id, why);
-                // "Start at boot" does not apply to HA's guests.
-                let detail = self.view.guest_detail(id);
-                if !guest.ha && detail.is_known_and("only a hint is missing", |detail| detail.onboot) {
-                    self.plan.starts_at_boot.insert(id);
-                }
-                GuestDeparture::Down
-            }
-            Migratability::Stays(why) => {
-                self.plan.stays.insert(id, why);
-                return Ok(None);
-            }
-            Migratability::Stuck(obstacle) => self.record_stuck_guest(obstacle.into_wait(id)),
-        }))
-    }
-
-    /// HA moves its guests without asking, so there must be room where it will put them.
-    fn plan_ha_departure(&mut self, id: GuestId, guest: &Guest) -> Result<GuestDeparture, Wait> {
-        if guest.kind == GuestKind::Lxc && guest.power != PowerState::Stopped {
-            self.warnings.push(GuestWait::ContainerRestarts { guest: id }.into());
-        }
-        let view = self.view;
-        let leaving = self.plan.node.clone();
-        let mut nodes = match candidate_nodes(id, &leaving, view.cluster()?, view.ha_status()?, view.ha_rules()?) {
-            Ok(nodes) => nodes,
-            Err(no_place) => return Ok(self.record_stuck_guest(no_place)),
-        };
-        self.plan.ha.insert(id, nodes.clone());
-        let candidates = nodes.clone();
-        if let Some(predicted) = &self.predicted {
-            let Some(to) = predicted.to.get(&id) else {
-                let why = predicted.stalls.get(&id).cloned();
-                let why = why.unwrap_or_else(|| "its manager does not move it".to_owned());
-                return Ok(self.record_stuck_guest(HaWait::HaNoCandidate { guest: id, why, help: None }.into()));
-            };
-            nodes = [to.clone()].into();
-        }
-        let is_in_doubt = view.ha_rules()?.doubts.contains_key(&id);
-        if let Some(unfit) = find_unfit_ha_target(id, guest, if is_in_doubt { &candidates } else { &nodes }, view)? {
-            return Ok(self.record_stuck_guest(unfit.into()));
-        }
-        Ok(GuestDeparture::Ha(nodes))
-    }
-
-    fn record_stuck_guest(&mut self, wait: Wait) -> GuestDeparture {
-        self.stuck.push(wait);
-        GuestDeparture::Stuck
+fn drain_forecast(node: &NodeName, planned_secs: f64, view: &DecisionView) -> DrainForecast {
+    let rates = view.migration_rates();
+    let network = rates.network_bytes_per_sec(node, view.rules.packing.configured_network_bytes_per_sec(node));
+    DrainForecast {
+        secs: rates.padded_forecast_secs(planned_secs),
+        stream: rates.stream.value.min(network),
+        basis: rates.forecast_basis(),
     }
 }
 

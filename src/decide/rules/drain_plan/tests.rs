@@ -1,5 +1,7 @@
 //! Tests of replanning a drain.
 
+use pitlane_model::observed::GuestKind;
+
 use super::*;
 use crate::fixture::{empty_test_plan, observed_cluster, running_vm_on};
 

@@ -3,30 +3,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{AffinityKind, Guest, GuestDetail, GuestKind, HaRules, PowerState};
-use pitlane_model::plan::MoveMethod;
+use pitlane_model::observed::{AffinityKind, HaRules};
 use pitlane_model::rates::{STREAM_DEFAULT, WIRE_DEFAULT};
 use pitlane_model::rules::NPlusOne;
 use pitlane_model::wait::Wait;
 use pitlane_planner::instance::{
-    GuestIndex, NodeIndex, PlanKind, PlannerAffinityKind, PlannerAffinityRule, PlannerGuest, PlannerInstance,
-    PlannerMoveMethod, PlannerNPlusOne, PlannerNode, PlannerNodeRole, PlannerParams, PlannerStorage, StorageIndex,
+    GuestIndex, NodeIndex, PlanKind, PlannerAffinityKind, PlannerAffinityRule, PlannerInstance, PlannerMoveMethod,
+    PlannerNPlusOne, PlannerNode, PlannerNodeRole, PlannerParams, PlannerStorage, StorageIndex,
 };
 use pitlane_planner::{HaMoveModel, PlannerOptions, SearchEffort};
 
 use super::capacity::{ClosedNodes, NodeRooms, free_capacity_of_targets, return_capacity_or_refusal};
 use super::real_memory_use::{guests_worth_displacing, max_arriving_memory_bytes};
 use super::{GuestDeparture, LivePlanInput, PlacementRequest, plan_kind_of_request};
-use crate::rules::capacity::{
-    NodeRoom, RoomUser, arrival_memory_demand, disk_bytes_by_storage, expected_arrivals, targets_of_moving_guests,
-};
-use crate::rules::migratability::MigrationTargets;
-use crate::rules::placement::find_unmet_requirement;
-use crate::rules::placement::memory::bytes_counted_against_memory_limit;
-use crate::rules::targets::{MigrationObstacle, find_faulty_targets};
+use crate::rules::capacity::{NodeRoom, RoomUser, expected_arrivals, targets_of_moving_guests};
+use crate::rules::targets::find_faulty_targets;
 use crate::view::{ArrivalCause, ConversionResult, DecisionView, GuestArrival, Reading};
 
-const MIB: u64 = 1 << 20;
+pub(super) const MIB: u64 = 1 << 20;
 /// Converts bytes per second to Mbit/s.
 const MBIT_PER_BYTE: f64 = 8e-6;
 /// HA's workers per node if the datacenter configuration sets none.
@@ -90,7 +84,7 @@ impl LivePlanInput {
         Ok(live)
     }
 
-    fn node_index(&self, name: &NodeName) -> Option<NodeIndex> {
+    pub(super) fn node_index(&self, name: &NodeName) -> Option<NodeIndex> {
         self.nodes.binary_search(name).into_option()
     }
 
@@ -98,7 +92,7 @@ impl LivePlanInput {
         self.guests.binary_search(&id).into_option()
     }
 
-    fn sorted_node_indices<'a>(&self, names: impl Iterator<Item = &'a NodeName>) -> Vec<NodeIndex> {
+    pub(super) fn sorted_node_indices<'a>(&self, names: impl Iterator<Item = &'a NodeName>) -> Vec<NodeIndex> {
         let mut all: Vec<NodeIndex> = names.filter_map(|name| self.node_index(name)).collect();
         all.sort_unstable();
         all
@@ -199,123 +193,12 @@ impl LivePlanInput {
 
     /// The storage's index, adding it if it is new. Only local storages matter: a shared one needs no copy and no extra
     /// space.
-    fn intern_storage(&mut self, name: &str) -> StorageIndex {
+    pub(super) fn intern_storage(&mut self, name: &str) -> StorageIndex {
         let all = &mut self.placing.storages;
         all.iter().position(|storage| storage.name == name).unwrap_or_else(|| {
             all.push(PlannerStorage { name: name.to_owned(), shared: false });
             all.len() - 1
         })
-    }
-
-    fn copied_mib_by_storage(&mut self, detail: &GuestDetail) -> Vec<(StorageIndex, i64)> {
-        let disks = disk_bytes_by_storage(detail).into_iter();
-        disks.map(|(storage, bytes)| (self.intern_storage(&storage), bytes.div_ceil(MIB) as i64)).collect()
-    }
-
-    fn add_guest(
-        &mut self,
-        id: GuestId,
-        observed_guest: &Guest,
-        request: &PlacementRequest,
-        is_moving: bool,
-        view: &DecisionView,
-    ) -> Result<(), Wait> {
-        let going = request.going.get(&id).cloned();
-        let going = going.or_else(|| request.residents.get(&id).map(|how| GuestDeparture::Ours(*how)));
-        let running = match &going {
-            Some(GuestDeparture::Ours(how)) => *how != MoveMethod::Offline,
-            Some(_) => true,
-            None => observed_guest.power != PowerState::Stopped,
-        };
-        // A guest that stays on its node counts with its configured size only. Its real use is already part of the
-        // node's measured use, and counting it here would change the plan with every reading.
-        let is_owed = view
-            .state
-            .cases
-            .iter()
-            .any(|case| case.owed.guests.get(&id).is_some_and(|debt| debt.home != observed_guest.node));
-        let memory = if going.is_some() || is_moving || is_owed || request.promised.contains_key(&id) {
-            arrival_memory_demand(observed_guest, &view.rules.packing).by_size
-        } else {
-            bytes_counted_against_memory_limit(observed_guest.kind, observed_guest.memory, &view.rules.packing)
-        };
-        let mut guest = PlannerGuest {
-            // Zero-padded, so that the ids sort numerically.
-            id: format!("{:010}", id.0),
-            node: self.node_index(request.promised.get(&id).unwrap_or(&observed_guest.node)).unwrap_or_default(),
-            running,
-            cpus: observed_guest.cpus,
-            memory: memory.div_ceil(MIB) as i64,
-            used: 0.0,
-            dirty: 0.0,
-            way: planner_move_method(going.as_ref(), observed_guest, is_moving),
-            may_stop: going == Some(GuestDeparture::Down),
-            ha: observed_guest.ha,
-            disks: Vec::new(),
-            devices: Vec::new(),
-            allowed: None,
-            restarts: self.ha_restart_nodes(id, observed_guest, view.ha_rules()?),
-            prefer: Vec::new(),
-            home: request.homes.get(&id).and_then(|home| self.node_index(home)),
-        };
-        // A guest that is already moving counts on its target, where the storage figures already include its disks.
-        if let Some(GuestDeparture::Ours(_)) = going
-            && !is_moving
-        {
-            let detail = view.guest_detail(id)?;
-            guest.disks = self.copied_mib_by_storage(detail);
-            let mut refused = match &request.leaving {
-                Some(leaving) => {
-                    let targets = MigrationTargets::for_drain(id, observed_guest, detail, leaving, view)?;
-                    guest.prefer = self.sorted_node_indices(targets.preferred_nodes().into_iter());
-                    targets.refusing_nodes()
-                }
-                None => MigrationTargets::for_failback(id, observed_guest, detail, None, view)?.refusing_nodes(),
-            };
-            let lost = request.lost.get(&id).into_iter().flatten();
-            refused.extend(lost.map(|(node, why)| (node.clone(), MigrationObstacle::new(why, ""))));
-            let within = |node: &&NodeName| request.targets.as_ref().is_none_or(|targets| targets.contains(*node));
-            if !refused.is_empty() || request.targets.is_some() {
-                let open = self.nodes.iter().filter(|node| !refused.contains_key(*node)).filter(within);
-                guest.allowed = Some(self.sorted_node_indices(open));
-                self.refused.insert(id, refused);
-            }
-        }
-        if let Some(GuestDeparture::Ha(nodes)) = &going {
-            guest.allowed = Some(self.sorted_node_indices(nodes.iter()));
-            // If unknown, HA already moves the guest; otherwise the plan has waited for it.
-            if let Ok(detail) = view.guest_detail(id) {
-                let targets = MigrationTargets::for_drain(id, observed_guest, detail, &observed_guest.node, view)?
-                    .with_ha_restart();
-                self.restrict_ha_restart_nodes(&mut guest, &targets);
-                if !is_moving {
-                    guest.disks = self.copied_mib_by_storage(detail);
-                }
-            }
-        }
-        self.placing.guests.push(guest);
-        Ok(())
-    }
-
-    /// The nodes on which HA could restart the guest after a node failure. `None` means all, as with a rule that is not
-    /// strict.
-    fn ha_restart_nodes(&self, id: GuestId, guest: &Guest, rules: &HaRules) -> Option<Vec<NodeIndex>> {
-        let rule = rules.node_rule_of(id).filter(|rule| rule.strict && guest.ha)?;
-        Some(self.sorted_node_indices(rule.nodes.keys()))
-    }
-
-    /// Removes the nodes that cannot run the guest from those on which HA could restart it.
-    fn restrict_ha_restart_nodes(&self, guest: &mut PlannerGuest, targets: &MigrationTargets) {
-        let can_run = |at: &NodeIndex| {
-            targets
-                .node_offer(&self.nodes[*at])
-                .is_none_or(|node| find_unmet_requirement(targets.guest_needs(), &node).is_none())
-        };
-        let mut able: Vec<NodeIndex> = (0..self.nodes.len()).filter(can_run).collect();
-        if able.len() < self.nodes.len() {
-            able.retain(|at| guest.restarts.as_ref().is_none_or(|allowed| allowed.contains(at)));
-            guest.restarts = Some(able);
-        }
     }
 
     fn add_affinity_rules(&mut self, rules: &HaRules) {
@@ -395,21 +278,6 @@ impl LivePlanInput {
         for inst in [&mut self.placing, &mut self.timing] {
             inst.params.n_plus_one = PlannerNPlusOne::Preferred;
         }
-    }
-}
-
-fn planner_move_method(departure: Option<&GuestDeparture>, guest: &Guest, is_moving: bool) -> PlannerMoveMethod {
-    let live = if guest.kind == GuestKind::Lxc { PlannerMoveMethod::Restart } else { PlannerMoveMethod::Live };
-    match departure {
-        // A move that is already running will arrive, whoever started it and by whatever method.
-        _ if is_moving => live,
-        Some(GuestDeparture::Ours(MoveMethod::Offline)) => PlannerMoveMethod::Offline,
-        Some(GuestDeparture::Ours(MoveMethod::Restart | MoveMethod::RestartWithDisks)) => PlannerMoveMethod::Restart,
-        Some(GuestDeparture::Ours(MoveMethod::Live | MoveMethod::LiveWithDisks | MoveMethod::ToReplica)) => {
-            PlannerMoveMethod::Live
-        }
-        Some(GuestDeparture::Ha(_)) => live,
-        Some(GuestDeparture::Down | GuestDeparture::Stuck) | None => PlannerMoveMethod::No,
     }
 }
 

@@ -5,6 +5,7 @@
 //! whose details were not read does not move.
 
 mod capacity;
+mod guests;
 mod huge_pages;
 mod instance;
 mod obstacles;
