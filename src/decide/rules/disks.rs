@@ -61,52 +61,83 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
     };
     let cannot_see = |why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Inventory, why });
     let parts = listed.fresh_value(view.now, INVENTORY_AGE_MAX).map_err(cannot_see)?;
-    let case = view.state.cases.iter().find(|case| case.node == key.node);
-    let known_serial = || find_disk_serial(key, case, view.seen);
-    let by_serial = || {
-        let serial = known_serial()?;
-        let mut disks = parts.parts.iter().filter(|(slot, _)| slot.kind == PartKind::Disk);
-        disks.find(|(slot, _)| is_same_part_name(&slot.slot, serial)).map(|(slot, part)| (slot.slot.as_str(), part))
+
+    let (serial, part) = match find_disk_known_only_by_wwn(key, parts, view)? {
+        Some(known) => match parts.parts.iter().find(|(_, part)| part.identity.wwn == known.identity.wwn) {
+            Some((slot, part)) => (slot.slot.as_str(), part),
+            None => return find_unlisted_disk(key, |disk| disk.name == known.name, parts, view),
+        },
+        None => match find_listed_disk_by_name_or_serial(key, parts, view) {
+            Some(found) => found,
+            None => {
+                let serial = known_serial(key, view);
+                return find_unlisted_disk(key, |disk| has_unique_serial(disk, serial), parts, view);
+            }
+        },
     };
-    let monitored = last_monitor_readings(view.seen, &key.node, MonitorSource::DiskList);
-    let named = monitored.iter().find(|disk| disk.name == key.component && disk.identity.wwn.is_some());
-    let lacks_serial = |disk: &&PartReading| {
-        disk.serial.is_none()
-            || parts.parts.values().any(|part| part.serial.is_none() && part.identity.wwn == disk.identity.wwn)
-    };
-    let known_by_wwn = find_disk_with_shared_serial(key, view)?.or(named.filter(lacks_serial));
-    let found = match known_by_wwn {
-        Some(known) => parts
-            .parts
-            .iter()
-            .find(|(_, part)| part.identity.wwn == known.identity.wwn)
-            .map(|(slot, part)| (slot.slot.as_str(), part)),
-        None => find_disk_slot_and_part(parts, &key.component).or_else(by_serial),
-    };
-    let Some((serial, part)) = found else {
-        let serial = known_serial();
-        let is_meant = |disk: &PartReading| match known_by_wwn {
-            Some(known) => disk.name == known.name,
-            None => serial.is_some() && disk.serial.as_deref() == serial && !disk.identity.has_shared_serial,
-        };
-        return find_unlisted_disk(key, is_meant, parts, view);
-    };
+
     if part.identity.is_ambiguous {
         return Err(disks_alike_wait(key));
     }
     check_osds_on_node(key, &part.osds, view)?;
+
+    let text = describe_listed_disk(key, serial, part);
+    Ok(OsdDisk { osds: part.osds.clone(), text, serial: part.serial.clone(), has_vanished: false })
+}
+
+fn find_listed_disk_by_name_or_serial<'a>(
+    key: &FaultKey,
+    parts: &'a PartInventory,
+    view: &DecisionView,
+) -> Option<(&'a str, &'a HardwarePart)> {
+    if let Some(found) = find_disk_slot_and_part(parts, &key.component) {
+        return Some(found);
+    }
+
+    let serial = known_serial(key, view)?;
+    let mut disks = parts.parts.iter().filter(|(slot, _)| slot.kind == PartKind::Disk);
+    let (slot, part) = disks.find(|(slot, _)| is_same_part_name(&slot.slot, serial))?;
+    Some((slot.slot.as_str(), part))
+}
+
+fn known_serial<'a>(key: &FaultKey, view: &DecisionView<'a>) -> Option<&'a str> {
+    let case = view.state.cases.iter().find(|case| case.node == key.node);
+    find_disk_serial(key, case, view.seen)
+}
+
+fn has_unique_serial(disk: &PartReading, serial: Option<&str>) -> bool {
+    serial.is_some() && disk.serial.as_deref() == serial && !disk.identity.has_shared_serial
+}
+
+fn describe_listed_disk(key: &FaultKey, serial: &str, part: &HardwarePart) -> String {
     let path = part.path.as_deref().unwrap_or(&key.component);
     let number = match (&part.serial, &part.identity.wwn) {
         (None, Some(wwn)) => format!("WWN {wwn}"),
         _ => format!("serial {serial}"),
     };
-    let known = [part.model.clone(), number];
-    let known = known.into_iter().filter(|word| !word.is_empty());
-    let text = format!("{path} ({})", known.collect::<Vec<_>>().join(", "));
-    Ok(OsdDisk { osds: part.osds.clone(), text, serial: part.serial.clone(), has_vanished: false })
+    if part.model.is_empty() { format!("{path} ({number})") } else { format!("{path} ({}, {number})", part.model) }
 }
 
-/// The monitor's disk that the fault names, if only its WWN identifies it.
+/// The monitor's disk that the fault names, if its serial number is shared or missing, so that only its WWN identifies it.
+fn find_disk_known_only_by_wwn<'a>(
+    key: &FaultKey,
+    parts: &PartInventory,
+    view: &DecisionView<'a>,
+) -> Result<Option<&'a PartReading>, Wait> {
+    if let Some(disk) = find_disk_with_shared_serial(key, view)? {
+        return Ok(Some(disk));
+    }
+
+    let monitored = last_monitor_readings(view.seen, &key.node, MonitorSource::DiskList);
+    let named = monitored.iter().find(|disk| disk.name == key.component && disk.identity.wwn.is_some());
+    let Some(disk) = named else { return Ok(None) };
+
+    let lacks_serial = disk.serial.is_none()
+        || parts.parts.values().any(|part| part.serial.is_none() && part.identity.wwn == disk.identity.wwn);
+    Ok(lacks_serial.then_some(disk))
+}
+
+/// The monitor's disk that the fault names, if it shares its serial number with another.
 ///
 /// # Errors
 /// It has no WWN, or the fault names only the shared serial number.

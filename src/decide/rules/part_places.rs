@@ -127,21 +127,36 @@ fn find_bay_of_disk<'a>(serial: &str, node: &NodeName, case: Option<&'a Case>, s
     if last_monitor_readings(seen, node, MonitorSource::DiskList).iter().filter(is_the_disk).count() > 1 {
         return None;
     }
+
     let monitored = last_monitor_readings(seen, node, MonitorSource::BmcDetails).iter().filter(is_the_disk);
-    let mut bays: BTreeSet<&str> = monitored.filter_map(|disk| disk.identity.bay.as_deref()).collect();
-    if !bays.is_empty() {
-        return only_item(bays.into_iter());
+    let monitored_bays: BTreeSet<&str> = monitored.filter_map(|disk| disk.identity.bay.as_deref()).collect();
+    if !monitored_bays.is_empty() {
+        return only_item(monitored_bays.into_iter());
     }
-    let case = case?;
-    let places = case.parts.places.values().filter(|place| is_wanted(place.serial.as_deref()));
-    bays.extend(places.filter_map(|place| place.bay.as_deref()));
-    if bays.is_empty() {
-        let recorded = bays_in_inventory(serial, baseline_inventory(case, PartSource::Bmc));
-        bays.insert(only_item(recorded.into_iter())?);
+
+    // Without the monitor, a bay is named only if the case has recorded one for this disk.
+    let recorded_bays = bays_recorded_in_case(serial, case?);
+    if recorded_bays.is_empty() {
+        return None;
     }
-    // Without the monitor, only the parts list shows that the disk has changed bays.
+
+    // Only the parts list shows that the disk has changed bays since.
     let listed = seen.inventory.get(node).and_then(|lists| lists.bmc.last_known("the recorded bay stays"));
-    only_item(bays_in_inventory(serial, listed).into_iter()).or_else(|| only_item(bays.into_iter()))
+    let listed_bay = only_item(bays_in_inventory(serial, listed).into_iter());
+    listed_bay.or_else(|| only_item(recorded_bays.into_iter()))
+}
+
+/// The disk's bays in the places of the case's faults or, failing that, its only bay in the case's baseline.
+fn bays_recorded_in_case<'a>(serial: &str, case: &'a Case) -> BTreeSet<&'a str> {
+    let places = case.parts.places.values();
+    let of_disk = places.filter(|place| place.serial.as_deref().is_some_and(|own| is_same_disk_serial(own, serial)));
+    let bays: BTreeSet<&str> = of_disk.filter_map(|place| place.bay.as_deref()).collect();
+    if !bays.is_empty() {
+        return bays;
+    }
+
+    let in_baseline = bays_in_inventory(serial, baseline_inventory(case, PartSource::Bmc));
+    if in_baseline.len() == 1 { in_baseline } else { BTreeSet::new() }
 }
 
 fn bays_in_inventory<'a>(serial: &str, inventory: Option<&'a PartInventory>) -> BTreeSet<&'a str> {

@@ -134,11 +134,10 @@ pub(crate) fn stoppages_by_failed_node<'a>(
     nodes: &'a BTreeMap<NodeName, NodeStatus>,
 ) -> BTreeMap<&'a NodeName, Vec<CephStoppage>> {
     let mut by_host = BTreeMap::<&HostName, Vec<&OsdId>>::new();
-    ceph.osds.iter().for_each(|(id, osd)| by_host.entry(&osd.host).or_default().push(id));
-    let offline = nodes.iter().filter(|(_, row)| !row.online).flat_map(|(node, _)| ceph.crush_buckets_of_node(node));
-    let with_osds_up: BTreeSet<_> = ceph.osds.values().filter(|osd| osd.up).map(|osd| &osd.host).collect();
-    let down: BTreeSet<_> =
-        by_host.keys().copied().filter(|host| !with_osds_up.contains(host)).chain(offline).collect();
+    for (id, osd) in &ceph.osds {
+        by_host.entry(&osd.host).or_default().push(id);
+    }
+    let down = hosts_already_down(ceph, nodes);
     let has_inactive_pgs =
         ceph.unclean_pg_counts_by_state().keys().any(|state| !state.split('+').any(|word| word == "active"));
 
@@ -147,27 +146,40 @@ pub(crate) fn stoppages_by_failed_node<'a>(
     for pool in &ceph.pools {
         let holders = by_host.iter().map(|(host, osds)| (*host, count_pool_osds(ceph, pool, osds.iter().copied())));
         let holders: Vec<_> = holders.filter(|(_, osds)| *osds > 0).collect();
-        for (node, stops) in stops.iter_mut().filter(|(node, _)| ceph.crush_buckets_of_node(node).next().is_some()) {
+
+        for (node, stops) in &mut stops {
+            let is_osd_host = ceph.crush_buckets_of_node(node).next().is_some();
+            if !is_osd_host {
+                continue;
+            }
+
             let is_lost =
                 |host: &HostName| down.contains(host) || ceph.crush_buckets_of_node(node).any(|own| own == host);
             let lost = holders.iter().filter(|(host, _)| is_lost(host)).map(|(_, osds)| *osds);
-            let room: u32 = holders
-                .iter()
-                .filter(|(host, _)| !is_lost(host))
-                .map(|(_, osds)| max_copies_on_host(pool, *osds))
-                .sum();
+            let surviving = holders.iter().filter(|(host, _)| !is_lost(host));
+            let room_for_copies: u32 = surviving.map(|(_, osds)| max_copies_on_host(pool, *osds)).sum();
+
             // If the node is offline and placement groups are inactive, assume that one copy is still missing. Ceph
             // marks a dead node's OSDs out after ten minutes, long before their copies are rebuilt.
-            let rebuilds = has_inactive_pgs && nodes.get(*node).is_some_and(|row| !row.online);
-            let left =
-                copies_after_host_losses(pool, lost).min(room).min(pool.size.saturating_sub(u32::from(rebuilds)));
+            let is_rebuilding = has_inactive_pgs && nodes.get(*node).is_some_and(|row| !row.online);
+            let existing_copies = if is_rebuilding { pool.size.saturating_sub(1) } else { pool.size };
+
+            let left = copies_after_host_losses(pool, lost).min(room_for_copies).min(existing_copies);
             if left < pool.min_size {
-                let heals = room >= pool.min_size && left >= min_copies_for_data(pool);
+                let heals = room_for_copies >= pool.min_size && left >= min_copies_for_data(pool);
                 stops.push(CephStoppage::Pool { name: pool.name.clone(), left, needed: pool.min_size, heals });
             }
         }
     }
     stops
+}
+
+/// The hosts that have no running OSD, or whose node is offline.
+fn hosts_already_down<'a>(ceph: &'a CephView, nodes: &'a BTreeMap<NodeName, NodeStatus>) -> BTreeSet<&'a HostName> {
+    let with_osds_up: BTreeSet<_> = ceph.osds.values().filter(|osd| osd.up).map(|osd| &osd.host).collect();
+    let without_osds_up = ceph.osds.values().map(|osd| &osd.host).filter(|host| !with_osds_up.contains(host));
+    let offline = nodes.iter().filter(|(_, row)| !row.online).flat_map(|(node, _)| ceph.crush_buckets_of_node(node));
+    without_osds_up.chain(offline).collect()
 }
 
 /// Reports if the monitors lose their majority when `failed_node` fails. A monitor whose machine is unknown counts as
