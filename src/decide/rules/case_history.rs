@@ -25,6 +25,7 @@ pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<Recurrin
                 && earlier.faults.iter().any(|repaired| is_same_fault(repaired, fault))
                 && is_within_window(view, earlier.closed_at, memory.within.0)
         };
+
         let cases: Vec<CaseId> =
             view.state.earlier.iter().filter(|e| e.case != case.id).filter(is_recent_repair).map(|e| e.case).collect();
         let times = u32::try_from(cases.len()).or_fallback(u32::MAX).saturating_add(1);

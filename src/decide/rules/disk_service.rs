@@ -30,6 +30,7 @@ pub(crate) fn is_in_place_repair_under_way(case: &Case) -> bool {
 pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<InPlaceRepair, Wait> {
     let known = case.in_place.clone().unwrap_or_default();
     let mut found = known.clone();
+
     for key in faults_to_service(case, &known, view)? {
         match find_faulty_disk(&key, view) {
             // The disk was identified while it was still listed.

@@ -170,12 +170,14 @@ fn find_unlisted_disk(
     if remembered(MonitorSource::ZfsPools).any(|pool| pool.name == key.component) {
         return Err(DiskWait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() }.into());
     }
+
     let disk = remembered(MonitorSource::DiskList)
         .find(|disk| has_vanished(disk) && is_meant(disk))
         // An OSD id is used again, so it may belong to a healthy disk by now.
         .filter(|disk| listed.parts.values().all(|part| part.osds.is_disjoint(&disk.osds)))
         .ok_or_else(|| DiskWait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() })?;
     check_osds_on_node(key, &disk.osds, view)?;
+
     let known = [
         disk.model.clone(),
         disk.serial.as_ref().map(|serial| format!("serial {serial}")),

@@ -22,12 +22,14 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
     let cluster = view.cluster()?;
     view.ensure_guests_visible()?;
     let second = view.second_member_snapshot(node)?;
+
     let mut on_node = active_guests_on(cluster, node);
     let mut members: BTreeSet<NodeName> = [cluster.member.clone()].into();
     if let Some(second) = second {
         on_node.extend(active_guests_on(second, node));
         members.insert(second.member.clone());
     }
+
     let mut has_running_backup = false;
     let mut incoming = None;
     if cluster.is_online(node) {
@@ -46,15 +48,18 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
                 .filter_map(|task| task.guest.filter(|guest| task.is_migration_of(*guest))),
         );
     }
+
     let ha = view.ha_status()?;
     let by_ha = ha.services.iter().filter(|(_, s)| {
         s.target.as_ref() == Some(node) || &s.node == node && !matches!(s.state.as_str(), "stopped" | "ignored")
     });
     on_node.extend(by_ha.map(|(id, _)| *id));
+
     // Count returning guests too: their migrations are listed only on the nodes that they leave.
     let owed = view.state.cases.iter().flat_map(|case| &case.owed.guests);
     let coming = owed.filter(|(_, d)| &d.home == node && matches!(d.at, GuestLocation::Returning { .. }));
     on_node.extend(coming.map(|(id, _)| *id));
+
     if !on_node.is_empty() {
         return Err(DrainWait::GuestsStillOnNode { guests: on_node.into_iter().collect() }.into());
     }
@@ -64,6 +69,7 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
     if has_running_backup {
         return Err(GuestWait::BackupRunning { node: node.clone() }.into());
     }
+
     // At least one other member has to confirm that the node is empty.
     if members.iter().all(|member| member == node) {
         let why = UnseenReason::Unknown(PortError::Unreachable(format!("only {node} itself reports that it is empty")));

@@ -19,6 +19,7 @@ pub(crate) fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeNam
     let members = &cluster.nodes;
     let offline = members.iter().filter(|(_, row)| !row.online);
     let mut out: BTreeSet<NodeName> = offline.map(|(name, _)| name.clone()).collect();
+
     let ha = view.ha_status()?;
     let away = |state: HaNodeState| !matches!(state, HaNodeState::Online | HaNodeState::Unknown);
     out.extend(
@@ -29,6 +30,7 @@ pub(crate) fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeNam
             .map(|(name, _)| name.clone()),
     );
     out.retain(|node| !is_off_on_purpose(node, cluster, view));
+
     if view.has_ceph() {
         let ceph = view.ceph_status()?;
         for (name, host) in ceph.nodes_with_crush_buckets() {

@@ -30,6 +30,7 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
         if repeats_name && place.is_empty() && matches!(case.phase, Phase::Confirming { .. }) {
             continue;
         }
+
         let is_corrected = found.serial.is_some() && case.owed.work_order.is_none();
         if is_pool_place_outdated(&fault, &place, &found, seen) {
             place = found;
@@ -49,6 +50,7 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
         } else if place.is_empty() || is_corrected {
             place = found;
         }
+
         if !place.is_empty() {
             case.parts.places.insert(fault, place);
         }

@@ -21,6 +21,7 @@ pub(crate) fn targets_planned_by_other_cases(
 ) -> BTreeMap<GuestId, NodeName> {
     // If unknown, no drain is planned or continued either.
     let Ok(cluster) = view.cluster() else { return BTreeMap::new() };
+
     let mut all = BTreeMap::new();
     for case in view.state.cases.iter().filter(|case| &case.node != leaving_node) {
         let Phase::Draining { clearance, replanned_moves, .. } = &case.phase else { continue };
@@ -29,6 +30,7 @@ pub(crate) fn targets_planned_by_other_cases(
         let at = |id: &GuestId, home: &NodeName| cluster.guests.get(id).is_some_and(|g| &g.node == home);
         let ours = moves.iter().filter(|m| at(&m.guest, m.from.as_ref().unwrap_or(&plan.node)));
         all.extend(ours.map(|m| (m.guest, m.to.clone())));
+
         // HA does not announce its targets, so count them as far as they can be predicted.
         // If unknown, no drain is planned or continued either.
         if let (false, Ok(seen), Ok(rules)) = (plan.ha.is_empty(), view.ha_status(), view.ha_rules())
@@ -38,6 +40,7 @@ pub(crate) fn targets_planned_by_other_cases(
             all.extend(theirs);
         }
     }
+
     // Guests that are already moving count in the capacity ledger.
     let moving = targets_of_moving_guests(view);
     all.retain(|id, to| {

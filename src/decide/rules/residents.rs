@@ -65,12 +65,14 @@ pub(crate) fn room_making_guests_needing_details(
     let cluster = view.cluster()?;
     let wanting = guests_wanting_room(placement, view).into_iter().filter_map(|id| cluster.guests.get(id));
     let Some(most) = wanting.map(|guest| guest.memory).max() else { return Ok(BTreeSet::new()) };
+
     let mut by_node: BTreeMap<&NodeName, Vec<(u64, GuestId)>> = BTreeMap::new();
     for (id, guest) in
         candidate_guests_for_making_room(leaving_node, view)?.into_iter().filter(|(_, guest)| guest.memory <= most)
     {
         by_node.entry(&guest.node).or_default().push((guest.memory, id));
     }
+
     let mut chosen = Vec::new();
     for all in by_node.values_mut() {
         all.sort_by_key(|(memory, id)| (std::cmp::Reverse(*memory), *id));
@@ -96,6 +98,7 @@ fn candidate_guests_for_making_room<'a>(
             debt.is_some_and(|debt| &case.node != leaving_node || debt.at != GuestLocation::OnNode)
         })
     };
+
     let fit = |guest: &Guest| {
         !guest.template
             && !guest.ha
@@ -104,6 +107,7 @@ fn candidate_guests_for_making_room<'a>(
             && guest.lock.is_none()
             && open.contains_key(&guest.node)
     };
+
     let all = view.cluster()?.guests.iter().filter(|(id, guest)| fit(guest) && !owed(id));
     Ok(all.map(|(id, guest)| (*id, guest)).collect())
 }

@@ -66,11 +66,13 @@ pub(crate) fn wanted_budget_slots(decision: &TurnDecision, view: &DecisionView) 
         .map(Vec::as_slice)
         .unwrap_or_default();
     let ours: Vec<&BudgetSlot> = old.iter().filter(|place| place.cluster == shared.cluster).collect();
+
     let out_cases: Vec<&Case> = cases_after_decision(decision, view).filter(|case| case.is_holding_node()).collect();
     let out = observed_nodes_out(view)
         .if_known("the nodes keep their slots")
         .unwrap_or_else(|| ours.iter().filter(|place| place.case.is_none()).map(|place| place.node.clone()).collect());
     let nodes: BTreeSet<&NodeName> = out_cases.iter().map(|case| &case.node).chain(&out).collect();
+
     let mut wanted = Vec::new();
     for budget in &shared.budgets {
         for node in nodes.iter().filter(|node| budget.includes_node(node)) {

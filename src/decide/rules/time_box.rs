@@ -27,11 +27,13 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
     let policy = view.case_policy(case).if_known("nothing is aborted without a policy")?;
     let since = oldest_node_debt_time(case)?;
     let now = view.now;
+
     // A round may have a longer soak than the policy. The time box then grows by the difference.
     let usual = Period(policy.respond.time_box.0 + case.soak_period(policy).0.saturating_sub(policy.prove.soak.0));
     // For scheduled work, the time box lasts until the announced end.
     let within = case.schedule.date.map_or(usual, |date| Period::secs(age_at(date.ends, since).as_secs()));
     let ends = time_after(since, within.0);
+
     let guests = estimate_migration_time(
         view,
         case,
@@ -50,6 +52,7 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
     let boot = if online { Duration::ZERO } else { BOOT_TIME };
     let soak = case.soak_period(policy).0;
     let home = fixed + guests;
+
     // No end is forecast while the case needs a person, because nobody knows when one will come.
     let stuck = case.wait.as_ref().is_some_and(|wait| wait.is_open_ended());
     let with_technician = matches!(&case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. });
@@ -59,6 +62,7 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
         }
         _ => home,
     };
+
     Some(TimeBox {
         within,
         since,
@@ -126,6 +130,7 @@ fn estimate_migration_time(
 ) -> Duration {
     // If unknown, no drain is aborted, so only the forecast is too early.
     let Ok(cluster) = view.cluster() else { return Duration::ZERO };
+
     let packing = &view.rules.packing;
     let rates = view.migration_rates();
     let slots = match direction {
@@ -138,6 +143,7 @@ fn estimate_migration_time(
         .value
         .min(rates.network_bytes_per_sec(&case.node, packing.configured_network_bytes_per_sec(&case.node)) / slots)
         .max(1);
+
     let needs = |id: GuestId| {
         let guest = cluster.guests.get(&id)?;
         let disks: u64 = view
@@ -157,6 +163,7 @@ fn estimate_migration_time(
         };
         Some(Duration::from_millis(millis))
     };
+
     let all: Vec<Duration> = case
         .owed
         .guests

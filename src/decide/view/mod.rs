@@ -91,6 +91,7 @@ impl<'a> DecisionView<'a> {
             cleared_arrivals: RefCell::default(),
             draining_faults: OnceCell::new(),
         };
+
         match base.cluster() {
             Ok(members) => {
                 let cluster = ResolverCluster {

@@ -49,6 +49,7 @@ impl<'a> AffectedCustomers<'a> {
     ) -> Result<Self, Wait> {
         let list = customer_list(view)?;
         let cluster = view.cluster()?;
+
         let mut all = Self { owners: BTreeMap::new(), unowned: Vec::new() };
         for (&id, effect) in guests {
             let Some(guest) = cluster.guests.get(&id) else { continue };
@@ -60,11 +61,13 @@ impl<'a> AffectedCustomers<'a> {
                 (Err(_), None) if effect.harm == GuestHarm::Nothing => continue,
                 (Err(unread), None) => return Err(unread),
             };
+
             let Some(customer) = list.find_owner(id, guest.pool.as_deref(), &hint.tags, hint.notes.as_deref(), rules)
             else {
                 all.unowned.extend((effect.harm > GuestHarm::Nothing).then_some(id));
                 continue;
             };
+
             let mut guests = all.owners.remove(&customer.id).map(|owner| owner.guests).unwrap_or_default();
             guests.insert(id, effect.clone());
             let rule = work.rule_for_harm(worst_harm(&guests), rules);

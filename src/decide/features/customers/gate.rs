@@ -156,6 +156,7 @@ pub(crate) fn customers_holding_up_work<'a>(
         let id = &owner.customer.id;
         all.extend(why_customer_holds_work(owner, correspondences.get(id), work).map(|hold| (id, hold)));
     }
+
     for (id, correspondence) in &correspondences {
         let has_left = customer_list(view)
             .is_known_and("there is no audience without the list", |list| !list.customers.contains_key(*id));
@@ -164,6 +165,7 @@ pub(crate) fn customers_holding_up_work<'a>(
             all.insert(*id, CustomerHold::Call);
         }
     }
+
     let objected =
         correspondences.iter().filter(|(_, correspondence)| correspondence.contact_status() == ContactStatus::Objected);
     all.extend(objected.map(|(id, _)| (*id, CustomerHold::Objection)));
@@ -191,6 +193,7 @@ fn why_customer_holds_work(
     } else {
         owner.rule.silence.max(NoAnswerRule::Ask)
     };
+
     // An operator may waive the wait for customers' answers. The waiver does not cover a question or an answer that
     // came after it.
     let waived = silence != NoAnswerRule::Wait
@@ -198,6 +201,7 @@ fn why_customer_holds_work(
             correspondence.first_letter_of_current_announcement().update.at <= at
                 && correspondence.current_answer().is_none_or(|answer| answer.at <= at)
         });
+
     match correspondence.map(Correspondence::contact_status) {
         Some(ContactStatus::Answered) if asked.is_some() => None,
         _ if waived => None,

@@ -37,12 +37,14 @@ pub(crate) fn write_due_letters(
         .values()
         .filter_map(|correspondence| next_due_letter(correspondence, update, audience, rules, work, view))
         .collect();
+
     if let Some(audience) =
         audience.filter(|_| update.stage == MaintenanceStage::Announced || update.stage.is_under_way())
     {
         let first = draft_first_letters(update, audience, work, view);
         letters.extend(first.into_iter().filter(|letter| !correspondences.contains_key(&letter.customer)));
     }
+
     let mut counts: BTreeMap<LetterOccasion, usize> = BTreeMap::new();
     for letter in letters {
         *counts.entry(letter.occasion).or_default() += 1;
@@ -95,6 +97,7 @@ fn next_due_letter(
     if last.occasion.is_about_outage() && !(concerned && last.update.stage.is_over()) {
         return None;
     }
+
     let guests = current_guest_effects(last, update.stage, audience);
     let graver = has_worse_harm(&guests, &last.guests);
     // A customer whose nodes a round has finished is not concerned by a delay or a new date for the other nodes.
@@ -108,6 +111,7 @@ fn next_due_letter(
         stage if stage.is_under_way() => return None,
         _ => *update,
     };
+
     let occasion = match (update.stage, last.update.stage) {
         (now, before) if now.is_under_way() && !before.is_under_way() => LetterOccasion::Begun,
         (_, MaintenanceStage::Done | MaintenanceStage::Cancelled)
@@ -126,6 +130,7 @@ fn next_due_letter(
         _ if update.eta != EtaStatus::OnTime && update.ends != last.update.ends => LetterOccasion::Late,
         _ => return None,
     };
+
     let number = last.number + 1;
     let asks_anew = graver || occasion == LetterOccasion::Moved;
     let harm = worst_harm(&guests);
@@ -191,12 +196,14 @@ fn due_reminder(
         // The work has a new date that awaits approval.
         return None;
     }
+
     let due = |before: &Period| {
         let at = last.update.begins.checked_sub(before.0).into_option().and_then(|at| daytime.latest_reminder_time(at));
         at.is_some_and(|at| time_after(last.update.at, REMINDER_GAP) <= at && at <= now)
     };
     let announce = work.rule_for_harm(last.update.harm, rules).announce;
     let nearest = announce.iter().filter(|before| due(before)).min()?;
+
     match correspondence.contact_status() {
         _ if has_worse_harm(&last.guests, guests) => Some(LetterOccasion::Changed),
         ContactStatus::Objected | ContactStatus::Queued => None,

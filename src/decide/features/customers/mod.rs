@@ -35,17 +35,20 @@ pub(crate) fn inform_customers(context: &mut CaseContext, decision: &mut TurnDec
     if rounds::round_announcing_case(&context.case, context.view).is_some() {
         return;
     }
+
     // In observe mode, publish nothing about work whose date is still to come. Work that has begun, and the end of
     // announced work, are published.
     let muted = context.ensure_not_observe_only().is_err()
         && time_until_scheduled_date(&context.case, context.view.now) > Duration::ZERO;
     decision.display.outlooks.extend(customer_outlook_of_case(context).map(|outlook| (context.case.id, outlook)));
+
     // While work waits for its date and no operator has made a request, only the passing of time can cause an update.
     // So publish nothing while the current time is unknown.
     let is_waiting = matches!(context.case.phase, Phase::Preparing { .. }) && context.view.state.requests.is_empty();
     if !context.view.rules.public || muted || (is_waiting && is_time_unknown(context.view)) {
         return;
     }
+
     let case = &context.case;
     let view = context.view;
     let (guests, hints) = match approved_plan(context) {
@@ -53,12 +56,14 @@ pub(crate) fn inform_customers(context: &mut CaseContext, decision: &mut TurnDec
         None => rounds::guests_of_case_that_left_its_round(case, view)
             .map_or((None, None), |(guests, hints)| (Some(guests), hints)),
     };
+
     let before = view.state.maintenances.iter().find(|known| known.case == case.id);
     let harm = guests.as_ref().map(worst_harm);
     let Some(maintenance) = updated_maintenance_of_case(before, harm, case, view) else { return };
     if before != Some(&maintenance) {
         decision.records.push(maintenance.to_write());
     }
+
     let work = AnnouncedWork::of_case(case, view);
     let audience = guests.and_then(|guests| AffectedCustomers::from_guests(&guests, hints, &work, view));
     let begins =

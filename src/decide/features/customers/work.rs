@@ -125,6 +125,7 @@ impl<'a> AnnouncedWork<'a> {
             // At most one notice per hour, however often a customer answers.
             all.extend(answers.map(|answer| (format!("{}-{}", choice.name(), answer.at.as_second() / 3600), title)));
         }
+
         let is_silent = |correspondence: &Correspondence| {
             correspondence.needs_a_call() && correspondence.current_answer().is_none() && self.waived_at.is_none()
         };

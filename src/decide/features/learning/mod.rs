@@ -44,6 +44,7 @@ pub fn failed_tasks_to_explain<'a>(
         let owes = |case: &&pitlane_model::case::Case| case.owed.guests.contains_key(&guest);
         state.cases.iter().find(owes).is_some_and(|case| is_task_time_at_or_after(task.started, case.active_since()))
     };
+
     let mut failed: Vec<&PveTask> = nodes
         .values()
         .filter_map(|seen| seen.last_known("the logs are read in a later turn"))
@@ -52,6 +53,7 @@ pub fn failed_tasks_to_explain<'a>(
         .filter(|task| task.guest.is_some_and(|guest| owed(guest, task)))
         .filter(|task| matches!(task.kind.as_str(), "qmigrate" | "vzmigrate" | "vzstart"))
         .collect();
+
     failed.sort_by(|a, b| (b.started, &b.upid).cmp(&(a.started, &a.upid)));
     let mut guests = BTreeSet::new();
     failed.retain(|task| guests.insert(task.guest));

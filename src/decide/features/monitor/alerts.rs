@@ -33,12 +33,14 @@ impl NodeMonitor {
         let bmc_failure =
             self.hardware.sources.get(&MonitorSource::BmcSummary).and_then(|status| status.failure.as_ref());
         let outbox = &mut self.record.outbox;
+
         for (_, alert) in self.record.alerts.iter_mut().filter(|(id, _)| !wanted.contains_key(*id)) {
             if !alert.firing.is_empty() {
                 let end = advance_change_time(alert, at);
                 alert.firing.drain(..).for_each(|episode| put_in_outbox(outbox, ended_episode(&episode, end)));
             }
         }
+
         for (id, severity) in wanted {
             let never_fired = || TrackedAlert { firing: Vec::new(), changed_at: Time::MIN };
             let alert = self.record.alerts.entry(id.clone()).or_insert_with(never_fired);
@@ -48,6 +50,7 @@ impl NodeMonitor {
             if is_escalation && (severity == FindingSeverity::Warning || alert.firing.iter().any(is_critical)) {
                 continue;
             }
+
             let episode = AlertEpisode {
                 fingerprint: fingerprint_of_alert(node, &id, is_escalation).into(),
                 labels: labels_of_alert(node, &id, severity, bmc_failure),
@@ -58,6 +61,7 @@ impl NodeMonitor {
             alert.firing.push(episode.clone());
             put_in_outbox(outbox, episode);
         }
+
         let is_watched = !self.hardware.sources.is_empty();
         let is_recent = |alert: &TrackedAlert| is_watched && age_at(now, alert.changed_at) < ENDED_KEPT;
         self.record.alerts.retain(|_, alert| !alert.firing.is_empty() || is_recent(alert));
@@ -131,6 +135,7 @@ fn labels_of_alert(node: &NodeName, id: &PartId, severity: FindingSeverity, bmc_
         FindingSeverity::Warning => "warning",
         FindingSeverity::Critical => "critical",
     };
+
     let mut labels = vec![
         ("alarm_class", id.class.alarm_class()),
         ("alertname", name),

@@ -119,6 +119,7 @@ impl NodeMonitor {
                 predecessors.push((id.clone(), *health));
             }
         }
+
         let arrival = part_id(reading);
         let needs_bmc = predecessors.iter().any(|(id, _)| self.holds_bay(&id.name));
         let Some(new) = self.record.parts.get_mut(&arrival) else { return };
@@ -136,11 +137,13 @@ impl NodeMonitor {
         {
             return;
         }
+
         let Some(part) = self.record.parts.get_mut(good_disk) else { return };
         let names = std::mem::take(&mut part.disk.predecessors);
         if names.is_empty() {
             return;
         }
+
         let with_listed_health = |name: &String| {
             let health = self.disks.contains_key(name).then_some(PartHealth::Unknown);
             (PartId { class: PartClass::Disk, name: name.clone() }, health)
@@ -151,10 +154,12 @@ impl NodeMonitor {
             .iter()
             .map(with_listed_health)
             .partition(|(id, _)| self.record.parts.get(id).is_some_and(is_failed_spare));
+
         for spare in failed_spares {
             self.replace_part_by_arrival(MonitorSource::DiskList, good_disk, &[spare]);
         }
         self.replace_part_by_arrival(MonitorSource::DiskList, good_disk, &predecessors);
+
         // The published list still shows the old disk as missing.
         self.request_read_at(MonitorSource::DiskList, elapsed);
     }

@@ -83,6 +83,7 @@ impl NodeMonitor {
         for id in ready {
             self.replace_predecessor(&id, elapsed);
         }
+
         // A BMC may notice a new drive minutes after Proxmox.
         let is_waiting =
             self.record.parts.iter().any(|(id, part)| {

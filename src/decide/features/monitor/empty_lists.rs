@@ -37,11 +37,13 @@ impl NodeMonitor {
         let is_accepted = lost_count > 0 && lost.iter().all(|id| self.may_be_missing(id));
         let is_class_ignored = self.rules.is_part_ignored(&self.record.node, class, "");
         let listed = self.record.listed_classes.entry(source).or_default();
+
         // An operator has accepted or ignored these parts, so their absence is expected.
         if is_accepted || is_class_ignored {
             listed.remove(&class);
             return;
         }
+
         let lists_empty_slots = of_class().any(|one| one.health == PartHealth::Absent);
         let is_unknown = if lists_empty_slots {
             // A single part may really have been pulled.

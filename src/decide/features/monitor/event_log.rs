@@ -85,6 +85,7 @@ impl NodeMonitor {
                 }
                 continue;
             }
+
             // An uncorrectable memory error is a common reason why a node is offline, and is logged only then.
             let is_uncorrectable = id.class == PartClass::Memory && event.health == PartHealth::Critical;
             let explains_crash = condition == NodeCondition::Offline && is_uncorrectable;
@@ -92,10 +93,12 @@ impl NodeMonitor {
                 continue;
             }
             let Some(severity) = self.severity_of_entry(&id, event.health) else { continue };
+
             if self.take_firing_counted_from_readings(&id) {
                 counted.insert(id);
                 continue;
             }
+
             // An old entry without an end must not make a fault look steady before a reading could refute it.
             let is_last = !events[index + 1..].iter().any(|later| later.class == id.class && later.part == event.part);
             let is_open_and_old = is_last && id.class != PartClass::Memory && age_at(time.now, at) > TIMELY_WITHIN;
@@ -145,15 +148,18 @@ impl NodeMonitor {
         if alert.is_some_and(|alert| age_at(alert.changed_at, at) > TIMELY_WITHIN) {
             return;
         }
+
         let part = self.record.parts.entry(id.clone()).or_default();
         let previous = part.findings.get(&LOG).copied();
         // A milder entry neither lowers nor prolongs a worse fault.
         if previous > Some(severity) {
             return;
         }
+
         let health = if severity == FindingSeverity::Critical { PartHealth::Critical } else { PartHealth::Warning };
         part.findings.insert(LOG, severity);
         part.logged = Some(Box::new(LoggedState { at, read_at: time.now, health, text: sanitize_name(&event.text) }));
+
         if previous.is_none() && matches!(id.class, PartClass::Memory | PartClass::Disk | PartClass::StorageController)
         {
             self.request_details(time.elapsed);

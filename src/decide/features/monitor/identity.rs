@@ -46,10 +46,12 @@ impl NodeMonitor {
             .iter()
             .map(|is| recorded.iter().any(|was| was.name == is.name && was.has_other_bay_and_serial(is)))
             .collect();
+
         let ids: Vec<_> = remembered.map(|(id, _)| id.clone()).collect();
         for id in &ids {
             self.record.parts.entry(id.clone()).or_default().listed_as = None;
         }
+
         let is_complete = pairs.len() == ids.len() && readings.iter().all(|one| one.health != PartHealth::Absent);
         let kept_names: BTreeSet<&str> = pairs.values().map(|was| ids[*was].name.as_str()).collect();
         for (index, reading) in readings.into_iter().enumerate() {

@@ -27,6 +27,7 @@ pub(super) fn date_entries(created: &[Option<Time>], last_read_at: Time, now: Ti
         previous = time.or(previous);
         offsets.push(span);
     }
+
     let latest_start = now.checked_sub(span).or_fallback(Time::UNIX_EPOCH).max(Time::UNIX_EPOCH);
     let fits_gap = |time: &Time| time_after(*time, TIMELY_WITHIN) >= last_read_at && age_at(*time, now) < TIMELY_WITHIN;
     let start = match created.first().copied().flatten().filter(fits_gap) {
@@ -34,5 +35,6 @@ pub(super) fn date_entries(created: &[Option<Time>], last_read_at: Time, now: Ti
         Some(by_bmc_clock) => by_bmc_clock.min(latest_start),
         None => last_read_at.min(latest_start),
     };
+
     offsets.into_iter().map(|offset| time_after(start, offset).min(now)).collect()
 }

@@ -133,11 +133,13 @@ impl ClusterMonitor {
             self.rules = Arc::new(rules.clone());
             self.ceph.request_at(time.elapsed);
         }
+
         if rules.is_enabled() {
             for name in members.nodes.keys() {
                 self.nodes.entry(name.clone()).or_insert_with(|| NodeMonitor::new(name.clone()));
             }
         }
+
         for (name, node) in &mut self.nodes {
             node.drop_times_in_future(time.now);
             node.follow_rules(&self.rules, members.nodes.contains_key(name), time);

@@ -132,12 +132,14 @@ impl NodeMonitor {
             }
             self.request_all_reads(time.elapsed);
         }
+
         let bmc = rules.bmc_endpoints.get(&node);
         let is_other_bmc = self.record.bmc.as_ref() != bmc;
         if is_other_bmc && self.record.bmc.is_some() {
             self.bmc_replaced_at = Some(time.now);
         }
         self.record.bmc = bmc.cloned();
+
         for source in MonitorSource::ALL {
             if !self.is_source_enabled(source) || (is_other_bmc && source.is_from_bmc()) {
                 self.forget_source(source);
@@ -149,6 +151,7 @@ impl NodeMonitor {
         self.hardware.set_ignored_parts(source, BTreeSet::new());
         self.record.listed_classes.remove(&source);
         self.record.parts.retain(|_, part| part.listed_by != Some(source));
+
         for part in self.record.parts.values_mut() {
             part.findings.remove(&source);
             if source == MonitorSource::BmcSummary {
@@ -159,6 +162,7 @@ impl NodeMonitor {
                 part.unlogged_firings = None;
             }
         }
+
         match source {
             MonitorSource::DiskList => self.disks.clear(),
             MonitorSource::BmcSummary => {
@@ -187,9 +191,11 @@ impl NodeMonitor {
         if !self.is_source_enabled(source) || is_from_old_bmc {
             return;
         }
+
         if source == MonitorSource::BmcSummary {
             self.track_bmc_silence(answer.as_ref().err(), start, time.now);
         }
+
         match (read, answer) {
             (NodeRead::Smart(disk), Ok(ReadAnswer::Disk(reading))) => self.apply_smart(disk, start, Ok(*reading), time),
             (NodeRead::Smart(disk), Err(why)) => self.apply_smart(disk, start, Err(why), time),

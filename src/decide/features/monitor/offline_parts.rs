@@ -19,6 +19,7 @@ impl NodeMonitor {
                 implausible.push(class);
             }
         }
+
         for reading in readings.parts.iter_mut().filter(|reading| self.has_gone_offline(reading)) {
             if implausible.contains(&reading.class) {
                 readings.unread.entry(reading.class).or_insert_with(|| "the BMC lists them as offline".to_owned());

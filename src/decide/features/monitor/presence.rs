@@ -176,6 +176,7 @@ impl NodeMonitor {
         let unshown = self.record.parts.iter().filter(|(id, part)| concerns_source(part) && !shown.contains(*id));
         let unshown: Vec<PartId> = unshown.map(|(id, _)| id.clone()).collect();
         self.missed_once.retain(|(missed_by, id)| *missed_by != source || unshown.contains(id));
+
         for id in unshown {
             let is_listed_as_absent = readings.parts.iter().any(|one| one.class == id.class && one.name == id.name);
             let is_conclusive = is_listed_as_absent || !readings.unread.contains_key(&id.class);
@@ -186,6 +187,7 @@ impl NodeMonitor {
             } else if is_conclusive {
                 self.record_miss(source, &id, time);
             }
+
             if let Some(part) = self.record.parts.get(&id).filter(|part| part.listed_by == Some(source)) {
                 readings.parts.retain(|one| one.class != id.class || one.name != id.name);
                 readings.parts.push(reading_of_unshown_part(&id, part));
@@ -325,6 +327,7 @@ fn update_identity(part: &mut TrackedPart, reading: &PartReading) {
         part.counters.clear();
         part.alias = None;
     }
+
     // A failed part may stop reporting its bay.
     let bay = reading.identity.bay.clone().or(part.identity.bay.take());
     part.identity.clone_from(&reading.identity);

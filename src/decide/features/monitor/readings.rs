@@ -36,6 +36,7 @@ impl NodeMonitor {
         if !self.is_source_enabled(source) {
             return;
         }
+
         match answer {
             Ok(readings) => self.apply_readings(source, start, readings, time),
             Err(why) => {
@@ -53,6 +54,7 @@ impl NodeMonitor {
                 self.publish_failure(source, why);
             }
         }
+
         self.update_alerts(time.now, time.now);
     }
 
@@ -65,6 +67,7 @@ impl NodeMonitor {
         if source.is_from_bmc() {
             self.mark_emptied_classes_unread(source, &mut readings);
         }
+
         self.recognize_parts(source, &mut readings);
         if source.is_from_bmc() {
             self.follow_moved_parts(source, &readings);
@@ -72,6 +75,7 @@ impl NodeMonitor {
             self.report_lost_unidentified_disks(&readings, start, time.now);
         }
         self.forget_parts_of_neighbours(&mut readings);
+
         if !has_listed_memory {
             self.drop_ratings_of_disabled_memory(&readings);
         }
@@ -80,6 +84,7 @@ impl NodeMonitor {
             self.mark_vacated_memory_slots(&mut readings);
             self.request_details_if_summary_changed(&readings, time.elapsed);
         }
+
         self.remember_parts(source, &mut readings);
         // The system's health comes last, since it depends on what the other parts explain.
         let (system, others): (Vec<_>, Vec<_>) =
@@ -90,6 +95,7 @@ impl NodeMonitor {
         if source.is_from_bmc() {
             self.end_log_findings_that_readings_refute(source, &readings, start, time.elapsed);
         }
+
         if source == MonitorSource::DiskList {
             let watched: Vec<_> = readings.parts.iter().filter(|disk| !self.is_ignored(&part_id(disk))).collect();
             let is_complete = !readings.unread.contains_key(&PartClass::Disk);
@@ -99,15 +105,18 @@ impl NodeMonitor {
             }
             self.follow_disk_list(&watched, is_complete);
         }
+
         self.track_missing_parts(source, &mut readings, start, time);
         if source == MonitorSource::BmcDetails {
             self.has_fault_in_details = self.record.parts.values().any(|part| part.findings.contains_key(&source));
         }
+
         let ignored = self.list_ignored_parts(readings.parts.iter().map(part_id));
         self.hardware.set_ignored_parts(source, ignored);
         readings.parts.retain(|reading| !self.is_ignored(&part_id(reading)));
         readings.parts.shrink_to_fit();
         self.publish_readings(source, readings, Some(start.at));
+
         if matches!(source, MonitorSource::DiskList | MonitorSource::BmcDetails) {
             self.publish_proxmox_serials(MonitorSource::BmcDetails);
             self.mark_outdated_bays();
@@ -152,6 +161,7 @@ impl NodeMonitor {
         let mut parts = Vec::<PartReading>::new();
         let mut index_by_id = BTreeMap::new();
         let mut room = PARTS_PER_NODE_MAX.saturating_sub(self.record.parts.len());
+
         for reading in readings.parts.into_iter().map(sanitize_reading) {
             match index_by_id.entry(part_id(&reading)) {
                 Entry::Occupied(entry) => {
@@ -263,6 +273,7 @@ impl NodeMonitor {
             if id.class == PartClass::Memory || !part.findings.contains_key(&MonitorSource::BmcEventLog) {
                 continue;
             }
+
             let of_class = || readings.parts.iter().filter(|reading| reading.class == id.class);
             let is_refuted = match of_class().find(|reading| reading.name == id.name) {
                 Some(reading) => reading.health == PartHealth::Good,
@@ -273,12 +284,14 @@ impl NodeMonitor {
                         && of_class().any(|reading| reading.health != PartHealth::Unknown)
                 }
             };
+
             if is_refuted && lags_behind_log(part, start) {
                 needs_later_reading = true;
             } else if is_refuted {
                 part.findings.remove(&MonitorSource::BmcEventLog);
             }
         }
+
         if needs_later_reading {
             self.recheck_details_after_lag(source, elapsed);
         }

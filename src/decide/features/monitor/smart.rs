@@ -76,6 +76,7 @@ impl NodeMonitor {
                 known.unconfirmed = None;
             }
         }
+
         for disk in listed {
             let known = self.disks.entry(disk.name.clone()).or_insert_with(|| SmartDisk {
                 timer: ReadTimer::default(),
@@ -86,6 +87,7 @@ impl NodeMonitor {
                 reading: with_unknown_health(disk, "not read yet"),
                 unconfirmed: None,
             });
+
             if known.reading.disk.size_bytes != disk.disk.size_bytes {
                 known.reading.disk = disk.disk;
                 known.timer.request_at(Duration::ZERO);
@@ -94,10 +96,12 @@ impl NodeMonitor {
                 known.reading.model.clone_from(&disk.model);
                 known.timer.request_at(Duration::ZERO);
             }
+
             known.reading.device.clone_from(&disk.device);
             known.reading.identity.clone_from(&disk.identity);
             known.reading.osds.clone_from(&disk.osds);
         }
+
         self.publish_smart_readings();
     }
 
@@ -108,6 +112,7 @@ impl NodeMonitor {
         if !self.may_read_source(MonitorSource::Smart) || is_running(MonitorSource::Smart) || awaits_list {
             return None;
         }
+
         let usual_interval = self.rules.smart_every.0;
         let is_awaited = self.waiting_phase.is_some();
         let is_due = |disk: &SmartDisk| {
@@ -118,6 +123,7 @@ impl NodeMonitor {
         // A disk that failed last time may hang again, so it comes after the others.
         let due = self.disks.values_mut().filter(|disk| is_due(disk));
         let disk = due.min_by_key(|disk| (disk.timer.has_failed(), disk.asked_at))?;
+
         disk.timer.record_start(elapsed);
         self.timers.entry(MonitorSource::Smart).or_default().record_start(elapsed);
         let mut listed = with_unknown_health(&disk.reading, "");
@@ -137,6 +143,7 @@ impl NodeMonitor {
         let Some(disk) = self.disks.get_mut(&asked.name) else { return };
         disk.timer.record_finish(answer.as_ref().err());
         disk.unconfirmed = None;
+
         match (answer, change) {
             (Ok(reading), Some(change)) => {
                 disk.unconfirmed =
@@ -154,11 +161,13 @@ impl NodeMonitor {
         let mut histories = part.counters.clone();
         apply_thresholds(&mut judged, &mut histories, &self.rules.disks, now);
         keep_wear_warning(&mut judged, part, MonitorSource::Smart, &self.rules.disks);
+
         let known = part.findings.get(&MonitorSource::Smart).copied();
         let severity = finding_severity(judged.health);
         if judged.health != PartHealth::Unknown && severity < known {
             return Some(SmartChange::Better);
         }
+
         // A disk's first read follows the list that showed it.
         if self.disks.get(&asked.name).is_none_or(|disk| disk.asked_at.is_none()) {
             return None;
@@ -200,6 +209,7 @@ impl NodeMonitor {
             disk.timer.request_at(time.elapsed);
             return;
         }
+
         disk.asked_at = Some(start.at);
         disk.failure = answer.as_ref().err().cloned();
         let answer = match answer {
@@ -208,6 +218,7 @@ impl NodeMonitor {
         };
         let PartReading { health, text, counters, disk, .. } = answer;
         let mut reading = sanitize_reading(PartReading { health, text, counters, disk, ..asked.clone() });
+
         if self.record.parts.contains_key(&part_id(&reading)) {
             self.judge_dead_disk(&mut reading, start, time);
             self.judge_reading(MonitorSource::Smart, &mut reading, start, time);
@@ -215,6 +226,7 @@ impl NodeMonitor {
                 self.replace_predecessor(&part_id(&reading), time.elapsed);
             }
         }
+
         if let Some(disk) = self.disks.get_mut(&asked.name) {
             disk.reading = reading;
         }
@@ -236,6 +248,7 @@ impl NodeMonitor {
         if let Some(disk) = disks().find(|disk| disk.is_unread()) {
             readings.unread.insert(PartClass::Disk, format!("{}: {}", disk.reading.name, disk.reading.text));
         }
+
         let has_answer = disks().any(|disk| disk.asked_at.is_some() && disk.failure.is_none());
         let failure = match disks().find_map(|disk| disk.failure.clone()) {
             _ if has_answer => None,
@@ -243,6 +256,7 @@ impl NodeMonitor {
             None if self.disks.is_empty() => Some(PortError::NotFound("Proxmox lists no disk to watch".to_owned())),
             None => Some(PortError::NotYet("no disk has been read".to_owned())),
         };
+
         let read_at = if has_answer { disks().filter_map(|disk| disk.asked_at).min() } else { None };
         self.publish_readings(MonitorSource::Smart, readings, read_at);
         if let Some(why) = failure {

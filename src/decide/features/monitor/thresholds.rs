@@ -46,6 +46,7 @@ pub(super) fn apply_thresholds(
             }
         });
     }
+
     if !reasons.is_empty() && matches!(reading.health, PartHealth::Good | PartHealth::Unknown) {
         reading.health = PartHealth::Warning;
         reading.text = reasons.join(", ");

@@ -125,12 +125,14 @@ fn add_refused_bmc_notice(refused: &AlertEpisode, view: &DecisionView, decision:
         return;
     }
     let Some(node) = refused.labels.get("node").map(NodeName::from) else { return };
+
     let fault = view
         .derived
         .faults
         .iter()
         .find(|fault| fault.episodes.iter().any(|one| one.fingerprint == refused.fingerprint));
     let policy = fault.and_then(|fault| view.rules.find_policy(&fault.policy));
+
     let text = notice_text(
         Tell,
         &format!("bmc-refused/{node}/{}", refused.starts_at),

@@ -42,6 +42,7 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
         let event = |nobody| NoticeEvent::ClusterUnseen { span, nobody };
         add_journaled_notice(NoticeDraft::new(text, view), event, view, decision);
     }
+
     if let Some(secs) = view.seen.jumped {
         let by = Period::secs(secs.unsigned_abs());
         add_journal_entry(view, decision, NoticeEvent::ClockJumped { secs });
@@ -54,6 +55,7 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
         );
         add_notice(NoticeDraft::new(text, view), false, view, decision);
     }
+
     match (view.seen.machine_clock_changed, view.seen.clock.machine_ahead) {
         (false, _) => {}
         (true, 0) => add_journal_entry(view, decision, NoticeEvent::MachineClockRight),
@@ -70,7 +72,9 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             add_notice(NoticeDraft::new(text, view), false, view, decision);
         }
     }
+
     add_token_expiry_notice(view, decision);
+
     for entry in &view.rules.unused_entries {
         let text = notice_text(
             Page(PageCause::ConfigurationMistake),
@@ -86,6 +90,7 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             NoticeRecipients { page: Some(notify.page.iter().chain(others).cloned().collect()), tell: None };
         add_notice(NoticeDraft { recipients: everybody, ..NoticeDraft::new(text, view) }, false, view, decision);
     }
+
     if let Some(StoreBackupFailure { since, why }) = &view.seen.backup_fails {
         let text = notice_text(
             Tell,
@@ -100,6 +105,7 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             add_journal_entry(view, decision, NoticeEvent::StoreBackupFails { error: why.clone() });
         }
     }
+
     // These channels cannot be delivered to, so the other paging channels are told.
     for (channel, silent) in &view.state.silent {
         let others: Vec<ChannelName> = view.rules.notify.page.iter().filter(|name| *name != channel).cloned().collect();

@@ -21,9 +21,11 @@ pub(super) fn record_running_versions(stored: &mut NodePackages, software: &Node
             stored.replaced.entry(name.clone()).or_default().push(ended);
         }
     }
+
     let (kernel, ended) = continue_or_replace_run(stored.kernel.take(), &software.kernel, previous_at, at);
     stored.kernel = Some(kernel);
     stored.replaced_kernels.extend(ended);
+
     for runs in stored.replaced.values_mut().chain([&mut stored.replaced_kernels]) {
         runs.retain(|run| age_at(at, run.until) <= REPLACED_KEPT.0);
     }

@@ -42,6 +42,7 @@ pub fn apply_software_reading(
             summary::summarize_api_reading(listed, packages.pending.len(), previous, at)
         }
     };
+
     *stored = TimedReading { value: Some(summary), read_at: Some(at), failure: None };
 }
 

@@ -101,6 +101,7 @@ pub(super) fn summarize_api_reading(
     let newest = kernels.max_by(|left, right| compare_debian_versions(left, right));
     let newer = newest.filter(|release| compare_debian_versions(release, &listed.kernel).is_gt());
     let since = due_since(previous.filter(|previous| previous.kernel == listed.kernel)).unwrap_or(at);
+
     SoftwareSummary {
         source: PatchSource::ProxmoxApi,
         pending,

@@ -59,6 +59,7 @@ pub(crate) fn updated_maintenance_of_case(
         let public = case.schedule.date.is_some() || has_begun;
         return public.then_some(PublicMaintenance { case: case.id, earlier: Vec::new(), latest });
     };
+
     let is_overdue = view.now >= maintenance.latest.ends;
     let progress = PublicProgress {
         stage: public_stage(case, maintenance.latest.stage, view),
@@ -68,6 +69,7 @@ pub(crate) fn updated_maintenance_of_case(
         is_date_approved: case.schedule.approval_for_date.is_some(),
         expected_end: is_overdue.then(|| compute_time_box(case, view)?.home).flatten(),
     };
+
     if let Some(update) = next_maintenance_update(&maintenance, &progress, view) {
         maintenance.add_update(update);
     }

@@ -94,6 +94,7 @@ fn need_id(cause_key: &str) -> NoticeId {
 fn reminder_causes_for_promised_updates(status_page: &StatusPageData, now: Time) -> Vec<ReminderCause> {
     let wording = status_page.settings.default_wording();
     let lead = status_page.shift_lead_name(now).map(|lead| format!(" The shift lead is {lead}.")).unwrap_or_default();
+
     let mut causes = Vec::new();
     for incident in status_page.open_incidents() {
         let (post, Some(promise)) = (incident.latest, incident.promised_update(now)) else { continue };
@@ -101,6 +102,7 @@ fn reminder_causes_for_promised_updates(status_page: &StatusPageData, now: Time)
         let near = !promise.late
             && !post.next_by_pitlane
             && age_at(promise.by, now) <= REMIND_AHEAD.min(age_at(promise.by, post.at) / 3);
+
         let title = wording.post_title(post);
         let by = wording.format_time(promise.by, now);
         causes.extend([("near", near, "is due by"), ("late", promise.late, "is late since")].map(

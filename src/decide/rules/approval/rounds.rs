@@ -14,6 +14,7 @@ pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView)
     let round = view.state.round.as_ref().filter(|_| case.belongs_to_round())?;
     // An approval to update the node in place does not cover a drain.
     let approved = round.plan.approved_plan().filter(|approved| !approved.plan.in_place.contains(&case.node))?;
+
     let covered = PlannedDowntime::from_plan(
         plan,
         view.cluster().if_known("a plan is only made in a turn that sees the cluster"),
@@ -21,6 +22,7 @@ pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView)
     .0
     .into_iter()
     .all(|(guest, kind)| approved.plan.downtime.covers_guest(guest, kind) || covers_downtime(round, kind));
+
     let mut approval = PlanApproval { hash: plan.approval_hash(), ..approved.approval.clone() };
     let wants_two = view
         .case_policy(case)

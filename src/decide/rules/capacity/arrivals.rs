@@ -28,6 +28,7 @@ impl GuestArrival {
     pub(crate) fn by_migration(id: GuestId, guest: &Guest, to: &NodeName, view: &DecisionView) -> Self {
         let cause = ArrivalCause::Migration { from: guest.node.clone() };
         let mut arrival = Self::new(id, to, cause, ResourceNeed::default());
+
         let debt = find_debt(id, view);
         // A container is stopped while it moves, and so is a guest that is taken back because it does not start.
         if guest.power != PowerState::Stopped || debt.is_some_and(|debt| debt.power_to_restore == PowerState::Running) {
@@ -41,6 +42,7 @@ impl GuestArrival {
                 arrival_memory_demand(guest, &view.rules.packing)
             };
         }
+
         match view.guest_detail(id) {
             Ok(detail) => arrival.need.disks = disk_bytes_by_storage(detail),
             // Nobody reads a guest that HA moves of its own accord, so only its arrival ends the wait.
@@ -91,6 +93,7 @@ pub(crate) fn expected_arrivals(user: RoomUser, view: &DecisionView) -> Vec<Gues
     for (id, to) in targets_of_moving_guests(view) {
         all.extend(guest_yet_to_reach(id, &to, view).map(|guest| GuestArrival::by_migration(id, guest, &to, view)));
     }
+
     for outage in &view.state.outages {
         if let Some(migration) = &outage.failback.current
             && let Some(guest) = guest_yet_to_reach(migration.job.guest, &outage.node, view)
@@ -102,6 +105,7 @@ pub(crate) fn expected_arrivals(user: RoomUser, view: &DecisionView) -> Vec<Gues
             all.extend(target.map(|target| GuestArrival::by_recovery(restore, target, view)));
         }
     }
+
     for copy in &view.state.test_ledger.copies {
         if is_test_uncancellable(copy, view) {
             all.push(GuestArrival {
@@ -112,6 +116,7 @@ pub(crate) fn expected_arrivals(user: RoomUser, view: &DecisionView) -> Vec<Gues
             all.push(GuestArrival::of_test_copy(copy, view));
         }
     }
+
     let cleared = view.cleared_arrivals.borrow();
     all.retain(|arrival| !cleared.contains_key(&arrival.guest));
     all.extend(cleared.values().cloned());
@@ -149,14 +154,17 @@ pub(crate) fn targets_of_moving_guests(view: &DecisionView) -> BTreeMap<GuestId,
             _ => None,
         };
     }
+
     for arrival in view.cleared_arrivals.borrow().values() {
         if matches!(arrival.cause, ArrivalCause::Migration { .. }) {
             all.insert(arrival.guest, arrival.to.clone());
         }
     }
+
     let ha = view.seen.pve.ha.last_known("the gate waits for a fresh one");
     let services = ha.into_iter().flat_map(|ha| &ha.services);
     all.extend(services.filter_map(|(id, service)| Some((*id, service.target.clone()?))));
+
     all.retain(|id, to| last_listed_guest(*id, view).is_some_and(|guest| &guest.node != to));
     all
 }

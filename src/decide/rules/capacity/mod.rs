@@ -103,6 +103,7 @@ impl<'a> CapacityLedger<'a> {
         let rooms =
             nodes.into_iter().filter_map(|(node, row)| Some((node, NodeRoom::without_guests(node, row, view)?)));
         let mut ledger = Self { rooms: rooms.collect() };
+
         // If unknown, the saved guests count.
         for (id, guest) in last_snapshot(view).into_iter().flat_map(|cluster| &cluster.guests) {
             ledger.deduct_listed_guest(*id, guest, saved, view);
@@ -144,12 +145,14 @@ impl<'a> CapacityLedger<'a> {
         if guest.power == PowerState::Stopped {
             return;
         }
+
         let packing = &view.rules.packing;
         room.cpus -= i128::from(guest.cpus) * 100;
         let source = MemorySource::of_guest(id, guest, saved, view);
         if source != MemorySource::Ordinary {
             room.memory.reserve_huge_pages(guest.memory);
         }
+
         if guest.memory == 0 && !guest.template {
             room.guest_of_unknown_size.get_or_insert(id);
         } else if source == MemorySource::HugePages && room.memory.has_huge_page_pool() {

@@ -77,9 +77,11 @@ impl NodeRoom {
         if let Some(short) = self.missing_memory_bytes(need) {
             return Ok(Some(self.memory.describe_shortfall(short.div_ceil(1 << 20).into())));
         }
+
         if need.cpus > 0 && i128::from(need.cpus) * 100 > self.cpus {
             return Ok(Some(describe_vcpu_shortage(need.cpus.into(), (self.cpus_max / 100) as u64)));
         }
+
         for (storage, bytes) in &need.disks {
             let Some(StorageStatus { free: Some(free), shared, .. }) = self.storages.get(storage) else {
                 return Ok(Some(format!("it does not have storage {storage}")));

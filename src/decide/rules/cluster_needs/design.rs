@@ -106,6 +106,7 @@ impl ClusterDesign {
         if server.is_some_and(|server| &server.node == node) {
             count = count.without_qdevice();
         }
+
         // A missing spare vote is put down to the design only while no vote is missing for another reason.
         let is_as_designed =
             |other: &NodeName| self.cluster.is_online(other) || rules.budgets.spare_nodes.contains(other);
@@ -123,6 +124,7 @@ impl ClusterDesign {
             let text = "Ceph's monitors would lose their majority; run three, each on a node of its own";
             found.obstacles.entry(text.to_owned()).or_default().push(node);
         }
+
         let Some(host) = ceph.hosts.get(node) else { return };
         for pool in &ceph.pools {
             let have = copies_left_without_host(ceph, pool, Some(host));

@@ -54,9 +54,11 @@ impl ServedStorage<'_> {
                 Err(wait) => unread = Some(wait),
             }
         }
+
         if disks.is_empty() && cd_images.is_empty() {
             return unread.map_or(Ok(None), Err);
         }
+
         let storage = self.name.to_owned();
         Ok(Some(match self.guest {
             Some(guest) => StorageWait::GuestServesStorage { guest, storage, disks, cd_images }.into(),
@@ -199,6 +201,7 @@ pub(super) fn server_finder_for_node<'a>(
             .flat_map(|detail| &detail.addresses);
         ServerCandidate { id, name: &guest.name, addresses: addresses.map(String::as_str).collect() }
     });
+
     ServerFinder {
         stores: &layout.stores,
         rules: &rules.recovery,
@@ -220,6 +223,7 @@ fn find_served_storages<'a>(
     ) else {
         return Vec::new();
     };
+
     let on_node: BTreeMap<_, _> = running_guests(cluster).filter(|(_, guest)| &guest.node == node).collect();
     let finder = server_finder_for_node(node, cluster, layout, pve, readings, rules);
     let here = finder.find_all_servers().into_iter().filter_map(|(name, server)| {

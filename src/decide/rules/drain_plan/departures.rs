@@ -60,6 +60,7 @@ impl DeparturePlanner<'_> {
         if guest.kind == GuestKind::Lxc && guest.power != PowerState::Stopped {
             self.warnings.push(GuestWait::ContainerRestarts { guest: id }.into());
         }
+
         let view = self.view;
         let leaving = self.plan.node.clone();
         let mut nodes = match candidate_nodes(id, &leaving, view.cluster()?, view.ha_status()?, view.ha_rules()?) {
@@ -67,6 +68,7 @@ impl DeparturePlanner<'_> {
             Err(no_place) => return Ok(self.record_stuck_guest(no_place)),
         };
         self.plan.ha.insert(id, nodes.clone());
+
         let candidates = nodes.clone();
         if let Some(predicted) = &self.predicted {
             let Some(to) = predicted.to.get(&id) else {
@@ -76,6 +78,7 @@ impl DeparturePlanner<'_> {
             };
             nodes = [to.clone()].into();
         }
+
         let is_in_doubt = view.ha_rules()?.doubts.contains_key(&id);
         if let Some(unfit) = find_unfit_ha_target(id, guest, if is_in_doubt { &candidates } else { &nodes }, view)? {
             return Ok(self.record_stuck_guest(unfit.into()));

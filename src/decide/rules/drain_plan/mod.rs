@@ -254,6 +254,7 @@ fn apply_prior_plan(
 ) {
     let owed = case.into_iter().flat_map(|case| &case.owed.guests);
     request.done = owed.filter(|(_, d)| matches!(d.at, GuestLocation::Away { .. })).map(|(id, _)| *id).collect();
+
     let Some(prior) = prior else { return };
     let home = |m: &PlannedMigration| m.from.clone().unwrap_or_else(|| prior.approved.node.clone());
     for m in prior.moves.iter().filter(|m| cluster.guests.get(&m.guest).is_some_and(|g| g.node == home(m))) {
@@ -261,6 +262,7 @@ fn apply_prior_plan(
         if m.from.is_some() {
             request.residents.insert(m.guest, m.how);
         }
+
         let failed = prior.failed_at.get(&m.guest).into_iter().flatten().filter(|node| **node != m.to);
         let mut never: BTreeMap<NodeName, String> = failed.map(|node| (node.clone(), MOVE_FAILED.to_owned())).collect();
         match prior.lost.get(&m.guest) {
@@ -271,6 +273,7 @@ fn apply_prior_plan(
             request.lost.insert(m.guest, never);
         }
     }
+
     if prior.within == TargetScope::Approved {
         request.targets = Some(prior.approved.target_nodes().into_iter().cloned().collect());
     }
@@ -345,6 +348,7 @@ fn target_warnings(
         let (Some(row), Ok(detail)) = (view.cluster()?.guests.get(guest), view.guest_detail(*guest)) else {
             continue;
         };
+
         let targets = MigrationTargets::for_drain(*guest, row, detail, leaving, view)?;
         for doubt in targets.unverified_needs(to, policy.respond.hookscripts_everywhere) {
             all.push(Wait::Target(TargetWait::TargetInDoubt {
@@ -369,6 +373,7 @@ fn migrations_made_by_pitlane(
         (Some(GuestDeparture::Ours(how)), _) | (None, Some(how)) => Some(*how),
         _ => None,
     };
+
     let ours = moves_placed.iter().filter_map(|hop| {
         let guest = cluster.guests.get(&hop.guest)?;
         Some(PlannedMigration {

@@ -31,6 +31,7 @@ pub(crate) fn failback_method(
     wait_for_retry_before_return(&guest.node, home, detail, view)?;
     let stopped = detail.current_power(guest.power) == PowerState::Stopped;
     let targets = MigrationTargets::for_failback(id, guest, detail, Some(case_node), view)?;
+
     let tie = if stopped {
         migration_obstacle_in_any_power_state(targets.guest_needs(), detail)
     } else {
@@ -39,14 +40,17 @@ pub(crate) fn failback_method(
     if let Some(obstacle) = targets.find_lost_storage_on(&guest.node).or(tie) {
         return Ok(Err(obstacle));
     }
+
     if let Some(obstacle) = targets.refusal_by_node(home) {
         return Ok(Err(MigrationObstacle::new(format!("{home} cannot take it: {}", obstacle.why), obstacle.help)));
     }
+
     if !stopped
         && guest.kind == GuestKind::Lxc
         && let Some(in_use) = obstacle_to_restart(id, &guest.node, view)?
     {
         return Ok(Err(MigrationObstacle::new(in_use.to_string(), in_use.remedy())));
     }
+
     Ok(Ok(if stopped { MoveMethod::Offline } else { choose_move_method(guest.kind, detail) }))
 }

@@ -83,6 +83,7 @@ pub(crate) fn guest_migratability(
     if guest.template {
         return Ok(Migratability::Stays("a template".to_owned()));
     }
+
     let rules = view.ha_rules()?;
     let by_ha = guest.ha && !is_ignored_by_ha(id, rules);
     if by_ha && !is_moved_by_ha(id, view.ha_status()?, rules) {
@@ -94,10 +95,12 @@ pub(crate) fn guest_migratability(
             }),
         });
     }
+
     // Once maintenance is requested, HA is in charge, and its own tasks report any failure.
     if by_ha && view.ha_status()?.is_maintenance_requested(&guest.node) {
         return Ok(Migratability::Ha);
     }
+
     let detail = view.guest_detail(id)?;
     let targets = MigrationTargets::for_drain(id, guest, detail, &guest.node, view)?;
     if !by_ha && detail.current_power(guest.power) == PowerState::Stopped {
@@ -106,6 +109,7 @@ pub(crate) fn guest_migratability(
         }
         return Ok(stopped_guest_migratability(guest, detail, &targets, view.cluster()?));
     }
+
     replicas::wait_for_retry_before_drain(&guest.node, detail, view)?;
     if let Some(obstacle) =
         node_bindings::migration_obstacle_while_running(targets.guest_needs(), detail, &guest.node, view)?
@@ -116,12 +120,14 @@ pub(crate) fn guest_migratability(
             _ => Migratability::Stuck(obstacle),
         });
     }
+
     if let Some(script) = &detail.hookscript
         && !policy.respond.hookscripts_everywhere
         && !is_reviewed
     {
         return Ok(Migratability::Stuck(node_bindings::hookscript_obstacle(script)));
     }
+
     let may_restart = match policy.respond.containers {
         ContainerPolicy::Restart => true,
         ContainerPolicy::Ask => is_reviewed,
@@ -133,6 +139,7 @@ pub(crate) fn guest_migratability(
             "drain by hand and approve the plan, or set containers: restart in the policy",
         )));
     }
+
     Ok(if by_ha { Migratability::Ha } else { Migratability::Move(choose_move_method(guest.kind, detail)) })
 }
 
@@ -160,6 +167,7 @@ fn stopped_guest_migratability(
     if lock.as_deref() == Some(HIBERNATED) {
         return Migratability::Stays("hibernated".to_owned());
     }
+
     if !detail.devices.is_empty() {
         return Migratability::Stays(format!("stopped, and bound to {}", format_list(&detail.devices)));
     }
@@ -181,6 +189,7 @@ fn stopped_guest_migratability(
     if let Some((_, file)) = targets.guest_needs().local_snippets.first() {
         return Migratability::Stays(format!("stopped, and its cloud-init file {file} is on this node"));
     }
+
     let others = cluster.nodes.keys().filter(|node| **node != guest.node && cluster.is_online(node));
     let unmet = others.map(|node| {
         Some(find_unmet_requirement(targets.guest_needs(), &targets.node_offer(node)?)?.with_node_name(node))

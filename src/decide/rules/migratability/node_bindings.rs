@@ -55,6 +55,7 @@ pub(crate) fn migration_obstacle_while_running(
     if let Some(obstacle) = find_unsuitable_storage(kind, detail, survey_node, view) {
         return Ok(Some(obstacle));
     }
+
     if let Some((volume, names)) = find_unmovable_snapshots(kind, detail, survey_node, view)? {
         let program = kind.cli_command();
         let remove: Vec<String> = names.iter().map(|name| format!("{program} delsnapshot {id} {name}")).collect();
@@ -63,6 +64,7 @@ pub(crate) fn migration_obstacle_while_running(
             format!("{}; or shut the guest down", remove.join("; ")),
         )));
     }
+
     Ok(failed_replication_obstacle(kind, detail))
 }
 

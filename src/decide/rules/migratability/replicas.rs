@@ -34,12 +34,14 @@ pub(crate) fn why_replication_prevents_migration_to(
     if detail.local_disks.is_empty() || detail.replicas.is_empty() {
         return None;
     }
+
     let to = |fit: fn(&ReplicationJob) -> bool| -> BTreeSet<&NodeName> {
         detail.replicas.iter().filter(|job| fit(job)).filter_map(|job| job.target.as_ref()).collect()
     };
     if is_replication_failing_to(node, detail) {
         return Some("its replication there fails".to_owned());
     }
+
     let current = to(ReplicationJob::is_enabled_and_synced);
     // Targets with a synced replica are preferred. Without one, any job that has not failed will do.
     let open = if current.is_empty() { to(|job| job.failed == 0) } else { current };
@@ -60,11 +62,13 @@ pub(super) fn leftover_job_obstacle(
     if !migrates_live || guest.ha || !detail.local_disks.is_empty() {
         return None;
     }
+
     let is_target = |name: &NodeName| jobs.iter().any(|job| job.target.as_ref() == Some(name));
     // A job to the guest's own node was read before the migration that reversed it.
     if is_target(node) || is_target(&guest.node) {
         return None;
     }
+
     Some(MigrationObstacle::new(
         format!("Proxmox migrates the guest only to the target of its replication job {job}"),
         format!("it has no local disk, so remove the job and keep its old disks: pvesr delete {job} --keep"),

@@ -60,6 +60,7 @@ impl<'a> MigrationTargets<'a> {
             Worker::Technician => None,
             Worker::Helper(work) => Some((work, &case.node)),
         });
+
         let faulty = find_faulty_targets(Some(leaving_node), view)?;
         Ok(Self {
             round,
@@ -95,10 +96,12 @@ impl<'a> MigrationTargets<'a> {
                 .and_then(|node| view.node_survey(node).if_known("the gate moves no running guest without the survey")),
             view,
         )?;
+
         targets.needs.compares_host_processor = false;
         targets.needs.is_going_home = true;
         // The paths and NUMA nodes in the guest's settings are those of its home.
         targets.needs.settings.retain(|need| !need.is_tie_to_node() && !need.is_numa_binding());
+
         if case_node.is_some() {
             targets.faulty = find_faulty_targets(case_node, view)?;
         }
@@ -117,9 +120,11 @@ impl<'a> MigrationTargets<'a> {
         let cluster = view.cluster()?;
         let source = NodeOffer::from_survey(&row.node, cluster.nodes.get(&row.node).unwrap_or(&NO_MEMBER), survey);
         let stores = survey.and_then(|survey| survey.stores.last_known("storages are assumed at their default paths"));
+
         let needs = GuestNeeds::for_migration(id, row, detail, source)
             .with_mounted_storages(source.row, stores)
             .with_declared_offers(&view.rules.packing);
+
         Ok(Self {
             needs,
             replication_jobs: replication_jobs_of(id, &row.node, detail, view),

@@ -37,6 +37,7 @@ pub(crate) fn collect_power_off_evidence(outage: &Outage, view: &DecisionView) -
         ("the BMC", bmc),
         ("a person", operator_evidence(outage, view)),
     ];
+
     let is_being_switched_on =
         outage.power_order.as_ref().is_some_and(|order| order.to == OnOff::On && order.is_running());
     let answer = ensure_node_is_silent(&outage.node, view).err();
@@ -108,6 +109,7 @@ fn watchdog_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
         .offline_since()
         .max(ha.nodes.get(&outage.node).and_then(|node| node.lrm_at))
         .unwrap_or(view.now);
+
     if !ha.armed {
         Err("HA is disarmed".to_owned())
     } else if !in_service || !ha.watchdogs.contains(&outage.node) {
@@ -147,12 +149,14 @@ fn power_state_verified_by_parts_list(node: &NodeName, view: &DecisionView) -> R
     if let Some(other) = &status.possible_twin {
         return Err(format!("{says}, but {}", IdentityDoubt::MayBeReportedBy(other.clone())));
     }
+
     let listed =
         view.seen.inventory.get(node).and_then(|seen| seen.bmc.last_known("nothing proves that the node is off"));
     let reported = listed.map(PartInventory::server_serials).unwrap_or_default();
     let Err(doubt) = ExpectedServer::of_node(node, &view.rules.recovery.machines).prove(&reported) else {
         return Ok(power);
     };
+
     Err(match doubt {
         IdentityDoubt::NotConfigured => {
             format!("{says}, but jobs.machines has no serial number to show that it is {node}'s")

@@ -31,6 +31,7 @@ pub(crate) fn ensure_not_restored_under_other_id(
         return Ok(());
     };
     let catalog = view.seen.recovery_catalog.last_known("a guest that is unread is compared by its name");
+
     for (id, listed) in &cluster.guests {
         let saved = catalog.and_then(|catalog| catalog.guests.get(id));
         let has_identity = saved.is_some_and(|saved| saved.setup.identity.shares_uuid_or_mac_with(&own.setup.identity));
@@ -38,6 +39,7 @@ pub(crate) fn ensure_not_restored_under_other_id(
         let was_started =
             listed.power == PowerState::Running && listed.uptime < age_at(view.now, outage.since).as_secs();
         let is_copy = (is_new && (has_identity || listed.name == own.name)) || (was_started && has_identity);
+
         // Another guest of the same outage is no copy, even if it has the same name.
         if is_copy && *id != own.guest && outage.find_restore(*id).is_none() {
             return Err(

@@ -14,11 +14,13 @@ pub(super) fn find_stopped_service(guest: &GuestNeeds, node: &NodeOffer) -> Opti
     if guest.is_going_home {
         return None;
     }
+
     let on_source = &guest.source_machine?.services;
     let on_target = &node.machine?.services;
     let is_unread = on_target.is_empty();
     let is_lost =
         |service: &str| (is_unread || on_target.get(service) == Some(&false)) && on_source.get(service) == Some(&true);
+
     let services = [
         ("lxcfs", guest.kind == GuestKind::Lxc),
         ("pve-firewall", guest.requirements.uses_firewall),
@@ -27,10 +29,12 @@ pub(super) fn find_stopped_service(guest: &GuestNeeds, node: &NodeOffer) -> Opti
     let (service, _) = services
         .into_iter()
         .find(|&(service, is_used)| is_used && is_lost(service) && !guest.is_declared_on_every_node(service))?;
+
     if is_unread {
         let reason = format!("does not list its services, so {service} is not checked");
         return Some(UnmetRequirement::new_possible(reason, format!("check that {service} runs on {}", node.name)));
     }
+
     let start = start_services_remedy(node.name, &[service.to_owned()]);
     Some(UnmetRequirement {
         reason: format!("does not run {service}"),

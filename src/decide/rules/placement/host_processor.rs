@@ -16,6 +16,7 @@ pub(crate) fn find_host_processor_mismatch(guest: &GuestNeeds, node: &NodeOffer)
     if !is_live || !guest.compares_host_processor || !is_host_cpu_passed_through(guest.requirements) {
         return None;
     }
+
     let source = guest.source_machine.filter(|source| !source.flags.is_empty());
     let (Some(source), Some(target)) = (source, node.known_processor()) else {
         let reason = "is not known to have the CPU that the guest sees".to_owned();
@@ -24,10 +25,12 @@ pub(crate) fn find_host_processor_mismatch(guest: &GuestNeeds, node: &NodeOffer)
             "see that both nodes answer, and that the token has Sys.Audit on them",
         ));
     };
+
     let differing = missing_visible_flags(source, target);
     if differing.is_empty() {
         return None;
     }
+
     let remedy = format!("give guest {} a named CPU model that both nodes have, and restart it", guest.id);
     Some(match missing_cpu_features(source, target).as_slice() {
         [] => UnmetRequirement::new_possible(

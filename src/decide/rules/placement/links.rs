@@ -12,6 +12,7 @@ pub(super) fn find_missing_link(bridge: &str, guest: &GuestNeeds, node: &NodeOff
     if guest.requirements.disconnected_bridges.contains(bridge) {
         return None;
     }
+
     let machine = node.machine?;
     let remedy = || format!("check the ports and cables of {bridge} on {} (ip -br link shows them)", node.name);
     if machine.is_unlinked(bridge) {
@@ -22,6 +23,7 @@ pub(super) fn find_missing_link(bridge: &str, guest: &GuestNeeds, node: &NodeOff
             is_certain: guest.source_machine.is_none_or(|source| !source.is_unlinked(bridge)),
         });
     }
+
     let is_linked = machine.links().is_some_and(|links| links.bridges.contains(bridge));
     if is_linked || machine.network.as_ref()?.is_certainly_working(bridge) {
         return None;

@@ -20,6 +20,7 @@ fn check_bridge(name: &str, guest: &GuestNeeds, node: &NodeOffer) -> Option<Unme
     if (unknown_type.is_none() && !is_node_local(bridge, source)) || guest.is_declared_on_every_node(name) {
         return None;
     }
+
     let remedy = format!(
         "connect guest {} to a network that spans the nodes; if {name} works on every node, add it to packing.every_node_offers",
         guest.id
@@ -28,12 +29,14 @@ fn check_bridge(name: &str, guest: &GuestNeeds, node: &NodeOffer) -> Option<Unme
         let reason = format!("may have a separate {name}: pitlane does not know the type {kind} of its SDN zone");
         return Some(UnmetRequirement::new_certain(reason, remedy));
     }
+
     let on_target = node.machine.and_then(|machine| machine.network.as_ref()?.interfaces.get(name));
     // The node's address on such a bridge is the gateway of its guests.
     if let Some(gateway) = on_target.and_then(|target| bridge.addresses.difference(&target.addresses).next()) {
         let reason = format!("lacks the gateway {gateway} of {name}, which exists only inside {}", guest.source);
         return Some(UnmetRequirement::new_certain(reason, remedy));
     }
+
     let reason = format!("has a separate {name}, without the guests, routes and port forwards on {}", guest.source);
     Some(UnmetRequirement::new_possible(reason, remedy))
 }

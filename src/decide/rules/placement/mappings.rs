@@ -14,6 +14,7 @@ pub(super) fn find_missing_resource_mapping(guest: &GuestNeeds, node: &NodeOffer
             remedy(&mapping.name),
         ));
     }
+
     // The nodes of a mapping may be unknown. Warn about that only for a start after a failure. Before a migration,
     // Proxmox checks the mapping itself.
     let (key, mapping) =

@@ -7,6 +7,7 @@ pub(super) fn find_unusable_migration_network(guest: &GuestNeeds, node: &NodeOff
     if guest.is_recovery_after_node_failure() {
         return None;
     }
+
     let machine = node.machine?;
     let network = machine.migration_network.as_ref().filter(|network| network.address_count != 1)?;
     let cidr = &network.cidr;
@@ -17,10 +18,12 @@ pub(super) fn find_unusable_migration_network(guest: &GuestNeeds, node: &NodeOff
             remedy,
         ));
     }
+
     // The API does not list every address, for example that of a routed mesh. The source shows whether it lists these.
     if guest.source_machine?.migration_network.as_ref()?.address_count == 0 {
         return None;
     }
+
     // Without `SDN.Audit` bridges are hidden, and the address may be on one.
     Some(if machine.bridges.is_empty() {
         UnmetRequirement::new_possible(format!("shows no address in the migration network {cidr}"), remedy)

@@ -16,6 +16,7 @@ fn check_bridge(bridge: &str, guest: &GuestNeeds, node: &NodeOffer, network: &No
     if network.interfaces.get(bridge)?.kind == InterfaceKind::VirtualNetwork {
         return None;
     }
+
     let source = guest.source_network().filter(|source| !source.is_staged(StagedSetting::Mtu));
     let on_source = source.map(|source| source.effective_mtu(bridge));
     let configured = guest.network_cards().filter(|card| card.bridge == bridge).filter_map(|card| card.mtu).max();
@@ -31,6 +32,7 @@ fn check_bridge(bridge: &str, guest: &GuestNeeds, node: &NodeOffer, network: &No
             (on_source?, inherits && guest.arrival == ArrivalMethod::LiveMigration)
         }
     };
+
     let offered = network.effective_mtu(bridge);
     if offered < needed {
         let unmet = UnmetRequirement {
@@ -40,6 +42,7 @@ fn check_bridge(bridge: &str, guest: &GuestNeeds, node: &NodeOffer, network: &No
         };
         return Some(unmet.unless_declared(bridge, guest));
     }
+
     (needed > DEFAULT_MTU && network.is_staged(StagedSetting::Mtu)).then(|| UnmetRequirement {
         reason: format!("has a staged change of an MTU, so that of {bridge} is unknown"),
         remedy: staged_network_remedy(node.name),

@@ -15,11 +15,13 @@ pub(crate) fn find_older_package(guest: &GuestNeeds, node: &NodeOffer) -> Option
         (GuestKind::Qemu, ArrivalMethod::LiveMigration) => (HYPERVISOR_PACKAGES, "the live migration may fail"),
         (GuestKind::Qemu, _) => return None,
     };
+
     let source = &guest.source_machine?.guest_packages;
     let target = &node.machine?.guest_packages;
     if source == target {
         return None;
     }
+
     packages.into_iter().find_map(|package| {
         let present = upstream_version(source.get(package)?);
         let offered = upstream_version(target.get(package)?);

@@ -14,6 +14,7 @@ pub(super) fn find_unusable_storage(guest: &GuestNeeds, node: &NodeOffer) -> Opt
     if !is_node_reporting(node.row) {
         return None;
     }
+
     let name = node.name;
     let unusable = guest.storages.iter().find_map(|storage| {
         if !node.row.storages.contains_key(*storage) {
@@ -25,6 +26,7 @@ pub(super) fn find_unusable_storage(guest: &GuestNeeds, node: &NodeOffer) -> Opt
             UnmetRequirement::new_certain(format!("has lost storage {storage}"), remedy)
         })
     });
+
     let hangs = !guest.storages.is_empty() && node.machine.is_some_and(|machine| machine.storages_hang);
     unusable.or_else(|| {
         hangs.then(|| UnmetRequirement {

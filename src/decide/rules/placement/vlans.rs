@@ -62,16 +62,19 @@ pub(super) fn check_card(
         let remedy = format!("make {name} on {} VLAN-aware", node.name);
         return Some(UnmetRequirement::new_certain(reason, remedy).unless_declared(name, guest));
     }
+
     if let Some(vlan) = find_lost_vlan(card, source, network) {
         let remedy = format!("add {vlan} to the VLAN IDs of {name} on {}", node.name);
         let reason = format!("does not carry VLAN {vlan} on {name}");
         return Some(UnmetRequirement::new_certain(reason, remedy).unless_declared(name, guest));
     }
+
     let may_lack_trunks = !card.trunks.is_empty() && network.is_staged(StagedSetting::VlanAwareness);
     if may_lack_trunks || network.is_staged(StagedSetting::Vlans) {
         let reason = format!("has staged changes to its VLANs, so those of {name} are unknown");
         return Some(UnmetRequirement::new_certain(reason, staged_network_remedy(node.name)));
     }
+
     // The VLANs may also be configured on the bridge's ports.
     if bridge.is_vlan_aware && bridge.vlans.is_none() && source?.interfaces.get(name)?.vlans.is_some() {
         let remedy = format!("see whether bridge vlan show on {} has the guest's VLANs", node.name);

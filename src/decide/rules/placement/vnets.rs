@@ -17,6 +17,7 @@ pub(super) fn find_vnet_defect(
     let on_source = guest.source_network().and_then(|source| source.interfaces.get(name));
     // A zone is the same on all nodes, so one reading is enough.
     let detail = on_target.vnet.as_ref().or_else(|| on_source?.vnet.as_ref());
+
     let uplink = detail.and_then(|detail| {
         Some(NetworkCard { bridge: detail.bridge.clone()?, tag: detail.vlan, ..NetworkCard::default() })
     });
@@ -27,6 +28,7 @@ pub(super) fn find_vnet_defect(
         }),
         None => guest.source_network().and_then(|source| find_any_lost_bridge(name, source, node, network)),
     };
+
     let status = find_bad_status(name, on_source, on_target, node).map(|unmet| unmet.unless_declared(name, guest));
     most_certain(below.into_iter().chain(status))
 }

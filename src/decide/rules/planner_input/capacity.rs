@@ -26,6 +26,7 @@ pub(crate) fn free_capacity_of_targets(
     let mut closed = ClosedNodes::new();
     let taken_by_others = view.nodes_held_by_other_cases(leaving_node);
     let ledger = CapacityLedger::new(&view.cluster()?.nodes, RoomUser::Case, None, view);
+
     for node in view.cluster()?.nodes.keys().filter(|node| *node != leaving_node) {
         match if taken_by_others.contains(node) {
             Err("in maintenance".to_owned())
@@ -63,6 +64,7 @@ fn free_capacity_or_refusal(
     if ensure_rebooted_since_takeover(node, view).is_err() {
         return Ok(Err("not known to have rebooted since its guests were recovered".to_owned()));
     }
+
     let cluster = view.cluster()?;
     let ha = view.ha_status()?;
     if !cluster.nodes.contains_key(node) {
@@ -74,6 +76,7 @@ fn free_capacity_or_refusal(
     if ha.nodes.get(node).is_some_and(|n| n.state != HaNodeState::Online) {
         return Ok(Err("not online for HA".to_owned()));
     }
+
     let Some(room) = ledger.room_of(node) else { return Ok(Err("its size is not known".to_owned())) };
     Ok(room.ensure_guest_sizes_are_known().map(|()| room.clone()))
 }

@@ -19,10 +19,12 @@ impl LivePlanInput {
                 self.huge_page_guests.insert(*id);
             }
         }
+
         let packing = &view.rules.packing;
         if packing.hugepages.is_empty() {
             return Ok(());
         }
+
         self.placing.devices = vec!["huge pages".to_owned()];
         for (node, name) in self.placing.nodes.iter_mut().zip(&self.nodes) {
             let is_drain_target = request.leaving.is_some() && node.role == PlannerNodeRole::Open;
@@ -30,6 +32,7 @@ impl LivePlanInput {
             // The gate checks the room of a guest that returns.
             node.devices = vec![(HUGE_PAGES, if is_drain_target { pool_mib } else { UNLIMITED_MIB })];
         }
+
         for (guest, id) in self.placing.guests.iter_mut().zip(&self.guests).filter(|(guest, _)| guest.running) {
             let listed = view.listed_guest(*id)?;
             let is_going = request.going.contains_key(id);

@@ -51,6 +51,7 @@ impl LivePlanInput {
             .filter(|(_, guest)| cluster.nodes.contains_key(&guest.node))
             .map(|(id, _)| *id)
             .collect();
+
         let mut live = Self {
             placing: empty_planner_input(request, view),
             timing: empty_planner_input(request, view),
@@ -62,6 +63,7 @@ impl LivePlanInput {
             huge_page_guests: BTreeSet::new(),
             refused: BTreeMap::new(),
         };
+
         let (open, closed) = open_and_closed_nodes(request, view)?;
         live.closed = closed;
         let most_arriving =
@@ -69,16 +71,19 @@ impl LivePlanInput {
         for name in live.nodes.clone() {
             live.add_node(&name, request, open.get(&name), most_arriving, view)?;
         }
+
         let request =
             &PlacementRequest { residents: guests_worth_displacing(request, &open, view)?, ..request.clone() };
         live.rooms = open;
         for id in live.guests.clone() {
             live.add_guest(id, &cluster.guests[&id], request, moving.contains_key(&id), view)?;
         }
+
         live.add_huge_page_pools(request, view)?;
         live.reserve_room_for_other_work(request, view)?;
         live.exclude_faulty_nodes_from_restarts(request, view)?;
         live.add_affinity_rules(view.ha_rules()?);
+
         live.build_duration_forecast_input(view);
         live.set_planner_options(request, &moving, view);
         Ok(live)
@@ -113,6 +118,7 @@ impl LivePlanInput {
             Some(_) => PlannerNodeRole::Open,
             None => PlannerNodeRole::Closed,
         };
+
         // A node that accepts no guests still needs a memory capacity in the planner's input, to hold the guests that
         // it already has.
         let of_closed = row.capacity.map_or(0, |c| c.memory.saturating_sub(packing.node_reserve));
@@ -123,6 +129,7 @@ impl LivePlanInput {
             (Some(room), Some(most)) => room.memory.memory_limit_bytes_for_plan(most),
             (Some(room), None) => room.memory.configured_memory_limit_bytes(),
         };
+
         let cores = row.capacity.map_or(0.0, |c| f64::from(c.cores));
         let cores_at_home = room.map_or(0.0, |room| room.cpus_max as f64 / 100.0 / packing.vcpus_per_thread());
         let storages: Vec<(String, i64)> = row
@@ -132,6 +139,7 @@ impl LivePlanInput {
             .filter_map(|(on, storage)| Some((on.clone(), (storage.free? / MIB) as i64)))
             .collect();
         let storages = storages.into_iter().map(|(name, free)| (self.intern_storage(&name), Some(free))).collect();
+
         self.placing.nodes.push(PlannerNode {
             id: name.to_string(),
             cores: cores.max(cores_at_home),
@@ -153,15 +161,18 @@ impl LivePlanInput {
         for (id, to) in &request.promised {
             arrivals.push(GuestArrival::by_migration(*id, view.listed_guest(*id)?, to, view));
         }
+
         for arrival in arrivals {
             let Some(at) = self.node_index(&arrival.to) else { continue };
             let node = &mut self.placing.nodes[at];
             if !is_migration(&arrival) {
                 node.memory = (node.memory - arrival.need.memory.by_size.div_ceil(MIB) as i64).max(0);
             }
+
             if copies_disks && let Some(wait) = arrival.unknown_disks {
                 return Err(wait);
             }
+
             for (storage, free) in &mut node.storages {
                 if let Some(bytes) = arrival.need.disks.get(&self.placing.storages[*storage].name) {
                     *free = free.map(|free| (free - bytes.div_ceil(MIB) as i64).max(0));
@@ -216,6 +227,7 @@ impl LivePlanInput {
     /// targets, assumes that all memory is sent and no guest writes to it.
     fn build_duration_forecast_input(&mut self, view: &DecisionView) {
         self.timing = self.placing.clone();
+
         let rates = view.migration_rates();
         let rules = view.ha_rules().for_display();
         let limit = rules.and_then(|rules| rules.datacenter.bwlimit);
@@ -227,11 +239,13 @@ impl LivePlanInput {
         p.restart = secs(rates.restart_ms.value);
         p.offline = secs(rates.offline_ms.value);
         p.cold = secs(rates.restart_ms.value);
+
         for (node, name) in self.timing.nodes.iter_mut().zip(&self.nodes) {
             node.nic = rates.network_bytes_per_sec(name, view.rules.packing.configured_network_bytes_per_sec(name))
                 as f64
                 * MBIT_PER_BYTE;
         }
+
         for (guest, id) in self.timing.guests.iter_mut().zip(&self.guests) {
             let used = view.cluster().for_display().and_then(|c| c.guests.get(id)).map_or(0, |row| row.memory_used);
             guest.used = used as f64 / MIB as f64;
@@ -241,6 +255,7 @@ impl LivePlanInput {
                 0.0
             };
         }
+
         for guest in &mut self.placing.guests {
             guest.used = guest.memory as f64;
         }
@@ -257,6 +272,7 @@ impl LivePlanInput {
         let ha = request.going.iter().filter(|(id, going)| matches!(going, GuestDeparture::Ha(_)) && waits(id));
         let workers =
             view.ha_rules().if_known("it only affects the expected times").and_then(|rules| rules.datacenter.workers);
+
         self.options = PlannerOptions {
             effort: SearchEffort::Quick,
             canary: request.canary,

@@ -117,6 +117,7 @@ pub(crate) struct PlacedMove {
 pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> Result<GuestPlacement, Wait> {
     let mut live = LivePlanInput::from_request(request, view)?;
     let quick = live.run_planner()?;
+
     // Only a crowded cluster needs the long search; the quick one is enough for most.
     let hard = |left: &pitlane_planner::UnplacedGuest| {
         !matches!(left.why, UnplacedReason::Immovable | UnplacedReason::NodeClosed)
@@ -125,8 +126,10 @@ pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> R
     if !quick.left.iter().any(hard) || !request.earlier_targets.is_empty() {
         return Ok(live.placement_from_result(&quick));
     }
+
     live.options.effort = SearchEffort::FullIfComplete;
     let full = live.run_planner()?;
+
     // A partial drain is useless, so plan to move even the guests that break N+1, and let the verdict's N+1 check
     // refuse the plan.
     if full.left.iter().any(|left| left.why == UnplacedReason::NPlusOne) {
@@ -134,6 +137,7 @@ pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> R
         let whole = live.run_planner()?;
         return Ok(live.placement_from_result(&whole));
     }
+
     Ok(live.placement_from_result(&full))
 }
 

@@ -21,6 +21,7 @@ impl LivePlanInput {
         let free = self.free_mib_after_plan(planned);
         let stuck = |at: GuestIndex| self.placing.guests[at].way == PlannerMoveMethod::No;
         let left = planned.left.iter().filter(|left| !stuck(left.guest));
+
         left.map(|left| {
             let guest = self.guests[left.guest];
             let mut blockers: Vec<(bool, NodeName, MigrationObstacle)> = left
@@ -32,6 +33,7 @@ impl LivePlanInput {
                 })
                 .collect();
             blockers.sort_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
+
             if blockers.is_empty() {
                 // The planner named no individual nodes. Give its general reason for the home node if the guest is
                 // returning, and otherwise for every other node.
@@ -41,6 +43,7 @@ impl LivePlanInput {
                 let nodes = (0..self.nodes.len()).filter(counts);
                 blockers.extend(nodes.map(|at| (false, self.nodes[at].clone(), why.clone())));
             }
+
             (guest, blockers.into_iter().map(|(_, node, why)| (node, why)).collect())
         })
         .collect()
@@ -61,6 +64,7 @@ impl LivePlanInput {
         if let Some(refused) = self.refused.get(&self.guests[guest_index]).and_then(|by| by.get(name)) {
             return refused.clone();
         }
+
         let reason = match reason {
             UnplacedReason::Memory => {
                 return self.memory_obstacle(guest_index, name, guest.memory - free_mib_by_node[node]);

@@ -26,6 +26,7 @@ pub(super) fn max_arriving_memory_bytes(
         if guest.power == PowerState::Stopped && !matches!(request.going.get(id), Some(GuestDeparture::Ha(_))) {
             continue;
         }
+
         let moves =
             request.going.contains_key(id) || request.residents.contains_key(id) || request.promised.contains_key(id);
         let sum = match (moves, guest.ha) {
@@ -35,6 +36,7 @@ pub(super) fn max_arriving_memory_bytes(
         };
         *sum = sum.saturating_add(arrival_memory_demand(guest, packing).by_use);
     }
+
     moving.saturating_add(of_ha.into_values().max().unwrap_or(0))
 }
 
@@ -49,6 +51,7 @@ pub(super) fn guests_worth_displacing(
     let packing = &view.rules.packing;
     let mut slack: BTreeMap<&NodeName, i128> =
         open_nodes.iter().map(|(node, room)| (node, room.memory.real_minus_configured_free_bytes().max(0))).collect();
+
     let mut residents = request.residents.clone();
     residents.retain(|id, _| {
         let Some(guest) = guests.get(id) else { return false };
@@ -56,6 +59,7 @@ pub(super) fn guests_worth_displacing(
         let Some(slack) = slack.get_mut(&guest.node).filter(|_| !request.earlier_targets.contains_key(id)) else {
             return true;
         };
+
         let idle = i128::from(arrival_memory_demand(guest, packing).by_size)
             - i128::from(packing.memory_bytes_with_overhead(guest.kind, guest.memory_used));
         let frees_enough = idle <= *slack;

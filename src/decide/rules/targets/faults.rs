@@ -20,6 +20,7 @@ pub(crate) fn find_faulty_targets(
         let remedy = format!("repair {node} first, or make room on another node");
         faulty.insert(node.clone(), MigrationObstacle::new(format!("{fault} fails"), remedy));
     }
+
     for case in view.state.cases.iter().filter(|case| has_unverified_update_in_place(case)) {
         faulty.entry(case.node.clone()).or_insert_with(|| {
             MigrationObstacle::new(
@@ -28,6 +29,7 @@ pub(crate) fn find_faulty_targets(
             )
         });
     }
+
     faulty.retain(|node, _| Some(node) != case_node);
     Ok(faulty)
 }

@@ -71,12 +71,14 @@ pub(crate) fn find_storms(faults: &[Fault], rules: &Rules, now: Time) -> Vec<Ala
                 domain => domain,
             },
         };
+
         let periods = fault_periods(fault, policy, now);
         let last = periods.len().saturating_sub(1);
         let group = groups.entry((fault.key.class.as_str(), domain)).or_default();
         let with_policy = |(n, period)| PolicyPeriod { period, fault, policy, correlate, is_latest: n == last };
         group.extend(periods.into_iter().enumerate().map(with_policy));
     }
+
     groups.into_iter().flat_map(|((class, domain), all)| find_storms_in_group(class, domain, all, now)).collect()
 }
 
@@ -97,6 +99,7 @@ fn find_storms_in_group(
             _ => chains.push(vec![next]),
         }
     }
+
     let storm = |chain: Vec<PolicyPeriod>| {
         let first = chain.first()?;
         if !is_storm_active(&chain, now) {
@@ -116,6 +119,7 @@ fn find_storms_in_group(
                 .any(|one| !is_period_over(one, now) && fault_confirmation(one.fault, one.policy, now).is_some()),
         })
     };
+
     chains.into_iter().filter_map(storm).collect()
 }
 
@@ -139,6 +143,7 @@ fn has_reached_threshold(chain: &[PolicyPeriod]) -> bool {
         if let Some(ended) = newest.period.ended {
             last.push(Reverse((time_after(ended, required_quiet_time(newest)), node)));
         }
+
         while let Some(Reverse((_, node))) = last.peek().filter(|Reverse((over, _))| *over <= began).copied() {
             last.pop();
             if let Entry::Occupied(mut periods) = at_once.entry(node) {
@@ -148,6 +153,7 @@ fn has_reached_threshold(chain: &[PolicyPeriod]) -> bool {
                 }
             }
         }
+
         if at_once.len() >= usize::try_from(newest.correlate.nodes).or_fallback(usize::MAX) {
             return true;
         }

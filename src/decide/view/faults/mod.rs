@@ -74,6 +74,7 @@ pub(crate) fn derive_faults(
     let mut unplaced = UnplacedAlerts::default();
     let dealt_with = last_case_closing_time_by_fault(&state.past);
     let namesakes = AmbiguousHostNames::from_episodes(&seen.episodes, &rules.mapping);
+
     for episode in &seen.episodes {
         let placed = map_alert_to_fault(&episode.labels, cluster, rules)
             .and_then(|placed| namesakes.why_alert_may_concern_other_site(&episode.labels).map_or(Ok(placed), Err));
@@ -101,6 +102,7 @@ pub(crate) fn derive_faults(
             Err(_) => {}
         }
     }
+
     let faults = faults.into_sorted_faults();
     let aliases = aliases::find_aliases(&faults, &state.cases, seen);
     DerivedFaults {

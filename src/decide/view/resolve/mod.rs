@@ -80,6 +80,7 @@ fn find_node_named_by_labels(
         search.record_miss("label", || format!("label name is {check}, a health check of the whole Ceph cluster"));
         return Err(search.misfit.unwrap_or(UnmappedReason::CephWide { check: check.to_owned() }));
     }
+
     let non_member = search.match_labels_returning_first_non_member(labels, &rules.mapping);
     let non_member = non_member.or(search.match_webhook_host_returning_non_member(labels, &rules.mapping));
     search.match_labels_against_node_map(labels, &rules.mapping);
@@ -88,14 +89,17 @@ fn find_node_named_by_labels(
     if let Some((label, value)) = non_member.filter(|_| search.found.is_none()) {
         search.misfit.get_or_insert(UnmappedReason::NotAMember { label, value });
     }
+
     search.match_instance_label(labels, &rules.mapping.site);
     search.match_ceph_daemon(labels, rules.ceph);
+
     // A name in an unknown domain counts only if another method finds the same member.
     if let Some((node, label, value)) = search.in_unknown_domain.take()
         && search.found.as_ref().is_none_or(|(found, _)| *found != node)
     {
         search.misfit.get_or_insert(UnmappedReason::OtherSite { label, value });
     }
+
     match (search.misfit, search.found) {
         (Some(misfit), _) => Err(misfit),
         (None, Some((node, _))) => Ok(node),
@@ -138,6 +142,7 @@ impl NodeSearch<'_> {
             }
             Some(_) => {}
         }
+
         if let Some(tried) = &mut self.tried {
             tried.push(ResolveStep { step: method, node: Some(node), by: named_by, text: explanation() });
         }
@@ -178,6 +183,7 @@ impl NodeSearch<'_> {
                 non_member.get_or_insert_with(|| (label.clone(), value.to_owned()));
             }
         }
+
         // Proxmox's own exporter writes `node/pve1`.
         if let Some(name) = labels.get("id").and_then(|id| id.strip_prefix("node/"))
             && let MemberMatch::One(node, how) = find_member(name, self.cluster.members)
@@ -222,6 +228,7 @@ impl NodeSearch<'_> {
         if mapping.map.is_empty() {
             return;
         }
+
         let instance = labels.get("instance");
         let exporter = instance.filter(|_| exporters::is_from_cluster_exporter(labels));
         // Look up the labels in the map, not the reverse: a map may have thousands of entries, and an alert has a dozen
@@ -230,6 +237,7 @@ impl NodeSearch<'_> {
         let values = values.chain(instance.filter(|_| exporter.is_none()).map(address::host_without_port));
         let named: BTreeMap<&String, &NodeName> =
             values.filter_map(|value| mapping.map.get_key_value(address::canonical_address(value).as_ref())).collect();
+
         for (key, node) in named {
             if self.cluster.members.nodes.contains_key(node) {
                 let text = || format!("mapping.map says that {key} is {node}");
@@ -266,6 +274,7 @@ impl NodeSearch<'_> {
         let Some(osd) = OsdId::from_daemon_name(name) else {
             return self.record_miss("daemon", || format!("ceph_daemon {name} is no OSD"));
         };
+
         let Some(ceph) = self.cluster.ceph else {
             // Ceph is needed only if no other method has found the node.
             if setup == CephSetup::Hyperconverged && self.found.is_none() {
@@ -273,6 +282,7 @@ impl NodeSearch<'_> {
             }
             return self.record_miss("daemon", || format!("ceph_daemon is {name}, and Ceph cannot be read"));
         };
+
         let host = ceph.osds.get(&osd).map(|osd| &osd.host);
         let node = host.and_then(|host| ceph.hosts.iter().find(|(_, h)| *h == host));
         match (host, node) {

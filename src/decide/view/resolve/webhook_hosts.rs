@@ -19,6 +19,7 @@ impl NodeSearch<'_> {
         if AlertOrigin::of_labels(labels) != AlertOrigin::Webhook {
             return None;
         }
+
         for value in [HOST_LABEL, "instance"].into_iter().filter_map(|label| labels.get(label)) {
             let name = address::canonical_address(value);
             // What the operator wrote into the map takes precedence.
@@ -30,6 +31,7 @@ impl NodeSearch<'_> {
                 self.record_match("map", node.clone(), format!("the BMC {value}"), text);
             }
         }
+
         let host = labels.get(HOST_LABEL).filter(|_| !mapping.node_labels.iter().any(|label| label == HOST_LABEL))?;
         (!self.match_member_name(HOST_LABEL, host, &mapping.site)).then(|| (HOST_LABEL.to_owned(), host.to_owned()))
     }

@@ -93,6 +93,7 @@ impl<'a> PartSearch<'a> {
             .map_or(&[][..], |fault| &fault.episodes);
         let is_raised_by_monitor =
             episodes.iter().any(|episode| AlertOrigin::of_labels(&episode.labels) == AlertOrigin::Monitor);
+
         let is_asked = |source: MonitorSource| {
             if source.is_from_bmc() {
                 // A policy that keeps the BMC out was written for alerts that do not come from the BMC.
@@ -101,6 +102,7 @@ impl<'a> PartSearch<'a> {
                 !case.parts.excluded_sources.contains_key(&PartSource::Proxmox)
             }
         };
+
         let sources = hardware.sources.iter().map(|(source, status)| (*source, status));
         let keys = || std::iter::once(fault).chain(case.aliases_of_fault(fault));
         Some(Self {
@@ -182,16 +184,19 @@ impl<'a> PartSearch<'a> {
         let sources: Vec<_> = sources
             .filter(|(source, status)| classes.iter().any(|class| is_source_for_class(*source, status, *class)))
             .collect();
+
         let has_sensor = |(source, status): &&(MonitorSource, &'a SourceStatus)| {
             *source != MonitorSource::BmcEventLog && self.matching_parts(status).next().is_some()
         };
         if sources.iter().any(has_sensor) {
             return Err(part_not_found_wait(self.fault));
         }
+
         // A full log stays unreadable until somebody clears it, and must not hold up a fault that it never reported.
         for (_, status) in sources.iter().filter(|(source, _)| *source != MonitorSource::BmcEventLog) {
             ensure_fresh(status, self.view.now)?;
         }
+
         let is_complete =
             |status: &SourceStatus| classes.iter().all(|class| !status.readings.unread.contains_key(class));
         // A missing disk or pool must not pass as one that only the log knows.

@@ -24,16 +24,19 @@ pub(crate) type FaultAliases = BTreeMap<FaultKey, FaultKey>;
 pub(super) fn find_aliases(faults: &[Fault], open_cases: &[Case], seen: &Observed) -> FaultAliases {
     let remembered = open_cases.iter().flat_map(Case::fault_aliases);
     let mut aliases: FaultAliases = remembered.map(|(alias, fault)| (alias.clone(), fault.clone())).collect();
+
     for of_class in faults.chunk_by(|a, b| a.key.node == b.key.node && a.key.class == b.key.class) {
         // An "own" alert comes from the built-in monitor or the plain webhook.
         let Some(own) = of_class.iter().find(|fault| has_own_alert(fault)) else { continue };
         let case = open_cases.iter().find(|case| case.node == own.key.node);
         let identify =
             |key: &FaultKey| normalize_part_name(find_disk_serial(key, case, seen).unwrap_or(&key.component));
+
         let mut by_part: BTreeMap<String, Vec<&Fault>> = BTreeMap::new();
         for fault in of_class {
             by_part.entry(identify(&fault.key)).or_default().push(fault);
         }
+
         for (part, same) in by_part.iter().filter(|(_, same)| same.iter().any(|fault| has_own_alert(fault))) {
             let mut in_case = case.iter().flat_map(|case| &case.faults).filter(|key| key.class == own.key.class);
             let Some(main) = in_case.find(|key| identify(key) == *part).or_else(|| first_reported(same)) else {
