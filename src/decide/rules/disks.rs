@@ -118,7 +118,7 @@ fn describe_listed_disk(key: &FaultKey, serial: &str, part: &HardwarePart) -> St
     if part.model.is_empty() { format!("{path} ({number})") } else { format!("{path} ({}, {number})", part.model) }
 }
 
-/// The monitor's disk that the fault names, if its serial number is shared or missing, so that only its WWN identifies it.
+/// The monitor's disk that the fault names, if only its WWN identifies it: its serial number is shared or missing.
 fn find_disk_known_only_by_wwn<'a>(
     key: &FaultKey,
     parts: &PartInventory,
