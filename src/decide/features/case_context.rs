@@ -176,42 +176,59 @@ impl<'a> CaseContext<'a> {
 
     /// Stores what the case waits for, and writes a journal entry if the reason is new.
     pub(crate) fn set_wait(&mut self, wait: Wait) {
-        let old = self.case.wait.as_ref();
-        // A wait that only asks for a detailed read is never written to the journal. It is replaced by the wait that
-        // results from that read.
-        let same_depth = |old: &&Wait| old.needs_detailed_read() == wait.needs_detailed_read();
-        let old = old.filter(same_depth);
-        let known = old.is_some_and(|old| old.deduplication_key() == wait.deduplication_key());
-        let names_same_causes = old.is_some_and(|old| {
-            old.reasons_naming_other_nodes() == wait.reasons_naming_other_nodes()
-                && old.kill_files() == wait.kill_files()
-        });
-        let known_to_people = old.is_some_and(|old| {
-            old.notification_key() == wait.notification_key() || wait.is_later_stage_of_same_failure(old)
-        });
-        // Each guest that is not running gets its own journal entry, whatever else the case waits for.
-        let apart = |wait: &Wait| {
-            matches!(
-                wait,
-                Wait::Guest(
-                    GuestWait::GuestFrozen { .. } | GuestWait::GuestDown { .. } | GuestWait::ArrivalFailed { .. }
-                )
-            )
-        };
-        // The journal must show when a recorded wait ends. If this turn has written no other entry, record the new wait
-        // even if waits of its kind are normally omitted.
-        let ends = self.journal.is_empty() && old.is_some_and(|old| !old.is_omitted_from_journal() && !apart(old));
-        if !known_to_people && !apart(&wait) && !wait.needs_detailed_read() && (!wait.is_omitted_from_journal() || ends)
-        {
+        // A request for a detailed read is compared only with another such request.
+        let old = self.case.wait.as_ref().filter(|old| old.needs_detailed_read() == wait.needs_detailed_read());
+        let needs_storing = old.is_none_or(|old| must_replace_stored_wait(old, &wait));
+
+        if self.needs_journal_entry(old, &wait) {
             self.record_event(CaseEvent::Waits { wait: wait.clone() });
         }
-        // A wait's text may contain measurements. Keep the first text while the subject is the same, or every turn
-        // would write to the store. The exceptions are those that operators watch: a count of failures, and the reason
-        // why a health check fails, which changes as the node starts.
-        let is_watched =
-            matches!(wait, Wait::Alarm(AlarmWait::Unconfirmed { .. }) | Wait::Repair(RepairWait::Unproved { .. }));
-        if !known || !names_same_causes || is_watched {
+        if needs_storing {
             self.case.wait = Some(wait);
         }
     }
+
+    fn needs_journal_entry(&self, old: Option<&Wait>, new: &Wait) -> bool {
+        // The wait that results from the read is recorded instead.
+        if new.needs_detailed_read() {
+            return false;
+        }
+        if has_own_journal_entry(new) {
+            return false;
+        }
+        // People know this reason already.
+        if let Some(old) = old
+            && (old.notification_key() == new.notification_key() || new.is_later_stage_of_same_failure(old))
+        {
+            return false;
+        }
+        if !new.is_omitted_from_journal() {
+            return true;
+        }
+
+        // The journal must show when a recorded wait ends. Any other entry of this turn shows that too.
+        let was_old_recorded = old.is_some_and(|old| !old.is_omitted_from_journal() && !has_own_journal_entry(old));
+        was_old_recorded && self.journal.is_empty()
+    }
+}
+
+/// A wait's text may contain measurements. While its subject is the same, the first text stays, or every turn would
+/// write to the store.
+fn must_replace_stored_wait(old: &Wait, new: &Wait) -> bool {
+    // Operators watch these change: a count of failures, and why a health check fails while the node starts.
+    if matches!(new, Wait::Alarm(AlarmWait::Unconfirmed { .. }) | Wait::Repair(RepairWait::Unproved { .. })) {
+        return true;
+    }
+
+    old.deduplication_key() != new.deduplication_key()
+        || old.reasons_naming_other_nodes() != new.reasons_naming_other_nodes()
+        || old.kill_files() != new.kill_files()
+}
+
+/// Each guest that is not running gets its own journal entry, whatever else the case waits for.
+fn has_own_journal_entry(wait: &Wait) -> bool {
+    matches!(
+        wait,
+        Wait::Guest(GuestWait::GuestFrozen { .. } | GuestWait::GuestDown { .. } | GuestWait::ArrivalFailed { .. })
+    )
 }

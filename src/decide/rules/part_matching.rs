@@ -70,50 +70,38 @@ impl<'a> PartPairs<'a> {
     pub(crate) fn from_evidence(recorded: &'a [PartEvidence<'a>], current: &'a [PartEvidence<'a>]) -> Self {
         let unpaired_recorded = (0..recorded.len()).collect();
         let mut pairs = Self { recorded, current, recorded_by_current: BTreeMap::new(), unpaired_recorded };
-        let is_shared_label = |name: &str| recorded.iter().any(|other| other.name != name && other.label() == name);
-        pairs.pair_unique(|was, is| {
-            was.name == is.name
-                && !is.identity.is_ambiguous
-                && !is_shared_label(is.name)
-                && !was.has_other_bay_and_serial(is)
-        });
+
+        // By a name that identifies the part.
+        pairs.pair_unique(|was, is| has_same_reliable_name(was, is, recorded));
+
+        // By bay, then by WWN.
         pairs.pair_unique(|was, is| was.identity.bay.is_some() && was.identity.bay == is.identity.bay);
         pairs.pair_unique(|was, is| was.is_same_with_longer_bay(is) || is.is_same_with_longer_bay(was));
         pairs.pair_unique(|was, is| was.is_same_by_wwn(is) && !was.has_other_bay_or_wwn(is));
-        let has_same_serial = |was: &PartEvidence, is: &PartEvidence| {
-            was.serial.is_some() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)
-        };
-        let is_ambiguous =
-            |was: &PartEvidence, is: &PartEvidence| was.identity.is_ambiguous && is.identity.is_ambiguous;
-        pairs.pair_unique(|was, is| has_same_serial(was, is) && !is_ambiguous(was, is));
-        pairs.pair_unique(|was, is| has_same_serial(was, is) && !was.osds.is_disjoint(is.osds));
-        let is_alike = |was: &PartEvidence, is: &PartEvidence| {
-            was.label() == is.label() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)
-        };
-        pairs.pair_unique(|was, is| was.name == is.name && is_alike(was, is));
+
+        // By serial number. If that is not enough, a common OSD decides.
+        pairs.pair_unique(|was, is| is_same_by_serial(was, is) && !are_both_ambiguous(was, is));
+        pairs.pair_unique(|was, is| is_same_by_serial(was, is) && !was.osds.is_disjoint(is.osds));
+
+        // By a name that is not reliable by itself.
+        pairs.pair_unique(|was, is| was.name == is.name && are_alike(was, is));
         // An ID means the part that has it at present.
-        pairs.pair_unique(|was, is| was.name == is.name && is_ambiguous(was, is));
+        pairs.pair_unique(|was, is| was.name == is.name && are_both_ambiguous(was, is));
+
         // A record of 0.2.0 has only the numbered name.
-        pairs.pair_unique(|was, is| was.identity.is_empty() && was.name == is.numbered_name() && is_alike(was, is));
+        pairs.pair_unique(|was, is| was.identity.is_empty() && is_same_by_numbered_name(was, is));
         // A temperature whose alert keeps the numbered name has neither bay nor serial number.
         pairs.pair_unique(|was, is| {
-            let has_same_identity = was.identity == is.identity && !is.identity.is_ambiguous;
-            has_same_identity && was.name == is.numbered_name() && is_alike(was, is)
+            was.identity == is.identity && !is.identity.is_ambiguous && is_same_by_numbered_name(was, is)
         });
+
         // Parts that nothing tells apart can only be counted.
-        pairs.pair_in_order(|was, is| {
-            (was.identity.is_ambiguous && is_alike(was, is)) || (is_ambiguous(was, is) && was.label() == is.label())
-        });
-        // The one part that is left has lost its serial number.
-        pairs.pair_unique(|was, is| {
-            // The label of such a disk is its device, which passes on to other disks.
-            let has_only_wwn = was.serial.is_none() && was.identity.wwn.is_some();
-            was.label() == is.label() && is.serial.is_none() && !has_only_wwn && !was.has_other_bay_or_wwn(is)
-        });
-        // It has lost its label, too.
-        pairs.pair_unique(|was, is| {
-            is.identity.has_failed_without_label && is.serial.is_none() && !was.has_other_bay_or_wwn(is)
-        });
+        pairs.pair_in_order(are_indistinguishable);
+
+        // The one part that is left has failed, and reports less than before.
+        pairs.pair_unique(may_have_lost_serial);
+        pairs.pair_unique(may_have_lost_serial_and_label);
+
         pairs
     }
 
@@ -149,4 +137,49 @@ impl<'a> PartPairs<'a> {
         let all = unpaired.flat_map(|is| self.unpaired_recorded.iter().map(move |was| (*was, is)));
         all.filter(|(was, is)| fits(&self.recorded[*was], &self.current[*is])).collect()
     }
+}
+
+fn has_same_reliable_name(was: &PartEvidence, is: &PartEvidence, recorded: &[PartEvidence]) -> bool {
+    if was.name != is.name || is.identity.is_ambiguous {
+        return false;
+    }
+
+    let is_label_of_other_part = recorded.iter().any(|other| other.name != is.name && other.label() == is.name);
+    !is_label_of_other_part && !was.has_other_bay_and_serial(is)
+}
+
+fn is_same_by_serial(was: &PartEvidence, is: &PartEvidence) -> bool {
+    was.serial.is_some() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)
+}
+
+fn is_same_by_numbered_name(was: &PartEvidence, is: &PartEvidence) -> bool {
+    was.name == is.numbered_name() && are_alike(was, is)
+}
+
+fn are_both_ambiguous(was: &PartEvidence, is: &PartEvidence) -> bool {
+    was.identity.is_ambiguous && is.identity.is_ambiguous
+}
+
+/// Two parts without a serial number can be alike too.
+fn are_alike(was: &PartEvidence, is: &PartEvidence) -> bool {
+    was.label() == is.label() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)
+}
+
+fn are_indistinguishable(was: &PartEvidence, is: &PartEvidence) -> bool {
+    if are_both_ambiguous(was, is) {
+        return was.label() == is.label();
+    }
+    was.identity.is_ambiguous && are_alike(was, is)
+}
+
+fn may_have_lost_serial(was: &PartEvidence, is: &PartEvidence) -> bool {
+    // The label of a disk that has only a WWN is its device, which passes on to other disks.
+    if was.serial.is_none() && was.identity.wwn.is_some() {
+        return false;
+    }
+    was.label() == is.label() && is.serial.is_none() && !was.has_other_bay_or_wwn(is)
+}
+
+fn may_have_lost_serial_and_label(was: &PartEvidence, is: &PartEvidence) -> bool {
+    is.identity.has_failed_without_label && is.serial.is_none() && !was.has_other_bay_or_wwn(is)
 }

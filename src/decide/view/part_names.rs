@@ -79,40 +79,60 @@ pub(crate) fn find_disk_serial<'a>(fault: &FaultKey, case: Option<&'a Case>, see
     if monitor_classes_of(&fault.class).is_some_and(|classes| !classes.contains(&PartClass::Disk)) {
         return None;
     }
-    let monitored = |source| {
-        let disks = last_monitor_readings(seen, &fault.node, source).iter();
-        disks.filter(|part| part.class == PartClass::Disk)
-    };
-    let listed = |vanished: bool| {
-        let disks = monitored(MonitorSource::DiskList).filter(|disk| has_vanished(disk) == vanished);
-        disks.filter_map(DiskNames::from_reading).collect::<Vec<_>>()
-    };
-    let recorded = |source| DiskNames::from_inventory(case.and_then(|case| baseline_inventory(case, source)));
-    let inventory = |source| {
-        DiskNames::from_inventory(
-            seen.inventory
-                .get(&fault.node)
-                .and_then(|lists| lists.for_source(source).last_known("the other lists are searched")),
-        )
-    };
-    let bays = monitored(MonitorSource::BmcDetails).filter_map(DiskNames::from_reading).collect();
-    let current = [listed(false), inventory(PartSource::Proxmox), bays, inventory(PartSource::Bmc)];
-    let earlier = [recorded(PartSource::Proxmox), recorded(PartSource::Bmc), listed(true)];
-    let lists: Vec<&Vec<DiskNames>> = if case.is_some_and(|case| case.faults.contains(fault)) {
-        earlier.iter().chain(&current).collect()
+
+    let current = current_disk_lists(&fault.node, seen);
+    let earlier = earlier_disk_lists(&fault.node, case, seen);
+    let lists: Vec<Vec<DiskNames>> = if case.is_some_and(|case| case.faults.contains(fault)) {
+        earlier.into_iter().chain(current).collect()
     } else {
-        current.iter().chain(&earlier).collect()
+        current.into_iter().chain(earlier).collect()
     };
-    let serials = lists.into_iter().find_map(|disks| {
-        let named = disks.iter().filter(|disk| disk.has_name(&fault.component));
-        Some(named.map(|disk| disk.serial).collect::<BTreeSet<_>>()).filter(|serials| !serials.is_empty())
-    })?;
+
+    // The first list that has the name decides, even if two of its disks fit.
+    let name = &fault.component;
+    let list = lists.iter().find(|list| list.iter().any(|disk| disk.has_name(name)))?;
+    let serials: BTreeSet<&str> = list.iter().filter(|disk| disk.has_name(name)).map(|disk| disk.serial).collect();
     let serial = only_item(serials.into_iter())?;
+
     // A BMC may report another form of the number, and the callers search Proxmox's lists.
-    let of_proxmox = current.iter().chain(&earlier).flatten().filter(|disk| disk.path.is_some());
+    let of_proxmox = lists.iter().flatten().filter(|disk| disk.path.is_some());
     let forms: BTreeSet<&str> =
         of_proxmox.map(|disk| disk.serial).filter(|form| is_same_disk_serial(form, serial)).collect();
     Some(only_item(forms.into_iter()).unwrap_or(serial))
+}
+
+/// The lists of the disks that the node has, in the order in which they are searched.
+fn current_disk_lists<'a>(node: &NodeName, seen: &'a Observed) -> [Vec<DiskNames<'a>>; 4] {
+    let listed = monitored_disks(seen, node, MonitorSource::DiskList).filter(|disk| !has_vanished(disk));
+    let bays = monitored_disks(seen, node, MonitorSource::BmcDetails);
+    [
+        listed.filter_map(DiskNames::from_reading).collect(),
+        DiskNames::from_inventory(last_inventory(seen, node, PartSource::Proxmox)),
+        bays.filter_map(DiskNames::from_reading).collect(),
+        DiskNames::from_inventory(last_inventory(seen, node, PartSource::Bmc)),
+    ]
+}
+
+/// The lists of the disks that the node had, in the order in which they are searched.
+fn earlier_disk_lists<'a>(node: &NodeName, case: Option<&'a Case>, seen: &'a Observed) -> [Vec<DiskNames<'a>>; 3] {
+    let vanished = monitored_disks(seen, node, MonitorSource::DiskList).filter(|disk| has_vanished(disk));
+    [
+        DiskNames::from_inventory(case.and_then(|case| baseline_inventory(case, PartSource::Proxmox))),
+        DiskNames::from_inventory(case.and_then(|case| baseline_inventory(case, PartSource::Bmc))),
+        vanished.filter_map(DiskNames::from_reading).collect(),
+    ]
+}
+
+fn monitored_disks<'a>(
+    seen: &'a Observed,
+    node: &NodeName,
+    source: MonitorSource,
+) -> impl Iterator<Item = &'a PartReading> {
+    last_monitor_readings(seen, node, source).iter().filter(|part| part.class == PartClass::Disk)
+}
+
+fn last_inventory<'a>(seen: &'a Observed, node: &NodeName, source: PartSource) -> Option<&'a PartInventory> {
+    seen.inventory.get(node)?.for_source(source).last_known("the other lists are searched")
 }
 
 pub(crate) fn baseline_inventory(case: &Case, source: PartSource) -> Option<&PartInventory> {

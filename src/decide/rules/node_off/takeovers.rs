@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::ClusterSnapshot;
-use pitlane_model::recovery::{GuestTakeover, SignsOfLife};
+use pitlane_model::recovery::{GuestRestore, GuestTakeover, Outage, SignsOfLife};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{AccessWait, ClusterWait, ReadingSource, Wait};
@@ -79,45 +79,81 @@ pub(crate) fn missing_evidence_wait(node: &NodeName) -> Wait {
 /// The stored takeover, and the guests that have left the offline node since the last turn, whoever took them.
 pub(crate) fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<GuestTakeover> {
     let mut takeover = view.state.takeovers.iter().find(|takeover| &takeover.node == node).cloned();
+    // If unknown, the stored takeover counts.
+    let Ok(cluster) = view.cluster() else {
+        return takeover.filter(|takeover| !takeover.guests.is_empty());
+    };
+
     for outage in view.state.outages.iter().filter(|outage| &outage.node == node) {
-        // If unknown, the stored takeover counts.
-        let Ok(cluster) = view.cluster() else { continue };
-        let newly_offline_since = (!cluster.is_online(node)).then_some(view.now);
-        let Some(offline_since) = outage.availability.offline_since().or(newly_offline_since) else { continue };
-        let is_reported_offline = outage.response.is_reported() && outage.is_node_offline();
-        for restore in outage.lines.iter().filter(|restore| restore.recovery_info.was_running) {
-            let guest = restore.recovery_info.guest;
-            let Some(listed) = cluster.guests.get(&guest).filter(|row| &row.node != node) else { continue };
-            // An HA guest's `config_node` is updated in this turn, so later turns cannot tell when the guest left.
-            let is_newly_taken_by_ha = listed.ha && restore.progress.is_open() && &restore.config_node == node;
-            // A guest that HA took in an earlier offline period may never have started.
-            let was_taken_by_ha_earlier = offline_since > outage.since && &restore.config_node != node;
-            let has_left_earlier =
-                was_taken_by_ha_earlier || restore.recovered_at().is_some_and(|at| at < offline_since);
-            if is_newly_taken_by_ha || (is_reported_offline && !has_left_earlier) {
-                let new = || GuestTakeover {
-                    node: node.clone(),
-                    guests: BTreeSet::new(),
-                    offline_since,
-                    rejoined_at: None,
-                    uptime_secs_when_paged: None,
-                    signs: SignsOfLife::Silent,
-                };
-                takeover.get_or_insert_with(new).guests.insert(guest);
+        let offline_since = match outage.availability.offline_since() {
+            Some(since) => since,
+            None if cluster.is_online(node) => continue,
+            // The node has gone offline since the last turn.
+            None => view.now,
+        };
+        for restore in &outage.lines {
+            if was_taken_while_offline(restore, outage, offline_since, cluster) {
+                let takeover = takeover.get_or_insert_with(|| empty_takeover(node, offline_since));
+                takeover.guests.insert(restore.recovery_info.guest);
             }
         }
     }
     let mut takeover = takeover?;
+
     // Proxmox lists the process again once the guest has its file back.
-    let has_file_back = |guest: &GuestId| {
-        is_unstarted_restore(*guest, &takeover, view)
-            && view.cluster().is_known_and("the guest still counts as taken", |cluster| {
-                cluster.guests.get(guest).is_some_and(|row| &row.node == node)
-            })
-    };
-    let still_taken = takeover.guests.iter().copied().filter(|guest| !has_file_back(guest)).collect();
-    takeover.guests = still_taken;
-    (!takeover.guests.is_empty()).then_some(takeover)
+    for guest in takeover.guests.clone() {
+        let has_file_back = cluster.guests.get(&guest).is_some_and(|listed| &listed.node == node);
+        if has_file_back && is_unstarted_restore(guest, &takeover, view) {
+            takeover.guests.remove(&guest);
+        }
+    }
+
+    if takeover.guests.is_empty() {
+        return None;
+    }
+    Some(takeover)
+}
+
+/// Whether a running guest has left the outage's node in the offline period that began at `offline_since`.
+fn was_taken_while_offline(
+    restore: &GuestRestore,
+    outage: &Outage,
+    offline_since: Time,
+    cluster: &ClusterSnapshot,
+) -> bool {
+    if !restore.recovery_info.was_running {
+        return false;
+    }
+    let Some(listed) = cluster.guests.get(&restore.recovery_info.guest) else { return false };
+    if listed.node == outage.node {
+        return false;
+    }
+
+    // An HA guest's `config_node` is updated in this turn, so later turns cannot tell when the guest left.
+    let is_newly_taken_by_ha = listed.ha && restore.progress.is_open() && restore.config_node == outage.node;
+    if is_newly_taken_by_ha {
+        return true;
+    }
+
+    if !outage.response.is_reported() || !outage.is_node_offline() {
+        return false;
+    }
+
+    // A guest that HA took in an earlier offline period may never have started.
+    let was_taken_by_ha_earlier = offline_since > outage.since && restore.config_node != outage.node;
+    let was_recovered_earlier = restore.recovered_at().is_some_and(|at| at < offline_since);
+    !was_taken_by_ha_earlier && !was_recovered_earlier
+}
+
+fn empty_takeover(node: &NodeName, offline_since: Time) -> GuestTakeover {
+    GuestTakeover {
+        node: node.clone(),
+        guests: BTreeSet::new(),
+        offline_since,
+        rejoined_at: None,
+        uptime_secs_when_paged: None,
+        signs: SignsOfLife::Silent,
+    }
 }
 
 /// Whether pitlane has parked the guest's file for a restore, and nothing suggests that the guest was started since.

@@ -35,45 +35,67 @@ pub(crate) fn may_use_flag(requirements: &GuestRequirements, flag: &str) -> bool
 }
 
 pub(super) fn find_cpu_model_mismatch(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
-    let offered = node.known_processor()?;
-    let model = guest.requirements.cpu.as_deref().unwrap_or("kvm64");
+    let target = node.known_processor()?;
     let source = guest.source_machine.filter(|source| !source.flags.is_empty());
-    let generic = GENERIC_MODELS.iter().find(|(name, _)| *name == model);
-    let vendor_model = VendorModel::find(model);
-    let level_count = generic.map(|(_, count)| *count).or(vendor_model.map(|vendor_model| vendor_model.level_count));
-    let of_levels = LEVELS[..level_count.unwrap_or(0)].iter().copied().flatten().copied();
-    // The vendor's model and the guest's configuration add flags. Linux hides or renames some of them, so such a flag is
-    // checked only if the guest's current node lists it.
-    let mut added: BTreeSet<&str> = guest.requirements.cpu_flags.iter().map(String::as_str).collect();
-    for flag in vendor_model.iter().flat_map(|vendor_model| vendor_model.distinguishing_flags(model)) {
-        added.insert(flag);
-    }
-    added.retain(|_| source.is_some());
-    // A flag that the guest's current node lacks too cannot be needed, because the guest runs there.
-    let missing = of_levels
-        .chain(added)
-        .filter(|flag| !offered.flags.contains(*flag) && source.is_none_or(|source| source.flags.contains(*flag)));
-    let missing: Vec<&str> = missing.collect();
+    let model = guest.requirements.cpu.as_deref().unwrap_or("kvm64");
     let remedy = || format!("give guest {} a processor model that {} can run, and restart it", guest.id, node.name);
+
+    let mut needed = flags_of_generic_levels(model);
+    if let Some(source) = source {
+        // Linux hides or renames some of the added flags, so they are checked only if the current node is known.
+        needed.extend(added_flags(guest.requirements, model));
+        // The guest runs on that node, so it cannot need a flag that the node lacks.
+        needed.retain(|flag| source.flags.contains(*flag));
+    }
+    let missing: Vec<&str> = needed.into_iter().filter(|flag| !target.flags.contains(*flag)).collect();
     if !missing.is_empty() {
         let reason = format!("lacks {}, which the guest's model {model} needs", describe_cpu_features(&missing));
         return Some(UnmetRequirement::new_certain(reason, remedy()));
     }
-    let is_lost = |flag: &&str| source.is_some_and(|it| it.flags.contains(*flag)) && !offered.flags.contains(*flag);
-    if guest.requirements.cpu_flags.contains("nested_virt")
-        && let Some(flag) = NESTING_FLAGS.into_iter().find(is_lost)
-    {
-        let reason = format!("lacks the processor feature {flag}, which the guest uses for nested-virt");
-        let remedy = format!("remove the flag nested-virt from guest {}, and restart it", guest.id);
-        return Some(UnmetRequirement::new_possible(reason, remedy));
+
+    // The other two checks compare the target with the guest's current node.
+    let source = source?;
+
+    if guest.requirements.cpu_flags.contains("nested_virt") {
+        for flag in NESTING_FLAGS {
+            if source.flags.contains(flag) && !target.flags.contains(flag) {
+                let reason = format!("lacks the processor feature {flag}, which the guest uses for nested-virt");
+                let remedy = format!("remove the flag nested-virt from guest {}, and restart it", guest.id);
+                return Some(UnmetRequirement::new_possible(reason, remedy));
+            }
+        }
     }
+
     // The features of a custom model are unknown, but the guest's current node has them all.
-    if !model.starts_with("custom-") {
-        return None;
+    if model.starts_with("custom-") {
+        let missing = missing_visible_flags(source, target);
+        if !missing.is_empty() {
+            let reason = format!("lacks {}, which the guest's model {model} may need", describe_cpu_features(&missing));
+            return Some(UnmetRequirement::new_possible(reason, remedy()));
+        }
     }
-    let missing = missing_visible_flags(source?, offered);
-    (!missing.is_empty()).then(|| {
-        let reason = format!("lacks {}, which the guest's model {model} may need", describe_cpu_features(&missing));
-        UnmetRequirement::new_possible(reason, remedy())
-    })
+
+    None
+}
+
+/// The flags of the generic levels that a model includes. Empty for an unknown model.
+fn flags_of_generic_levels(model: &str) -> Vec<&str> {
+    if let Some((_, level_count)) = GENERIC_MODELS.iter().find(|(name, _)| *name == model) {
+        return LEVELS[..*level_count].concat();
+    }
+    match VendorModel::find(model) {
+        Some(vendor_model) => LEVELS[..vendor_model.level_count].concat(),
+        None => Vec::new(),
+    }
+}
+
+/// The flags that the guest's configuration and a vendor's model add to the generic levels.
+fn added_flags<'a>(requirements: &'a GuestRequirements, model: &str) -> BTreeSet<&'a str> {
+    let mut added: BTreeSet<&str> = requirements.cpu_flags.iter().map(String::as_str).collect();
+    if let Some(vendor_model) = VendorModel::find(model) {
+        for flag in vendor_model.distinguishing_flags(model) {
+            added.insert(flag);
+        }
+    }
+    added
 }

@@ -2,7 +2,7 @@
 
 use pitlane_model::ids::{GuestId, PlanHash};
 use pitlane_model::message::{Message, message};
-use pitlane_model::observed::{PowerState, storage_name_of_volume};
+use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState, storage_name_of_volume};
 use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage, RestoreJob, RestoreMethod, RestoreStep};
 use pitlane_model::state::TurnDecision;
 
@@ -34,72 +34,141 @@ pub(super) enum RecoveredBy {
 }
 
 pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> RecoveredBy {
-    let recovery_info = &restore.recovery_info;
-    let plan = &restore.restore_plan;
-    let execution = &restore.execution;
-    let cluster = facts.view.seen.pve.first.last_known("no job begins without a fresh guest list");
-    let listed = cluster.and_then(|cluster| cluster.guests.get(&recovery_info.guest));
-    // If a job of pitlane has moved the guest or parked its file, its leaving is no sign of somebody else's work.
-    let is_ours = execution.was_placed_by_job || execution.parked.is_some();
-    let has_left = listed.is_some_and(|row| row.node != restore.config_node || is_half_restored(row));
-    let is_ha = listed.is_some_and(|row| row.ha);
-    if !restore.progress.is_open()
-        || !outage.affects_guest(recovery_info)
-        || plan.way == RestoreMethod::Ha
-        || (!is_ours && (has_left || restore.progress.running_since().is_some()))
-    {
+    if !restore.progress.is_open() || !outage.affects_guest(&restore.recovery_info) {
         return RecoveredBy::Others;
     }
-    let on_offline_node = listed.filter(|row| {
-        row.node != outage.node && execution.parked.is_none() && cluster.is_some_and(|all| !all.is_online(&row.node))
-    });
-    let without_script = nodes_for_recovery(restore, outage).find(|node| is_script_missing(node, facts.view));
+    if restore.restore_plan.way == RestoreMethod::Ha {
+        return RecoveredBy::Others;
+    }
+
+    let cluster = facts.view.seen.pve.first.last_known("no job begins without a fresh guest list");
+    let listed = cluster.and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
+
+    // Somebody else is at work on a guest that has left or runs, unless a job of pitlane explains that.
+    let has_left = listed.is_some_and(|guest| guest.node != restore.config_node || is_half_restored(guest));
+    let is_running = restore.progress.running_since().is_some();
+    if (has_left || is_running) && !has_job_moved_or_parked_file(restore) {
+        return RecoveredBy::Others;
+    }
+
+    match ensure_script_can_recover(restore, listed, cluster, outage, facts) {
+        Ok(()) => RecoveredBy::Script,
+        Err(why) => RecoveredBy::Person(why),
+    }
+}
+
+fn has_job_moved_or_parked_file(restore: &GuestRestore) -> bool {
+    restore.execution.was_placed_by_job || restore.execution.parked.is_some()
+}
+
+/// The error is the first reason why a person has to recover the guest.
+fn ensure_script_can_recover(
+    restore: &GuestRestore,
+    listed: Option<&Guest>,
+    cluster: Option<&ClusterSnapshot>,
+    outage: &Outage,
+    facts: &RecoveryFacts,
+) -> Result<(), String> {
+    let execution = &restore.execution;
+
+    if listed.is_some_and(|guest| guest.ha) {
+        return Err("HA manages it, and pitlane never moves a guest of HA".to_owned());
+    }
+    ensure_no_other_copy(restore, outage, facts)?;
+    ensure_plan_can_be_followed(restore)?;
+
+    // The guest's configuration file must be within reach.
+    if let Some(guest) = listed {
+        let is_on_offline_node = cluster.is_some_and(|cluster| !cluster.is_online(&guest.node));
+        if is_on_offline_node && guest.node != outage.node && execution.parked.is_none() {
+            return Err(format!("it is on {}, which is offline too; see the plan of that node", guest.node));
+        }
+        if is_kept_from_its_file(restore, guest, facts.view.now) {
+            return Err(format!(
+                "its own file is parked, and a guest on {} that pitlane leaves alone has its ID",
+                guest.node
+            ));
+        }
+    }
+
+    ensure_scripts_are_usable(restore, outage, facts)?;
+
+    // The script does not clean up what is left from before.
+    if listed.is_some_and(|guest| guest.lock.as_deref() == Some("migrate")) {
+        return Err("it was being migrated, and a part of it may be left on the other node".to_owned());
+    }
+    let lacks_own_config = listed.is_none() || is_file_of_failed_attempt(restore);
+    if lacks_own_config && !restore.is_from_backup() && execution.parked.is_none() {
+        return Err("an earlier attempt has moved its own configuration file".to_owned());
+    }
+    if !execution.was_placed_by_job
+        && let Some(volume) = cloudinit_drive_in_the_way(restore, facts)
+    {
+        return Err(format!(
+            "its cloud-init drive {volume} has to be freed before the restore, and pitlane removes no volume"
+        ));
+    }
+
+    if let Some(why) = why_arrived_guest_may_not_start(restore, outage, facts) {
+        return Err(why);
+    }
+    Ok(())
+}
+
+/// Checks that the guest does not exist elsewhere: as a process, under another ID, or on newer disks.
+fn ensure_no_other_copy(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Result<(), String> {
+    let guest = restore.recovery_info.guest;
+    if let Err(wait) = ensure_no_former_node_runs_guest(guest, &outage.node, facts.view) {
+        return Err(format!("an earlier node may still run it: {wait}"));
+    }
+    if let Err(copy) = ensure_not_restored_under_other_id(restore, outage, facts.view) {
+        return Err(copy.to_string());
+    }
+    if !has_job_moved_or_parked_file(restore)
+        && let Some(advice) = describe_newer_disks(guest, &outage.node, facts.view)
+    {
+        return Err(advice);
+    }
+    Ok(())
+}
+
+fn ensure_plan_can_be_followed(restore: &GuestRestore) -> Result<(), String> {
+    let plan = &restore.restore_plan;
+    if let RestoreMethod::None { why } = &plan.way {
+        return Err(why.clone());
+    }
+    if let Some(obstacle) = &plan.obstacle {
+        return Err(obstacle.clone());
+    }
+    if plan.is_overbooked {
+        return Err(
+            "its disks are larger than the free space; paste its commands if you know that its data fit".to_owned()
+        );
+    }
+    if plan.target.is_none() {
+        return Err("it has no target".to_owned());
+    }
+    Ok(())
+}
+
+/// Checks `pitlane-restore` on the nodes that the recovery needs.
+fn ensure_scripts_are_usable(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Result<(), String> {
+    if let Some(node) = nodes_for_recovery(restore, outage).find(|node| is_script_missing(node, facts.view)) {
+        return Err(format!("pitlane-restore is not installed on {node}"));
+    }
+
     let has_limited_key = nodes_for_recovery(restore, outage).any(|node| {
         read_jobs_of(node, facts.view)
             .is_known_and("no job is sent to a node that does not answer", |reading| reading.tests_only)
     });
-    let has_other_config = listed.is_none() || is_file_of_failed_attempt(restore);
-    let former_node_wait = ensure_no_former_node_runs_guest(recovery_info.guest, &outage.node, facts.view).err();
-    let newer_disks = describe_newer_disks(recovery_info.guest, &outage.node, facts.view);
-    RecoveredBy::Person(if is_ha {
-        "HA manages it, and pitlane never moves a guest of HA".to_owned()
-    } else if let Some(wait) = former_node_wait {
-        format!("an earlier node may still run it: {wait}")
-    } else if let Err(copy) = ensure_not_restored_under_other_id(restore, outage, facts.view) {
-        copy.to_string()
-    } else if !is_ours && let Some(advice) = newer_disks {
-        advice
-    } else if let RestoreMethod::None { why } = &plan.way {
-        why.clone()
-    } else if let Some(obstacle) = &plan.obstacle {
-        obstacle.clone()
-    } else if plan.is_overbooked {
-        "its disks are larger than the free space; paste its commands if you know that its data fit".to_owned()
-    } else if plan.target.is_none() {
-        "it has no target".to_owned()
-    } else if let Some(row) = on_offline_node {
-        format!("it is on {}, which is offline too; see the plan of that node", row.node)
-    } else if let Some(row) = listed.filter(|row| is_kept_from_its_file(restore, row, facts.view.now)) {
-        format!("its own file is parked, and a guest on {} that pitlane leaves alone has its ID", row.node)
-    } else if let Some(node) = without_script {
-        format!("pitlane-restore is not installed on {node}")
-    } else if has_limited_key {
-        "the key of pitlane-restore is limited to restore tests".to_owned()
-    } else if let Some(why) = why_script_is_too_old(restore, facts.view) {
-        why
-    } else if listed.is_some_and(|row| row.lock.as_deref() == Some("migrate")) {
-        "it was being migrated, and a part of it may be left on the other node".to_owned()
-    } else if has_other_config && !restore.is_from_backup() && execution.parked.is_none() {
-        "an earlier attempt has moved its own configuration file".to_owned()
-    } else if !execution.was_placed_by_job
-        && let Some(volume) = cloudinit_drive_in_the_way(restore, facts)
-    {
-        format!("its cloud-init drive {volume} has to be freed before the restore, and pitlane removes no volume")
-    } else if let Some(why) = why_arrived_guest_may_not_start(restore, outage, facts) {
-        why
-    } else {
-        return RecoveredBy::Script;
-    })
+    if has_limited_key {
+        return Err("the key of pitlane-restore is limited to restore tests".to_owned());
+    }
+
+    if let Some(why) = why_script_is_too_old(restore, facts.view) {
+        return Err(why);
+    }
+    Ok(())
 }
 
 /// A guest that has reached its target is not planned again, so only the gate notices that the target no longer fits.

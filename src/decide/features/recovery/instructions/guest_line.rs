@@ -1,6 +1,6 @@
 //! One guest's line of the plan: its state, its method, what it loses, and the notes.
 
-use pitlane_model::api::recovery::{GuestRestoreState, GuestRestoreView};
+use pitlane_model::api::recovery::{BackupOption, GuestRestoreState, GuestRestoreView};
 use pitlane_model::message::{Message, message};
 use pitlane_model::observed::GuestDisk;
 use pitlane_model::recovery::{DataState, GuestRestore, RestoreProgress, RestoreResult};
@@ -20,8 +20,9 @@ impl InstructionBuilder<'_> {
         if let Some(waiting) = waiting_for_backups_view(restore, self.outage, self.facts) {
             return waiting;
         }
+
         let recovery_info = &restore.recovery_info;
-        let way = &restore.restore_plan;
+        let plan = &restore.restore_plan;
         let (state, todo) = match restore.progress.result() {
             Some(RestoreResult::Skipped) => (GuestRestoreState::Skipped, None),
             Some(_) => (GuestRestoreState::Done, None),
@@ -30,104 +31,170 @@ impl InstructionBuilder<'_> {
                 (state, Some(todo))
             }
         };
-        // An approval begins the recovery, and from then on a guest that stopped just before the fault counts as
-        // running.
-        let is_started_anyway = self.approval.is_some()
-            && !self.outage.response.was_begun()
-            && has_stopped_with_fault(recovery_info, self.outage.since);
-        let if_off = if is_started_anyway {
-            "it stopped shortly before the failure, so the recovery starts it; skip it if that was meant"
-        } else {
-            "it was off, and stays off"
-        };
-        let mut notes = Vec::from_iter((!recovery_info.was_running).then(|| Message::from(if_off)));
-        // A guest stays in the outage after its node or storage has returned, although it is then not affected. It
-        // needs its plan only if its recovery is under way or left to HA.
-        let planned = state.is_open()
-            && (self.outage.affects_guest(recovery_info)
-                || matches!(state, GuestRestoreState::UnderWay | GuestRestoreState::LeftToHa));
-        if planned {
-            if recovery_info.was_running {
-                notes.extend(
-                    recovery_info.stopped_at.map(|at| message!("it stopped at {}; skip it if that was meant", at)),
-                );
-            }
-            let earlier =
-                self.outage.guests_still_down().take_while(|other| other.recovery_info.guest != recovery_info.guest);
-            let needed: Vec<_> = earlier
-                .filter(|other| way.target.is_some() && must_wait_for_other_restore(restore, other, self.facts))
-                .map(|other| other.recovery_info.guest)
-                .collect();
-            notes.extend((!needed.is_empty()).then(|| message!("wait for {}", format_list(needed))));
-            notes.extend(way.obstacle.iter().map(|why| message!("before it can start, fix this: {why}")));
-            notes.extend(way.remedy.iter().map(|remedy| message!("to fix it: {remedy:stored}")));
-            if self.outage.is_node_offline() && !self.may_run_commands {
-                notes.extend(describe_start_at_boot_risk(restore).map(Message::from));
-            }
-            notes.extend(describe_older_disks(restore, &self.outage.node, self.facts.view));
-            notes.extend(find_plan_warnings(&[restore], self.outage, self.facts));
-            notes.extend(way.basis.iter().chain(&way.notes).map(|note| Message::from_stored(note)));
-            notes.extend(notes_on_backup_list_freshness(restore, self.outage, self.facts));
-        }
-        notes.extend(describe_withheld_start_at_boot(restore, self.facts).map(Message::from));
-        if restore.is_recovery_unconfirmed() {
-            notes.push(message!("it was not seen running when it was marked as done"));
-        }
-        if restore.is_backup_unconfirmed() {
-            notes.push(message!("it was restored by hand; with an older backup than planned, more data is lost"));
-        }
         let backups = list_backup_options(restore, self.outage, self.facts);
-        notes.extend(suggest_backup_choice(restore, &backups));
-        let stays = state.is_open() && !planned;
-        // The guest should run and has not started, although its storage is listed as working again. That storage may
-        // have come back empty. If a failback left the guest stopped, no storage has failed.
-        let are_disks_unproven = recovery_info.was_running
-            && restore.progress == RestoreProgress::Waiting
-            && !self.outage.affects_guest(recovery_info)
-            && !self.outage.is_caused_by_failback();
-        notes.extend(are_disks_unproven.then(|| suggest_declaring_loss(restore)));
-        let is_skipped = state == GuestRestoreState::Skipped;
-        if is_skipped && !self.outage.response.is_closed() && self.outage.affects_guest(recovery_info) {
-            notes.push(message!("to take it back in: [pitlane recovery retry {}]", recovery_info.guest));
-        }
-        // A guest that was recovered on another node came back by its plan, so the plan's method and loss stay on show.
-        let follows_plan =
-            restore.has_restore_method() && (planned || restore.progress.result() == Some(RestoreResult::Elsewhere));
-        if follows_plan && self.outage.affects_guest(recovery_info) {
-            notes.extend(recovery_info.setup.disks.iter().filter_map(|disk| offer_restore_of_lost_disk(restore, disk)));
-        }
-        GuestRestoreView {
+        let mut line = GuestRestoreView {
             guest: recovery_info.guest,
             name: recovery_info.name.clone(),
             owner: recovery_info.owner.clone(),
             state,
-            was_off: !recovery_info.was_running && !is_started_anyway,
-            way: if stays { format!("stays on {}", recovery_info.node) } else { restore.describe_method_used() },
-            takes: if stays { None } else { way.takes },
-            back_at: if stays || is_skipped { None } else { self.forecast.get(&recovery_info.guest).copied() },
-            lost: if stays && are_disks_unproven {
-                message!("unknown until it runs")
-            } else if stays {
-                restore.describe_loss(DataState::Whole, self.outage.since, &[])
-            } else {
-                restore.describe_loss(restore.data_state_after_recovery(), self.outage.since, &restore.lost_disk_keys())
-            },
-            notes,
+            was_off: !recovery_info.was_running && !self.is_started_although_off(restore),
+            way: restore.describe_method_used(),
+            takes: plan.takes,
+            back_at: self.forecast.get(&recovery_info.guest).copied(),
+            lost: restore.describe_loss(
+                restore.data_state_after_recovery(),
+                self.outage.since,
+                &restore.lost_disk_keys(),
+            ),
+            notes: self.guest_notes(restore, state, &backups),
             todo,
-            way_back: follows_plan.then(|| way.clone()),
-            data_loss: match way.data {
-                DataState::AsOf(copied) if follows_plan => {
-                    Some(Period::rounded_up_to_minutes(age_at(restore.failure_time(self.outage.since), copied)))
-                }
-                _ => None,
-            },
+            way_back: None,
+            data_loss: None,
             promised: self.facts.rules.promised_recovery_time(recovery_info),
             execution: None,
             backups,
             given_up_backups: list_given_up_backups(restore),
             untried_backup: find_untried_backup(restore, self.facts),
             failed_at: restore.joined_at,
+        };
+
+        if self.follows_plan(restore, state) {
+            line.way_back = Some(plan.clone());
+            if let DataState::AsOf(copied) = plan.data {
+                let age = age_at(restore.failure_time(self.outage.since), copied);
+                line.data_loss = Some(Period::rounded_up_to_minutes(age));
+            }
         }
+
+        if state == GuestRestoreState::Skipped {
+            line.back_at = None;
+        }
+
+        let stays_on_node = state.is_open() && !self.needs_plan(restore, state);
+        if stays_on_node {
+            line.way = format!("stays on {}", recovery_info.node);
+            line.takes = None;
+            line.back_at = None;
+            line.lost = if self.are_disks_unproven(restore) {
+                message!("unknown until it runs")
+            } else {
+                restore.describe_loss(DataState::Whole, self.outage.since, &[])
+            };
+        }
+
+        line
+    }
+
+    fn guest_notes(&self, restore: &GuestRestore, state: GuestRestoreState, backups: &[BackupOption]) -> Vec<Message> {
+        let recovery_info = &restore.recovery_info;
+        let is_affected = self.outage.affects_guest(recovery_info);
+        let mut notes = Vec::new();
+
+        if !recovery_info.was_running {
+            let note = if self.is_started_although_off(restore) {
+                "it stopped shortly before the failure, so the recovery starts it; skip it if that was meant"
+            } else {
+                "it was off, and stays off"
+            };
+            notes.push(Message::from(note));
+        }
+        if self.needs_plan(restore, state) {
+            notes.extend(self.notes_on_plan(restore));
+        }
+        notes.extend(describe_withheld_start_at_boot(restore, self.facts).map(Message::from));
+
+        // What is uncertain about a recovery by hand.
+        if restore.is_recovery_unconfirmed() {
+            notes.push(message!("it was not seen running when it was marked as done"));
+        }
+        if restore.is_backup_unconfirmed() {
+            notes.push(message!("it was restored by hand; with an older backup than planned, more data is lost"));
+        }
+
+        // What else an operator can do.
+        notes.extend(suggest_backup_choice(restore, backups));
+        if self.are_disks_unproven(restore) {
+            notes.push(suggest_declaring_loss(restore));
+        }
+        if is_affected && state == GuestRestoreState::Skipped && !self.outage.response.is_closed() {
+            notes.push(message!("to take it back in: [pitlane recovery retry {}]", recovery_info.guest));
+        }
+        if is_affected && self.follows_plan(restore, state) {
+            notes.extend(recovery_info.setup.disks.iter().filter_map(|disk| offer_restore_of_lost_disk(restore, disk)));
+        }
+
+        notes
+    }
+
+    /// What an operator must know before following the guest's plan.
+    fn notes_on_plan(&self, restore: &GuestRestore) -> Vec<Message> {
+        let recovery_info = &restore.recovery_info;
+        let plan = &restore.restore_plan;
+        let mut notes = Vec::new();
+
+        if recovery_info.was_running
+            && let Some(at) = recovery_info.stopped_at
+        {
+            notes.push(message!("it stopped at {}; skip it if that was meant", at));
+        }
+
+        if plan.target.is_some() {
+            let earlier =
+                self.outage.guests_still_down().take_while(|other| other.recovery_info.guest != recovery_info.guest);
+            let awaited: Vec<_> = earlier
+                .filter(|other| must_wait_for_other_restore(restore, other, self.facts))
+                .map(|other| other.recovery_info.guest)
+                .collect();
+            if !awaited.is_empty() {
+                notes.push(message!("wait for {}", format_list(awaited)));
+            }
+        }
+        notes.extend(plan.obstacle.iter().map(|why| message!("before it can start, fix this: {why}")));
+        notes.extend(plan.remedy.iter().map(|remedy| message!("to fix it: {remedy:stored}")));
+
+        if self.outage.is_node_offline() && !self.may_run_commands {
+            notes.extend(describe_start_at_boot_risk(restore).map(Message::from));
+        }
+        notes.extend(describe_older_disks(restore, &self.outage.node, self.facts.view));
+        notes.extend(find_plan_warnings(&[restore], self.outage, self.facts));
+        notes.extend(plan.basis.iter().chain(&plan.notes).map(|note| Message::from_stored(note)));
+        notes.extend(notes_on_backup_list_freshness(restore, self.outage, self.facts));
+
+        notes
+    }
+
+    /// A guest stays in the outage after its node or storage has returned, although it is then not affected. It then
+    /// needs its plan only if its recovery is under way or left to HA.
+    fn needs_plan(&self, restore: &GuestRestore, state: GuestRestoreState) -> bool {
+        if !state.is_open() {
+            return false;
+        }
+        self.outage.affects_guest(&restore.recovery_info)
+            || matches!(state, GuestRestoreState::UnderWay | GuestRestoreState::LeftToHa)
+    }
+
+    /// A guest that was recovered on another node came back by its plan, so the plan's method and loss stay on show.
+    fn follows_plan(&self, restore: &GuestRestore, state: GuestRestoreState) -> bool {
+        if !restore.has_restore_method() {
+            return false;
+        }
+        self.needs_plan(restore, state) || restore.progress.result() == Some(RestoreResult::Elsewhere)
+    }
+
+    /// An approval begins the recovery, and from then on a guest that stopped just before the fault counts as running.
+    fn is_started_although_off(&self, restore: &GuestRestore) -> bool {
+        self.approval.is_some()
+            && !self.outage.response.was_begun()
+            && has_stopped_with_fault(&restore.recovery_info, self.outage.since)
+    }
+
+    /// Whether the guest should run and has not started, although its storage is listed as working again. That storage
+    /// may have come back empty. If a failback left the guest stopped, no storage has failed.
+    fn are_disks_unproven(&self, restore: &GuestRestore) -> bool {
+        restore.recovery_info.was_running
+            && restore.progress == RestoreProgress::Waiting
+            && !self.outage.affects_guest(&restore.recovery_info)
+            && !self.outage.is_caused_by_failback()
     }
 }
 

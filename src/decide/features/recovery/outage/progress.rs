@@ -64,7 +64,7 @@ pub(crate) fn update_outage(
         let recovered = if is_skipped {
             track_skipped_guest(restore, hit, cluster, facts)
         } else if is_current {
-            update_progress_returning_recovered_guest(restore, hit, cluster, facts)
+            update_restore_progress(restore, hit, cluster, facts)
         } else {
             None
         };
@@ -194,7 +194,7 @@ fn track_skipped_guest<'c>(
 ) -> Option<&'c Guest> {
     let mut reopened = restore.clone();
     reopened.progress.reopen_if_skipped();
-    let recovered = update_progress_returning_recovered_guest(&mut reopened, is_affected, cluster, facts);
+    let recovered = update_restore_progress(&mut reopened, is_affected, cluster, facts);
     if let RestoreProgress::Ended { running_since, .. } = &mut restore.progress {
         *running_since = reopened.progress.running_since();
     }
@@ -209,60 +209,99 @@ fn track_skipped_guest<'c>(
     Some(listed)
 }
 
-/// Updates one guest's progress. In the turn that confirms the guest's recovery, it returns the guest as Proxmox lists
-/// it; in other turns it returns `None`.
-fn update_progress_returning_recovered_guest<'c>(
+/// Updates one guest's progress. A restore ends when the guest has looked recovered for `MIN_RUNNING_TIME`. Only in
+/// that turn is the guest returned, as Proxmox lists it.
+fn update_restore_progress<'c>(
     restore: &mut GuestRestore,
     is_affected: bool,
     cluster: &'c ClusterSnapshot,
     facts: &RecoveryFacts,
 ) -> Option<&'c Guest> {
-    let id = restore.recovery_info.guest;
     let now = facts.view.now;
-    let row = cluster.guests.get(&id);
+    let listed = cluster.guests.get(&restore.recovery_info.guest);
+    let is_at_home = listed.is_some_and(|guest| guest.node == restore.recovery_info.node);
     if !restore.progress.may_be_replanned() {
         add_description_of_restored_backup(restore, facts);
     }
-    if let RestoreProgress::Ended { result, started_at, .. } = &mut restore.progress {
-        let runs_at_home = !is_affected
-            && row.is_some_and(|row| row.node == restore.recovery_info.node && row.power == PowerState::Running);
-        if runs_at_home && started_at.is_none() && *result != RestoreResult::Elsewhere {
-            *result = RestoreResult::AtHome;
+
+    if !restore.progress.is_open() {
+        if let Some(guest) = listed {
+            correct_result_if_running_at_home(restore, guest, is_affected);
         }
         return None;
     }
-    let restoring = row.is_some_and(|row| row.lock.as_deref() == Some("create"));
+
     // Somebody restores a backup although the plan uses none, so the age of the data is unknown.
-    if restoring && !restore.is_from_backup() {
+    if listed.is_some_and(is_locked_by_restore) && !restore.is_from_backup() {
         restore.restore_plan.data = DataState::Unknown;
     }
+
     // A move by HA, or back home, does not begin the recovery.
-    if let Some(row) = row.filter(|row| row.ha || row.node == restore.recovery_info.node) {
-        restore.config_node = row.node.clone();
+    if let Some(guest) = listed
+        && (guest.ha || is_at_home)
+    {
+        restore.config_node = guest.node.clone();
     }
-    let moved = restoring || row.is_none_or(|row| row.node != restore.config_node);
-    let started_at = moved.then(|| restore.progress.started_at().unwrap_or(now));
-    if !moved && !restore.execution.has_unfinished_changes() {
-        reset_plan_if_stale(restore, row.is_some_and(|row| row.ha), facts);
+    let has_begun = listed.is_none_or(|guest| is_locked_by_restore(guest) || guest.node != restore.config_node);
+    let started_at = if has_begun { Some(restore.progress.started_at().unwrap_or(now)) } else { None };
+    if !has_begun && !restore.execution.has_unfinished_changes() {
+        reset_plan_if_stale(restore, listed.is_some_and(|guest| guest.ha), facts);
     }
-    let at_home = row.is_some_and(|row| row.node == restore.recovery_info.node);
-    let works = |row: &&Guest| {
-        if restore.recovery_info.was_running {
-            row.power == PowerState::Running
-                && !(at_home && is_affected)
-                && (!row.ha || guest_ha_state(id, facts) == Some("started"))
-        } else {
-            // A failed restore also leaves a stopped guest, so an operator has to mark a pasted restore as done.
-            !at_home && (!restore.is_from_backup() || restore.execution.finished_at.is_some())
-        }
+
+    let Some(guest) = listed.filter(|guest| looks_recovered(guest, restore, is_affected, cluster, facts)) else {
+        restore.progress = RestoreProgress::unfinished_from_times(started_at, None);
+        return None;
     };
-    let row = row.filter(|row| cluster.is_online(&row.node) && !restoring).filter(works);
-    let running_since = row.map(|_| restore.progress.running_since().unwrap_or(now));
-    restore.progress = RestoreProgress::unfinished_from_times(started_at, running_since);
-    let since = running_since.filter(|since| age_at(now, *since) >= MIN_RUNNING_TIME)?;
-    restore.progress.end_with(if at_home { RestoreResult::AtHome } else { RestoreResult::Elsewhere }, since);
-    record_actual_target(restore, &row?.node);
-    row
+    let since = restore.progress.running_since().unwrap_or(now);
+    restore.progress = RestoreProgress::Running { started_at, since };
+    if age_at(now, since) < MIN_RUNNING_TIME {
+        return None;
+    }
+
+    let result = if is_at_home { RestoreResult::AtHome } else { RestoreResult::Elsewhere };
+    restore.progress.end_with(result, since);
+    record_actual_target(restore, &guest.node);
+    Some(guest)
+}
+
+/// A restore that has ended changes only if its guest, which never left, runs at home again.
+fn correct_result_if_running_at_home(restore: &mut GuestRestore, guest: &Guest, is_affected: bool) {
+    let RestoreProgress::Ended { result, started_at: None, .. } = &mut restore.progress else { return };
+    let runs_at_home = guest.node == restore.recovery_info.node && guest.power == PowerState::Running;
+    if runs_at_home && !is_affected && *result != RestoreResult::Elsewhere {
+        *result = RestoreResult::AtHome;
+    }
+}
+
+fn is_locked_by_restore(guest: &Guest) -> bool {
+    guest.lock.as_deref() == Some("create")
+}
+
+fn looks_recovered(
+    guest: &Guest,
+    restore: &GuestRestore,
+    is_affected: bool,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> bool {
+    if !cluster.is_online(&guest.node) || is_locked_by_restore(guest) {
+        return false;
+    }
+    let is_at_home = guest.node == restore.recovery_info.node;
+
+    if !restore.recovery_info.was_running {
+        // A failed restore also leaves a stopped guest, so an operator has to mark a pasted restore as done.
+        let is_data_complete = !restore.is_from_backup() || restore.execution.finished_at.is_some();
+        return !is_at_home && is_data_complete;
+    }
+
+    if is_at_home && is_affected {
+        return false;
+    }
+    if guest.ha && guest_ha_state(restore.recovery_info.guest, facts) != Some("started") {
+        return false;
+    }
+    guest.power == PowerState::Running
 }
 
 /// Discards the plan of a recovery that has not begun if HA gives up on the guest or its backups change.

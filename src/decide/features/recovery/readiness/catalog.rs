@@ -75,46 +75,41 @@ impl CatalogReadPlan {
         now: Time,
         retries_failed_lists: bool,
     ) -> Self {
-        let has_failed_list =
-            catalog.cluster.stores.values().any(|store| matches!(store.backups, Seen::Unknown { .. }));
-        // Read the backups at once if a guest reappears or is read for the first time. It may already have backups, and
-        // its card would be red until they are listed.
-        let is_back = |(id, listed): (&GuestId, &Guest)| {
-            let setup = &catalog.cluster;
-            (setup.destroyed_guests.contains_key(id) || setup.unread_guests.contains(id))
-                && is_config_readable(listed, cluster)
-        };
         let copies = Self::is_backup_poll_due(catalog.cluster.read_at, state, now)
-            || (retries_failed_lists && has_failed_list)
-            || cluster.guests.iter().any(is_back)
-            || catalog.guests.values().any(may_next_list_have_own_backup);
+            || needs_early_backup_read(catalog, cluster, retries_failed_lists);
+
+        // While operators wait for the backup lists, routine reads are postponed to the next poll.
+        let is_list_awaited = backup_lists_requested_at(state).is_some();
+        let is_routine_poll = copies && !is_list_awaited;
+        let are_configs_recent =
+            catalog.cluster.setups_read_at.is_some_and(|at| is_within_last(now, at, CONFIG_POLL_INTERVAL));
+        let all_configs = is_routine_poll && !are_configs_recent;
+
         let watched: BTreeSet<_> = restores_with_shared_disks(catalog, state)
             .filter(|restore| restore.recovered_at().is_some())
             .map(|restore| restore.recovery_info.guest)
             .collect();
-        let is_list_awaited = backup_lists_requested_at(state).is_some();
-        // While operators wait for the backup lists, routine reads are postponed to the next poll.
-        let routine = copies && !is_list_awaited;
-        let all_configs =
-            routine && !catalog.cluster.setups_read_at.is_some_and(|at| is_within_last(now, at, CONFIG_POLL_INTERVAL));
-        let mut nodes = BTreeMap::<_, Vec<_>>::new();
-        for (id, listed) in cluster.guests.iter().filter(|(_, listed)| is_config_readable(listed, cluster)) {
+
+        let mut nodes = BTreeMap::<NodeName, Vec<GuestId>>::new();
+        for (id, listed) in &cluster.guests {
+            if !is_config_readable(listed, cluster) {
+                continue;
+            }
+
             // A guest with a red card is read more often, so that the card turns green soon after the fix.
-            let due = all_configs
-                || (!is_list_awaited && watched.contains(id))
-                || catalog.guests.get(id).is_none_or(|recovery_info| {
-                    differs_from_listed_guest(recovery_info, listed)
-                        || has_guest_started_since_read(
-                            listed,
-                            last_config_read_time(recovery_info, &catalog.cluster),
-                            now,
-                        )
-                        || (routine && recovery_info.red_since.is_some())
-                });
-            if due || copies {
-                nodes.entry(listed.node.clone()).or_default().extend(due.then_some(*id));
+            let has_red_card = catalog.guests.get(id).is_some_and(|recovery_info| recovery_info.red_since.is_some());
+            let is_config_due = all_configs
+                || may_saved_config_be_outdated(*id, listed, catalog, now)
+                || (is_routine_poll && has_red_card)
+                || (!is_list_awaited && watched.contains(id));
+            if is_config_due {
+                nodes.entry(listed.node.clone()).or_default().push(*id);
+            } else if copies {
+                // The node's replication is read even if no configuration is.
+                nodes.entry(listed.node.clone()).or_default();
             }
         }
+
         Self { copies, all_configs, nodes }
     }
 
@@ -128,6 +123,33 @@ impl CatalogReadPlan {
         !read_at.is_some_and(|at| is_within_last(now, at, COPY_POLL_INTERVAL))
             || is_backup_reading_due(state, read_at, now)
     }
+}
+
+/// Whether the backups have to be read before their regular poll.
+fn needs_early_backup_read(catalog: &RecoveryCatalog, cluster: &ClusterSnapshot, retries_failed_lists: bool) -> bool {
+    let setup = &catalog.cluster;
+    let has_failed_list = setup.stores.values().any(|store| matches!(store.backups, Seen::Unknown { .. }));
+    if retries_failed_lists && has_failed_list {
+        return true;
+    }
+
+    // A guest that reappears or is read for the first time may already have backups, and its card would be red until
+    // they are listed.
+    for (id, listed) in &cluster.guests {
+        let is_back_or_unread = setup.destroyed_guests.contains_key(id) || setup.unread_guests.contains(id);
+        if is_back_or_unread && is_config_readable(listed, cluster) {
+            return true;
+        }
+    }
+
+    catalog.guests.values().any(may_next_list_have_own_backup)
+}
+
+/// Also true for a guest that the catalog lacks.
+fn may_saved_config_be_outdated(id: GuestId, listed: &Guest, catalog: &RecoveryCatalog, now: Time) -> bool {
+    let Some(recovery_info) = catalog.guests.get(&id) else { return true };
+    let read_at = last_config_read_time(recovery_info, &catalog.cluster);
+    differs_from_listed_guest(recovery_info, listed) || has_guest_started_since_read(listed, read_at, now)
 }
 
 /// The restores that may leave a volume on shared storage. It can be attached again while the guest runs, and must then
