@@ -7,6 +7,12 @@ use pitlane_model::disk_identity::{is_placeholder_wwn, is_same_disk_serial};
 use pitlane_model::ids::OsdId;
 use pitlane_model::part_identity::{PartIdentity, label_without_number};
 
+/// What one list says about a part. It has up to three names, which are equal unless parts share a label:
+///
+/// - The *label* is what the vendor calls it: `Fan`.
+/// - The *numbered name* counts the parts with that label, so it shifts when one of them leaves: `Fan #2`.
+/// - The *name* adds the best evidence that is unique: `Fan in bay 2`, `Fan (SERIAL)`, or else `Fan (Redfish ID 7)` or
+///   the numbered name. With the last two, the part is *ambiguous*.
 pub(crate) struct PartEvidence<'a> {
     pub name: &'a str,
     pub serial: Option<&'a str>,
@@ -66,43 +72,57 @@ pub(crate) struct PartPairs<'a> {
 }
 
 impl<'a> PartPairs<'a> {
-    /// Tries the strongest evidence first.
+    /// Tries the strongest evidence first. Each step sees only the parts that are still unpaired. In every comparison,
+    /// `was` is a recorded part and `is` a current one.
     pub(crate) fn from_evidence(recorded: &'a [PartEvidence<'a>], current: &'a [PartEvidence<'a>]) -> Self {
         let unpaired_recorded = (0..recorded.len()).collect();
         let mut pairs = Self { recorded, current, recorded_by_current: BTreeMap::new(), unpaired_recorded };
 
-        // By a name that identifies the part.
         pairs.pair_unique(|was, is| has_same_reliable_name(was, is, recorded));
-
-        // By bay, then by WWN.
-        pairs.pair_unique(|was, is| was.identity.bay.is_some() && was.identity.bay == is.identity.bay);
-        pairs.pair_unique(|was, is| was.is_same_with_longer_bay(is) || is.is_same_with_longer_bay(was));
-        pairs.pair_unique(|was, is| was.is_same_by_wwn(is) && !was.has_other_bay_or_wwn(is));
-
-        // By serial number. If that is not enough, a common OSD decides.
-        pairs.pair_unique(|was, is| is_same_by_serial(was, is) && !are_both_ambiguous(was, is));
-        pairs.pair_unique(|was, is| is_same_by_serial(was, is) && !was.osds.is_disjoint(is.osds));
-
-        // By a name that is not reliable by itself.
-        pairs.pair_unique(|was, is| was.name == is.name && are_alike(was, is));
-        // An ID means the part that has it at present.
-        pairs.pair_unique(|was, is| was.name == is.name && are_both_ambiguous(was, is));
-
-        // A record of 0.2.0 has only the numbered name.
-        pairs.pair_unique(|was, is| was.identity.is_empty() && is_same_by_numbered_name(was, is));
-        // A temperature whose alert keeps the numbered name has neither bay nor serial number.
-        pairs.pair_unique(|was, is| {
-            was.identity == is.identity && !is.identity.is_ambiguous && is_same_by_numbered_name(was, is)
-        });
-
+        pairs.pair_by_bay();
+        pairs.pair_by_wwn_or_serial();
+        pairs.pair_by_unreliable_name();
+        pairs.pair_by_numbered_name();
         // Parts that nothing tells apart can only be counted.
         pairs.pair_in_order(are_indistinguishable);
-
-        // The one part that is left has failed, and reports less than before.
-        pairs.pair_unique(may_have_lost_serial);
-        pairs.pair_unique(may_have_lost_serial_and_label);
+        pairs.pair_failed_parts();
 
         pairs
+    }
+
+    fn pair_by_bay(&mut self) {
+        self.pair_unique(|was, is| was.identity.bay.is_some() && was.identity.bay == is.identity.bay);
+        self.pair_unique(|was, is| was.is_same_with_longer_bay(is) || is.is_same_with_longer_bay(was));
+    }
+
+    fn pair_by_wwn_or_serial(&mut self) {
+        self.pair_unique(|was, is| was.is_same_by_wwn(is) && !was.has_other_bay_or_wwn(is));
+        self.pair_unique(|was, is| is_same_by_serial(was, is) && !are_both_ambiguous(was, is));
+        // If the serial number is not enough, a common OSD decides.
+        self.pair_unique(|was, is| is_same_by_serial(was, is) && !was.osds.is_disjoint(is.osds));
+    }
+
+    /// Pairs parts with the same name, although that name could have passed on to another part.
+    fn pair_by_unreliable_name(&mut self) {
+        self.pair_unique(|was, is| was.name == is.name && are_alike(was, is));
+        // A name with a Redfish ID means the part that has this ID at present.
+        self.pair_unique(|was, is| was.name == is.name && are_both_ambiguous(was, is));
+    }
+
+    /// Pairs the parts that were recorded as `Fan #2`, and may have a better name in the current list.
+    fn pair_by_numbered_name(&mut self) {
+        // A record of 0.2.0 has only the numbered name.
+        self.pair_unique(|was, is| was.identity.is_empty() && is_same_by_numbered_name(was, is));
+        // A temperature whose alert keeps the numbered name has neither bay nor serial number.
+        self.pair_unique(|was, is| {
+            was.identity == is.identity && !is.identity.is_ambiguous && is_same_by_numbered_name(was, is)
+        });
+    }
+
+    /// A part that has failed may report less than before. It is recognized if only one recorded part is left for it.
+    fn pair_failed_parts(&mut self) {
+        self.pair_unique(may_have_lost_serial);
+        self.pair_unique(may_have_lost_serial_and_label);
     }
 
     /// Pairs the remaining parts that fit each other and no other.

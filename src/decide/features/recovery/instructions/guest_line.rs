@@ -5,7 +5,7 @@ use pitlane_model::message::{Message, message};
 use pitlane_model::observed::GuestDisk;
 use pitlane_model::recovery::{DataState, GuestRestore, RestoreProgress, RestoreResult};
 use pitlane_model::text::words::format_list;
-use pitlane_model::time::{Period, age_at};
+use pitlane_model::time::{Period, Time, age_at};
 
 use super::InstructionBuilder;
 use crate::features::recovery::outage::{has_stopped_with_fault, list_backup_options, suggest_backup_choice};
@@ -15,14 +15,20 @@ use crate::features::recovery::plan::{
 };
 use crate::features::recovery::steps::{describe_start_at_boot_risk, describe_withheld_start_at_boot};
 
+/// How and when a guest comes back, and what it loses.
+struct GuestOutcome {
+    way: String,
+    takes: Option<Period>,
+    back_at: Option<Time>,
+    lost: Message,
+}
+
 impl InstructionBuilder<'_> {
     pub(super) fn guest_instructions(&self, restore: &GuestRestore) -> GuestRestoreView {
         if let Some(waiting) = waiting_for_backups_view(restore, self.outage, self.facts) {
             return waiting;
         }
 
-        let recovery_info = &restore.recovery_info;
-        let plan = &restore.restore_plan;
         let (state, todo) = match restore.progress.result() {
             Some(RestoreResult::Skipped) => (GuestRestoreState::Skipped, None),
             Some(_) => (GuestRestoreState::Done, None),
@@ -31,58 +37,99 @@ impl InstructionBuilder<'_> {
                 (state, Some(todo))
             }
         };
+
+        let stays_on_node = state.is_open() && !self.needs_plan(restore, state);
+        let outcome =
+            if stays_on_node { self.outcome_of_staying(restore) } else { self.outcome_of_recovery(restore, state) };
+        let follows_plan = self.follows_plan(restore, state);
+
+        let recovery_info = &restore.recovery_info;
         let backups = list_backup_options(restore, self.outage, self.facts);
-        let mut line = GuestRestoreView {
+        GuestRestoreView {
             guest: recovery_info.guest,
             name: recovery_info.name.clone(),
             owner: recovery_info.owner.clone(),
             state,
             was_off: !recovery_info.was_running && !self.is_started_although_off(restore),
-            way: restore.describe_method_used(),
-            takes: plan.takes,
-            back_at: self.forecast.get(&recovery_info.guest).copied(),
-            lost: restore.describe_loss(
-                restore.data_state_after_recovery(),
-                self.outage.since,
-                &restore.lost_disk_keys(),
-            ),
+            way: outcome.way,
+            takes: outcome.takes,
+            back_at: outcome.back_at,
+            lost: outcome.lost,
             notes: self.guest_notes(restore, state, &backups),
             todo,
-            way_back: None,
-            data_loss: None,
+            way_back: if follows_plan { Some(restore.restore_plan.clone()) } else { None },
+            data_loss: if follows_plan { self.planned_data_loss(restore) } else { None },
             promised: self.facts.rules.promised_recovery_time(recovery_info),
             execution: None,
             backups,
             given_up_backups: list_given_up_backups(restore),
             untried_backup: find_untried_backup(restore, self.facts),
             failed_at: restore.joined_at,
+        }
+    }
+
+    /// A guest stays in the outage after its node or storage has returned, although it is then not affected. It then
+    /// needs its plan only if its recovery is under way or left to HA.
+    fn needs_plan(&self, restore: &GuestRestore, state: GuestRestoreState) -> bool {
+        if !state.is_open() {
+            return false;
+        }
+        self.outage.affects_guest(&restore.recovery_info)
+            || matches!(state, GuestRestoreState::UnderWay | GuestRestoreState::LeftToHa)
+    }
+
+    /// A guest that was recovered on another node came back by its plan, so the plan's method and loss stay on show.
+    fn follows_plan(&self, restore: &GuestRestore, state: GuestRestoreState) -> bool {
+        if !restore.has_restore_method() {
+            return false;
+        }
+        self.needs_plan(restore, state) || restore.progress.result() == Some(RestoreResult::Elsewhere)
+    }
+
+    /// An approval begins the recovery, and from then on a guest that stopped just before the fault counts as running.
+    fn is_started_although_off(&self, restore: &GuestRestore) -> bool {
+        self.approval.is_some()
+            && !self.outage.response.was_begun()
+            && has_stopped_with_fault(&restore.recovery_info, self.outage.since)
+    }
+
+    fn outcome_of_staying(&self, restore: &GuestRestore) -> GuestOutcome {
+        let lost = if self.are_disks_unproven(restore) {
+            message!("unknown until it runs")
+        } else {
+            restore.describe_loss(DataState::Whole, self.outage.since, &[])
         };
+        GuestOutcome { way: format!("stays on {}", restore.recovery_info.node), takes: None, back_at: None, lost }
+    }
 
-        if self.follows_plan(restore, state) {
-            line.way_back = Some(plan.clone());
-            if let DataState::AsOf(copied) = plan.data {
-                let age = age_at(restore.failure_time(self.outage.since), copied);
-                line.data_loss = Some(Period::rounded_up_to_minutes(age));
-            }
+    /// Whether the guest should run and has not started, although its storage is listed as working again. That storage
+    /// may have come back empty. If a failback left the guest stopped, no storage has failed.
+    fn are_disks_unproven(&self, restore: &GuestRestore) -> bool {
+        restore.recovery_info.was_running
+            && restore.progress == RestoreProgress::Waiting
+            && !self.outage.affects_guest(&restore.recovery_info)
+            && !self.outage.is_caused_by_failback()
+    }
+
+    fn outcome_of_recovery(&self, restore: &GuestRestore, state: GuestRestoreState) -> GuestOutcome {
+        let is_skipped = state == GuestRestoreState::Skipped;
+        GuestOutcome {
+            way: restore.describe_method_used(),
+            takes: restore.restore_plan.takes,
+            back_at: if is_skipped { None } else { self.forecast.get(&restore.recovery_info.guest).copied() },
+            lost: restore.describe_loss(
+                restore.data_state_after_recovery(),
+                self.outage.since,
+                &restore.lost_disk_keys(),
+            ),
         }
+    }
 
-        if state == GuestRestoreState::Skipped {
-            line.back_at = None;
-        }
-
-        let stays_on_node = state.is_open() && !self.needs_plan(restore, state);
-        if stays_on_node {
-            line.way = format!("stays on {}", recovery_info.node);
-            line.takes = None;
-            line.back_at = None;
-            line.lost = if self.are_disks_unproven(restore) {
-                message!("unknown until it runs")
-            } else {
-                restore.describe_loss(DataState::Whole, self.outage.since, &[])
-            };
-        }
-
-        line
+    /// The age of the planned backup or replica at the time of the failure.
+    fn planned_data_loss(&self, restore: &GuestRestore) -> Option<Period> {
+        let DataState::AsOf(copied_at) = restore.restore_plan.data else { return None };
+        let age = age_at(restore.failure_time(self.outage.since), copied_at);
+        Some(Period::rounded_up_to_minutes(age))
     }
 
     fn guest_notes(&self, restore: &GuestRestore, state: GuestRestoreState, backups: &[BackupOption]) -> Vec<Message> {
@@ -161,40 +208,6 @@ impl InstructionBuilder<'_> {
         notes.extend(notes_on_backup_list_freshness(restore, self.outage, self.facts));
 
         notes
-    }
-
-    /// A guest stays in the outage after its node or storage has returned, although it is then not affected. It then
-    /// needs its plan only if its recovery is under way or left to HA.
-    fn needs_plan(&self, restore: &GuestRestore, state: GuestRestoreState) -> bool {
-        if !state.is_open() {
-            return false;
-        }
-        self.outage.affects_guest(&restore.recovery_info)
-            || matches!(state, GuestRestoreState::UnderWay | GuestRestoreState::LeftToHa)
-    }
-
-    /// A guest that was recovered on another node came back by its plan, so the plan's method and loss stay on show.
-    fn follows_plan(&self, restore: &GuestRestore, state: GuestRestoreState) -> bool {
-        if !restore.has_restore_method() {
-            return false;
-        }
-        self.needs_plan(restore, state) || restore.progress.result() == Some(RestoreResult::Elsewhere)
-    }
-
-    /// An approval begins the recovery, and from then on a guest that stopped just before the fault counts as running.
-    fn is_started_although_off(&self, restore: &GuestRestore) -> bool {
-        self.approval.is_some()
-            && !self.outage.response.was_begun()
-            && has_stopped_with_fault(&restore.recovery_info, self.outage.since)
-    }
-
-    /// Whether the guest should run and has not started, although its storage is listed as working again. That storage
-    /// may have come back empty. If a failback left the guest stopped, no storage has failed.
-    fn are_disks_unproven(&self, restore: &GuestRestore) -> bool {
-        restore.recovery_info.was_running
-            && restore.progress == RestoreProgress::Waiting
-            && !self.outage.affects_guest(&restore.recovery_info)
-            && !self.outage.is_caused_by_failback()
     }
 }
 
