@@ -27,29 +27,36 @@ use crate::view::{DecisionView, Reading};
 pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryPlan> {
     let view = facts.view;
     let outages = &facts.view.state.outages;
-    let offline = facts.nodes.get(node).is_some_and(|row| !row.online);
-    // If the node is offline again after an outage that only awaits its failback, that is a new failure. The old
-    // outage's plan does not apply to it.
-    let Some(at) = outages.iter().rposition(|outage| {
-        &outage.node == node && !outage.response.is_closed() && !(offline && outage.only_failback_remains())
-    }) else {
-        return facts.nodes.contains_key(node).then(|| plan_for_hypothetical_outage(node, offline, facts));
+    let is_offline = facts.nodes.get(node).is_some_and(|listed| !listed.online);
+
+    let index = outages.iter().rposition(|outage| {
+        // If the node is offline again after an outage that only awaits its failback, that is a new failure. The old
+        // outage's plan does not apply to it.
+        let has_failed_again = is_offline && outage.only_failback_remains();
+        &outage.node == node && !outage.response.is_closed() && !has_failed_again
+    });
+    let Some(index) = index else {
+        return facts.nodes.contains_key(node).then(|| plan_for_hypothetical_outage(node, is_offline, facts));
     };
-    let outage = &outages[at];
-    let approval = build_approval_view(outage, &outages[..at], facts);
+    let outage = &outages[index];
+    let earlier_outages = &outages[..index];
+
+    let approval = build_approval_view(outage, earlier_outages, facts);
     let builder = InstructionBuilder {
         approval: approval.as_ref(),
         outage,
         facts,
         may_run_commands: may_run_recovery_commands(outage, view),
-        forecast: recovery_forecast_for_customers(outage, &outages[..at], facts),
+        forecast: recovery_forecast_for_customers(outage, earlier_outages, facts),
     };
-    let of_node = outages.iter().filter(|outage| &outage.node == node && !outage.response.is_closed());
-    let open = outage.lines.iter().any(|restore| restore.progress.is_open());
     let mut lines: Vec<_> = outage.lines.iter().map(|restore| builder.guest_instructions(restore)).collect();
     if approval.is_some() {
-        add_execution_to_lines(&mut lines, at, facts);
+        add_execution_to_lines(&mut lines, index, facts);
     }
+
+    let has_open_guest = outage.lines.iter().any(|restore| restore.progress.is_open());
+    let needs_power_off_evidence = has_open_guest && outage.is_node_offline();
+    let cluster = view.cluster().for_display();
     Some(RecoveryPlan {
         node: node.clone(),
         at: view.now,
@@ -62,25 +69,27 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
         // `power::add_power_control` fills this in afterwards.
         power: None,
         unowned: unowned_guests(outage, view),
-        first: if open { builder.initial_instructions() } else { Vec::from_iter(lost_quorum_advice(facts)) },
-        witnesses: if open && outage.is_node_offline() { collect_power_off_evidence(outage, view) } else { Vec::new() },
+        first: if has_open_guest { builder.initial_instructions() } else { Vec::from_iter(lost_quorum_advice(facts)) },
+        witnesses: if needs_power_off_evidence { collect_power_off_evidence(outage, view) } else { Vec::new() },
         lines,
-        home: advice_to_report_repair(outage, facts)
-            .into_iter()
-            .chain(
-                of_node
-                    .filter_map(|outage| Some(failback_advice(outage, view.cluster().for_display()?, facts)))
-                    .flatten(),
-            )
-            .collect(),
+        home: failback_instructions(outage, facts),
         moving_back: outage.failback.ordered_guests().collect(),
-        staying: view
-            .cluster()
-            .for_display()
-            .map(|cluster| list_staying_guests(outage, cluster, facts))
-            .unwrap_or_default(),
-        away: view.cluster().for_display().map(|cluster| guests_not_moved_back(outage, cluster)).unwrap_or_default(),
+        staying: cluster.map(|cluster| list_staying_guests(outage, cluster, facts)).unwrap_or_default(),
+        away: cluster.map(|cluster| guests_not_moved_back(outage, cluster)).unwrap_or_default(),
     })
+}
+
+/// How the guests return to the outage's node, including those of its other outages that are not closed.
+fn failback_instructions(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
+    let mut instructions = Vec::from_iter(advice_to_report_repair(outage, facts));
+    let Some(cluster) = facts.view.cluster().for_display() else { return instructions };
+
+    for other in &facts.view.state.outages {
+        if other.node == outage.node && !other.response.is_closed() {
+            instructions.extend(failback_advice(other, cluster, facts));
+        }
+    }
+    instructions
 }
 
 fn describe_outage(outage: &Outage, view: &DecisionView) -> String {

@@ -1,6 +1,7 @@
 //! The single next action for a guest that is not back yet.
 
 use pitlane_model::api::recovery::{GuestRestoreState, RecoveryAction, RecoveryInstruction};
+use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
 use pitlane_model::observed::Guest;
 use pitlane_model::recovery::{GuardSettings, GuestRestore, RestoreMethod};
@@ -21,69 +22,105 @@ use crate::view::Reading;
 impl InstructionBuilder<'_> {
     pub(super) fn next_action(&self, restore: &GuestRestore) -> (GuestRestoreState, RecoveryInstruction) {
         let recovery_info = &restore.recovery_info;
-        let id = restore.recovery_info.guest;
-        let node = &self.outage.node;
         let cluster = self.facts.view.cluster().if_known("no recovery command is offered without the cluster");
-        let row = cluster.and_then(|cluster| cluster.guests.get(&id));
+        let listed = cluster.and_then(|cluster| cluster.guests.get(&recovery_info.guest));
         // Proxmox does not list a guest whose configuration file is parked (renamed).
-        let unlisted = cluster.is_some() && row.is_none();
-        if let Some(why) = self.why_start_is_withheld(restore, row) {
+        let is_parked = cluster.is_some() && listed.is_none();
+
+        if let Some(why) = self.why_start_is_withheld(restore, listed) {
             return (GuestRestoreState::Waits, RecoveryInstruction::new(message!("Do not start it: {why}."), []));
         }
         if restore.progress.running_since().is_none()
             && let Err(copy) = ensure_not_restored_under_other_id(restore, self.outage, self.facts.view)
         {
-            return (GuestRestoreState::NoWay, self.advice_for_restored_copy(restore, row, &copy));
+            return (GuestRestoreState::NoWay, self.advice_for_restored_copy(restore, listed, &copy));
         }
+
+        if let Some(guest) = listed
+            && self.is_recovery_under_way(restore, guest)
+        {
+            let rest = shell_block_to_finish_recovery(restore, &guest.node, self.outage, self.facts);
+            return (GuestRestoreState::UnderWay, advice_for_recovery_in_progress(restore, guest, rest));
+        }
+
+        let is_managed_by_ha = listed.map_or(recovery_info.ha, |guest| guest.ha);
+        if is_managed_by_ha && !is_parked {
+            return self.next_action_for_ha(restore);
+        }
+        if !self.outage.affects_guest(recovery_info) {
+            return self.next_action_with_own_disks_back(restore, listed);
+        }
+
+        match &restore.restore_plan.target {
+            Some(target) if restore.has_restore_method() => {
+                self.next_action_by_plan(restore, target, listed, is_parked)
+            }
+            _ => (GuestRestoreState::NoWay, self.advice_without_plan(restore)),
+        }
+    }
+
+    fn is_recovery_under_way(&self, restore: &GuestRestore, listed: &Guest) -> bool {
+        if restore.progress.running_since().is_some() {
+            return true;
+        }
+        if restore.progress.started_at().is_none() {
+            return false;
+        }
+
         // Once the guest's own disks are back, they are newer than any backup or replica. A recovery from such a copy
         // then continues only if it is already running.
-        let goes_on = |row: &&Guest| {
-            self.outage.affects_guest(recovery_info)
-                || restore.restore_plan.backup_or_replica_id().is_none()
-                || row.lock.is_some()
-        };
-        if let Some(row) = row.filter(|row| {
-            restore.progress.running_since().is_some() || (restore.progress.started_at().is_some() && goes_on(row))
-        }) {
-            let rest = shell_block_to_finish_recovery(restore, &row.node, self.outage, self.facts);
-            return (GuestRestoreState::UnderWay, advice_for_recovery_in_progress(restore, row, rest));
-        } else if row.map_or(recovery_info.ha, |row| row.ha) && !unlisted {
-            return self.next_action_for_ha(restore);
-        } else if !self.outage.affects_guest(recovery_info) {
-            return self.next_action_with_own_disks_back(restore, row);
+        let are_own_disks_back = !self.outage.affects_guest(&restore.recovery_info);
+        if are_own_disks_back && restore.restore_plan.backup_or_replica_id().is_some() {
+            return listed.lock.is_some();
         }
-        let (Some(target), true) = (&restore.restore_plan.target, restore.has_restore_method()) else {
-            let why = if let RestoreMethod::None { why } = &restore.restore_plan.way {
-                capitalize_first(why)
-            } else {
-                "It has no target".to_owned()
-            };
-            let text = format!("{why}. Fix that, or repair {node}. To go on without it:");
-            return (
-                GuestRestoreState::NoWay,
-                RecoveryInstruction::suggesting(text, [message!("[pitlane recovery skip {id} --reason WHY]")])
-                    .with_action(RecoveryAction::SkipGuest),
-            );
+        true
+    }
+
+    fn advice_without_plan(&self, restore: &GuestRestore) -> RecoveryInstruction {
+        let id = restore.recovery_info.guest;
+        let node = &self.outage.node;
+        let why = if let RestoreMethod::None { why } = &restore.restore_plan.way {
+            capitalize_first(why)
+        } else {
+            "It has no target".to_owned()
         };
-        let lock = row.and_then(|row| row.lock.as_deref());
-        let first = match lock {
+
+        let text = format!("{why}. Fix that, or repair {node}. To go on without it:");
+        RecoveryInstruction::suggesting(text, [message!("[pitlane recovery skip {id} --reason WHY]")])
+            .with_action(RecoveryAction::SkipGuest)
+    }
+
+    /// The commands that recover the guest on `target`.
+    fn next_action_by_plan(
+        &self,
+        restore: &GuestRestore,
+        target: &NodeName,
+        listed: Option<&Guest>,
+        is_parked: bool,
+    ) -> (GuestRestoreState, RecoveryInstruction) {
+        let recovery_info = &restore.recovery_info;
+        let node = &self.outage.node;
+        let lock = listed.and_then(|guest| guest.lock.as_deref());
+        let preface = match lock {
             Some("migrate") => "It was being migrated: first end what is left of it on the other node. ",
-            _ if unlisted => "Its file is parked already. ",
+            _ if is_parked => "Its file is parked already. ",
             _ => "",
         };
-        let steps = recovery_steps(restore, target, !unlisted, lock.is_some(), self.outage, self.facts);
+
+        let steps = recovery_steps(restore, target, !is_parked, lock.is_some(), self.outage, self.facts);
         let guards = guard_settings_for_recovery(restore, &self.facts.loss_in_outage(self.outage), self.facts);
         let block = shell_block_for_steps(recovery_info, target, &steps, &guards);
+
         // The guest's own disks from before an earlier outage are back, and this block would use an older copy.
-        if describe_newer_disks(id, node, self.facts.view).is_some() {
+        if describe_newer_disks(recovery_info.guest, node, self.facts.view).is_some() {
             let text = format!(
-                "{first}Only if its own disks are of no use and {node} is confirmed off, remove the # and paste this \
+                "{preface}Only if its own disks are of no use and {node} is confirmed off, remove the # and paste this \
                  as root on {target}:"
             );
             let comments = block.iter().map(|line| format!("# {line}"));
             return (GuestRestoreState::NoWay, RecoveryInstruction::new(text, comments));
         }
-        self.comment_out_unsafe_commands(RecoveryInstruction::new(format!("{first}As root on {target}:"), block))
+        self.comment_out_unsafe_commands(RecoveryInstruction::new(format!("{preface}As root on {target}:"), block))
     }
 
     /// The guest's own file has to go before its node boots and starts it beside the copy.

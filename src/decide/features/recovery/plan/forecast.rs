@@ -59,50 +59,105 @@ fn schedule_restores(
     queues: &mut RestoreQueues,
     facts: &RecoveryFacts,
 ) -> RecoveryForecast {
-    let mut recovery_times: RecoveryForecast = outage
-        .lines
-        .iter()
-        .filter_map(|restore| {
-            Some((restore.recovery_info.guest, restore.recovered_at().or(restore.progress.running_since())?))
-        })
-        .collect();
+    let mut recovery_times = RecoveryForecast::new();
+    for restore in &outage.lines {
+        if let Some(at) = restore.recovered_at().or(restore.progress.running_since()) {
+            recovery_times.insert(restore.recovery_info.guest, at);
+        }
+    }
+
+    // The restores that have begun come first.
     let open = outage.lines.iter().filter(|restore| {
         matches!(restore.progress, RestoreProgress::Waiting | RestoreProgress::Started { .. })
             && restore.has_restore_method()
     });
     let mut open: Vec<_> = open.collect();
     open.sort_by_key(|restore| begun_at(restore).unwrap_or(Time::MAX));
-    for (n, restore) in open.iter().enumerate() {
-        let takes = restore.restore_plan.takes.map(|takes| takes.0);
-        let end =
-            |begins: Option<Time>| Some(time_after(begins?, takes?).max(time_after(now, takes? / OVERDUE_DIVISOR)));
+
+    for (index, restore) in open.iter().enumerate() {
+        let earlier = &open[..index];
         let ends = if restore.restore_plan.way == RestoreMethod::Ha {
-            end(outage.availability.offline_since().filter(|since| now < time_after(*since, HA_RESTART_TIMEOUT)))
+            end_of_restart_by_ha(restore, outage, now)
         } else if why_script_is_not_used(facts.view).is_none() {
-            let ready = time_when_script_may_begin(restore, &open[..n], &recovery_times, now, facts);
-            schedule_job(restore, ready, end, queues, facts)
+            let ready = time_when_script_may_begin(restore, earlier, &recovery_times, now, facts);
+            schedule_job(restore, ready, now, queues, facts)
         } else {
-            let mut needed = open[..n].iter().filter(|other| {
-                restore.progress.started_at().is_none() && must_wait_for_other_restore(restore, other, facts)
-            });
-            let ready = needed.try_fold(restore.progress.started_at().unwrap_or(now), |at, other| {
-                Some(at.max(*recovery_times.get(&other.recovery_info.guest)?))
-            });
-            let lane = restore_lanes(restore, facts).into_iter().next().unwrap_or(RestoreLane::Operator);
-            let free = queues.entry(lane).or_insert(Some(Time::MIN));
-            let ends = end(ready.zip(*free).map(|(ready, free)| ready.max(free)));
-            // While one guest waits for another, the operator continues with the next guest.
-            *free =
-                if restore.is_from_backup() && ready.is_some() { ends } else { end(free.map(|free| free.max(now))) };
-            ends
+            let ready = time_when_operator_may_begin(restore, earlier, &recovery_times, now, facts);
+            schedule_work_by_hand(restore, ready, now, queues, facts)
         };
+
+        // Such a guest keeps its place in the queues, but no time is promised for it.
         let is_unpredictable = outage.is_node_offline()
             && is_recovery_time_unpredictable(&restore.recovery_info, &restore.restore_plan, &outage.node, facts);
-        if !is_unpredictable && restore.restore_plan.obstacle.is_none() {
-            recovery_times.extend(ends.map(|at| (restore.recovery_info.guest, at)));
+        if is_unpredictable || restore.restore_plan.obstacle.is_some() {
+            continue;
+        }
+        if let Some(at) = ends {
+            recovery_times.insert(restore.recovery_info.guest, at);
         }
     }
+
     recovery_times
+}
+
+/// Applies the planned duration. `None` if that or the beginning is unknown.
+fn end_if_begun_at(restore: &GuestRestore, begins: Option<Time>, now: Time) -> Option<Time> {
+    let takes = restore.restore_plan.takes?.0;
+    let planned_end = time_after(begins?, takes);
+    let end_if_overdue = time_after(now, takes / OVERDUE_DIVISOR);
+    Some(planned_end.max(end_if_overdue))
+}
+
+fn end_of_restart_by_ha(restore: &GuestRestore, outage: &Outage, now: Time) -> Option<Time> {
+    let offline_since = outage.availability.offline_since()?;
+    if now >= time_after(offline_since, HA_RESTART_TIMEOUT) {
+        return None;
+    }
+    end_if_begun_at(restore, Some(offline_since), now)
+}
+
+/// `None` if the guest waits for another one that has no forecast.
+fn time_when_operator_may_begin(
+    restore: &GuestRestore,
+    earlier: &[&GuestRestore],
+    recovery_times: &RecoveryForecast,
+    now: Time,
+    facts: &RecoveryFacts,
+) -> Option<Time> {
+    if let Some(started_at) = restore.progress.started_at() {
+        return Some(started_at);
+    }
+
+    let mut ready = now;
+    for other in earlier {
+        if must_wait_for_other_restore(restore, other, facts) {
+            ready = ready.max(*recovery_times.get(&other.recovery_info.guest)?);
+        }
+    }
+    Some(ready)
+}
+
+/// Returns when an operator has recovered the guest, and keeps its backup server, or else the operator, busy for it.
+fn schedule_work_by_hand(
+    restore: &GuestRestore,
+    ready: Option<Time>,
+    now: Time,
+    queues: &mut RestoreQueues,
+    facts: &RecoveryFacts,
+) -> Option<Time> {
+    let lane = restore_lanes(restore, facts).into_iter().next().unwrap_or(RestoreLane::Operator);
+    let lane_free_at = queues.entry(lane).or_insert(Some(Time::MIN));
+    // After a guest whose end is unknown, all others in the lane are unknown too.
+    let free_at = (*lane_free_at)?;
+    let ends = end_if_begun_at(restore, ready.map(|ready| ready.max(free_at)), now);
+
+    *lane_free_at = if restore.is_from_backup() && ready.is_some() {
+        ends
+    } else {
+        // While one guest waits for another, the operator continues with the next guest.
+        end_if_begun_at(restore, Some(free_at.max(now)), now)
+    };
+    ends
 }
 
 fn begun_at(restore: &GuestRestore) -> Option<Time> {
@@ -128,12 +183,11 @@ fn time_when_script_may_begin(
         .or_else(|| needed.try_fold(now, |at, other| Some(at.max(*recovery_times.get(&other.recovery_info.guest)?))))
 }
 
-/// Returns when the guest's last job ends, and keeps its lanes for the restore. `end_if_begun_at` applies its planned
-/// duration.
+/// Returns when the guest's last job ends, and keeps its lanes for the restore.
 fn schedule_job(
     restore: &GuestRestore,
     ready: Option<Time>,
-    end_if_begun_at: impl Fn(Option<Time>) -> Option<Time>,
+    forecast_at: Time,
     queues: &mut RestoreQueues,
     facts: &RecoveryFacts,
 ) -> Option<Time> {
@@ -151,7 +205,7 @@ fn schedule_job(
     }
     let lanes = restore_lanes(restore, facts);
     let begins = lanes.iter().filter_map(|lane| queues.get(lane)).try_fold(ready, |at, free| Some(at.max((*free)?)));
-    let ends = end_of_running_restore(restore, facts).or_else(|| end_if_begun_at(begins));
+    let ends = end_of_running_restore(restore, facts).or_else(|| end_if_begun_at(restore, begins, forecast_at));
     queues.extend(lanes.into_iter().map(|lane| (lane, ends)));
     let has_start_job = restore.is_from_backup() && restore.recovery_info.was_running;
     if has_start_job { ends.map(|at| time_after(at, START_JOB_DELAY)) } else { ends }

@@ -210,51 +210,68 @@ impl BackupStores<'_> {
         loss: &LostResources,
         now: Time,
     ) -> LastBackup {
-        let unseen_on = |name: &String| {
-            let backups = &self.stores.get(name)?.backups;
-            let unanswered = matches!(backups, Seen::Unknown { why } if !matches!(why, PortError::Refused(_)));
-            Some(LastBackup::Unseen { why: self.why_backups_unlisted(name, guest)?, unanswered })
-        };
-        let unseen = |survives: bool| {
-            let mut names =
-                self.stores.keys().filter(|name| self.why_storage_is_lost_with_guest(name, loss).is_none() == survives);
-            names.find_map(unseen_on)
-        };
-        // A plan may use a backup from an earlier list, but that list is no evidence that the backup still exists.
-        let has_failed =
-            |name: &&String| self.stores.get(*name).is_some_and(|it| matches!(it.backups, Seen::Unknown { .. }));
         let schedule = GuestBackupSchedule::new(guest, pool, loss, self);
-        if let Some(unseen) = choice.best.map(|copy| &copy.store).filter(has_failed).and_then(unseen_on) {
-            let listed = choice.usable.iter().find(|copy| !has_failed(&&copy.store));
-            let good =
-                listed.filter(|copy| choice.doubt.is_none() && schedule.find_overdue(copy.backup.at, now).is_none());
-            return good.map_or(unseen, |copy| LastBackup::Good { found: to_found_backup(copy, now) });
+        let is_recent = |at: Time| schedule.find_overdue(at, now).is_none();
+
+        // A plan may use a backup from an earlier list, but that list is no evidence that the backup still exists.
+        if let Some(best) = choice.best
+            && self.has_listing_failed(&best.store)
+            && let Some(unseen) = self.summarize_unlisted_storage(&best.store, guest)
+        {
+            let newest_listed = choice.usable.iter().find(|copy| !self.has_listing_failed(&copy.store));
+            return match newest_listed {
+                Some(copy) if choice.doubt.is_none() && is_recent(copy.backup.at) => {
+                    LastBackup::Good { found: to_found_backup(copy, now) }
+                }
+                _ => unseen,
+            };
         }
-        let best = choice.best.map(|copy| to_found_backup(copy, now));
-        let is_recent = choice.newest_usable_at().is_some_and(|at| schedule.find_overdue(at, now).is_none());
-        if is_recent && let Some(found) = best.clone() {
+
+        if let Some(best) = choice.best
+            && choice.newest_usable_at().is_some_and(is_recent)
+        {
+            let found = to_found_backup(best, now);
             return match choice.doubt.clone() {
                 None => LastBackup::Good { found },
                 Some(why) => LastBackup::Doubtful { found, why },
             };
         }
-        let flawed = choice
-            .passed_over
-            .iter()
-            .filter(|(_, flaw)| matches!(flaw, BackupFlaw::OutOfReach(_) | BackupFlaw::Broken | BackupFlaw::ForeignKey))
-            .min_by_key(|(_, flaw)| matches!(flaw, BackupFlaw::OutOfReach(_)));
-        let hidden = why_storages_hidden(self.privileges).map(|why| LastBackup::Unseen { why, unanswered: false });
-        match (best, hidden.or_else(|| unseen(true)), flawed) {
-            // A newer backup may exist on a storage that cannot be listed.
-            (_, Some(unseen), _) => unseen,
-            (Some(found), ..) => LastBackup::Old { found },
-            (.., Some((copy, BackupFlaw::Broken))) => LastBackup::Broken { found: to_found_backup(copy, now) },
-            (.., Some((copy, BackupFlaw::ForeignKey))) => LastBackup::ForeignKey { found: to_found_backup(copy, now) },
-            (.., Some((copy, flaw))) => LastBackup::AtRisk { found: to_found_backup(copy, now), why: flaw.to_string() },
-            // A storage that could not be listed may hold a backup, even if that storage would be lost with the guest.
-            // Report that as unknown instead of claiming that no backup exists.
-            (.., None) => unseen(false).unwrap_or(LastBackup::Missing),
+
+        // No recent backup is known, but one may exist on a storage that cannot be listed.
+        if let Some(why) = why_storages_hidden(self.privileges) {
+            return LastBackup::Unseen { why, unanswered: false };
         }
+        let (surviving_storages, lost_storages): (Vec<&String>, Vec<&String>) =
+            self.stores.keys().partition(|name| self.why_storage_is_lost_with_guest(name, loss).is_none());
+        if let Some(unseen) = surviving_storages.iter().find_map(|name| self.summarize_unlisted_storage(name, guest)) {
+            return unseen;
+        }
+
+        if let Some(best) = choice.best {
+            return LastBackup::Old { found: to_found_backup(best, now) };
+        }
+        if let Some(flawed) = summarize_flawed_backup(choice, now) {
+            return flawed;
+        }
+
+        // A storage that could not be listed may hold a backup, even if that storage would be lost with the guest.
+        // Report that as unknown instead of claiming that no backup exists.
+        lost_storages
+            .iter()
+            .find_map(|name| self.summarize_unlisted_storage(name, guest))
+            .unwrap_or(LastBackup::Missing)
+    }
+
+    fn has_listing_failed(&self, storage_name: &str) -> bool {
+        self.stores.get(storage_name).is_some_and(|store| matches!(store.backups, Seen::Unknown { .. }))
+    }
+
+    /// `None` if nothing hides the guest's backups on this storage.
+    fn summarize_unlisted_storage(&self, storage_name: &str, guest: GuestId) -> Option<LastBackup> {
+        let backups = &self.stores.get(storage_name)?.backups;
+        let why = self.why_backups_unlisted(storage_name, guest)?;
+        let unanswered = matches!(backups, Seen::Unknown { why } if !matches!(why, PortError::Refused(_)));
+        Some(LastBackup::Unseen { why, unanswered })
     }
 
     fn find_flaw(
@@ -369,6 +386,20 @@ pub(crate) fn why_storages_hidden(privileges: &TokenPrivileges) -> Option<String
     let sees = ["Datastore.Audit", "Datastore.AllocateSpace"];
     let sees_all = sees.iter().any(|privilege| privileges.has_privilege(privilege, "/storage"));
     (!sees_all).then(|| "the API token lacks Datastore.Audit on /storage".to_owned())
+}
+
+/// Reports the newest backup that is broken or has a foreign key, or else the newest that is out of reach.
+fn summarize_flawed_backup(choice: &BackupChoice, now: Time) -> Option<LastBackup> {
+    for (copy, flaw) in &choice.passed_over {
+        match flaw {
+            BackupFlaw::Broken => return Some(LastBackup::Broken { found: to_found_backup(copy, now) }),
+            BackupFlaw::ForeignKey => return Some(LastBackup::ForeignKey { found: to_found_backup(copy, now) }),
+            _ => {}
+        }
+    }
+
+    let (copy, flaw) = choice.passed_over.iter().find(|(_, flaw)| matches!(flaw, BackupFlaw::OutOfReach(_)))?;
+    Some(LastBackup::AtRisk { found: to_found_backup(copy, now), why: flaw.to_string() })
 }
 
 fn to_found_backup(BackupCopy { store, backup, .. }: &BackupCopy, now: Time) -> FoundBackup {

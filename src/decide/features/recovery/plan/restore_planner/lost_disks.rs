@@ -44,22 +44,25 @@ impl RestorePlanner<'_> {
         if copied.is_empty() || left_out.iter().any(|disk| disk.is_container_root()) {
             return None;
         }
-        let usable = |node: &NodeName| {
-            *node != self.loss.node
-                && self.capacity.is_in_service(node)
-                && copied.iter().all(|disk| self.capacity.free_storage_bytes(node, disk.storage_name()).is_some())
-        };
-        let jobs = self.recovery_info.replicas.iter().filter(|job| !self.has_failed(&job.job));
+
+        let mut replicas = Vec::new();
+        for replication in &self.recovery_info.replicas {
+            let (Some(synced), Some(node)) = (replication.synced, &replication.target) else { continue };
+            if !self.has_failed(&replication.job) && self.can_use_replica_on(node, &copied) {
+                replicas.push((synced, node, &replication.job));
+            }
+        }
+
         let unrecovered_disks = disk_keys(&left_out);
         let reduced = self.recovery_info.without_disks(&unrecovered_disks);
         let needs = self.capacity.guest_needs(&reduced, ArrivalMethod::StartByHand);
         let max_lag = self.facts.view.rules.limits.recovery.replication_max_lag.0;
-        let (synced, node, job) = jobs
-            .filter_map(|job| Some((job.synced?, job.target.as_ref().filter(|node| usable(node))?, &job.job)))
-            .max_by_key(|(synced, node, job)| {
-                let can_start = self.capacity.start_obstacle(&reduced, &needs, node).is_none();
-                (can_start && age_at(self.at, *synced) <= max_lag, *synced, *node, *job)
-            })?;
+        let (synced, node, job) = replicas.into_iter().max_by_key(|(synced, node, job)| {
+            let can_start = self.capacity.start_obstacle(&reduced, &needs, node).is_none();
+            let is_current = age_at(self.at, *synced) <= max_lag;
+            (can_start && is_current, *synced, *node, *job)
+        })?;
+
         let way = RestorePlan {
             unrecovered_disks,
             notes: left_out.iter().map(|disk| describe_disk_loss(disk, "was never replicated")).collect(),
@@ -70,6 +73,12 @@ impl RestorePlanner<'_> {
             )
         };
         Some(self.with_target_and_start_obstacles(node, &needs, way))
+    }
+
+    fn can_use_replica_on(&self, node: &NodeName, disks: &[&GuestDisk]) -> bool {
+        *node != self.loss.node
+            && self.capacity.is_in_service(node)
+            && disks.iter().all(|disk| self.capacity.free_storage_bytes(node, disk.storage_name()).is_some())
     }
 
     /// Chooses between the replica and a restore. The restore wins if the backup has disks that the replica lacks. It
