@@ -40,7 +40,7 @@ use super::printed::{StepPrinter, command_to_set_ha_state};
 use super::steps::park_config;
 use crate::features::case_context::CaseContext;
 use crate::rules::node_off::ensure_rebooted_since_takeover;
-use crate::view::Reading;
+use crate::view::{DecisionView, Reading};
 
 /// Whether the guest continues from a copy or without a disk, so that its old disks hold data that exists nowhere else.
 fn has_left_data_behind(restore: &GuestRestore) -> bool {
@@ -66,30 +66,40 @@ fn has_left_home_node(restore: &GuestRestore) -> bool {
 pub(crate) fn is_delaying_drain(outage: &Outage, context: &CaseContext) -> bool {
     let view = context.view;
     let case = &context.case;
-    let is_home = |restore: &GuestRestore| {
-        let row = view
-            .cluster()
-            .if_known("the verdict refuses the drain")
-            .and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
-        row.is_some_and(|row| row.node == outage.node)
-    };
-    let returned =
-        |restore: &GuestRestore| restore.progress.result() == Some(RestoreResult::Elsewhere) && is_home(restore);
-    let is_quiet = |key| {
-        view.find_fault(key).is_known_and("the verdict refuses the drain", |fault| !fault.is_some_and(Fault::is_firing))
-    };
+    if case.schedule.date.is_some() {
+        return false;
+    }
+
     // The plan would miss the guests that are on their way. The open case calls off those that still wait.
     let is_failing_back = outage.failback.current.is_some() || !outage.failback.waiting.is_empty();
-    if is_failing_back && outage.node == case.node && case.schedule.date.is_none() {
+    if is_failing_back && outage.node == case.node {
         return true;
     }
-    outage.case == Some(case.id)
-        && !outage.response.is_closed()
-        && !outage.is_cause_present()
-        && case.schedule.date.is_none()
-        && case.owed.is_settled_except_work_order()
-        && case.faults.iter().all(is_quiet)
-        && (outage.guests_still_down().next().is_some() || outage.lines.iter().any(returned))
+
+    // Otherwise only the outage's own case waits, from the repair until the recovery is closed.
+    if outage.case != Some(case.id) || outage.is_cause_present() || outage.response.is_closed() {
+        return false;
+    }
+    if !case.owed.is_settled_except_work_order() {
+        return false;
+    }
+    let are_alarms_quiet = case.faults.iter().all(|key| {
+        view.find_fault(key).is_known_and("the verdict refuses the drain", |fault| !fault.is_some_and(Fault::is_firing))
+    });
+    if !are_alarms_quiet {
+        return false;
+    }
+
+    outage.guests_still_down().next().is_some() || has_guest_moved_back(outage, view)
+}
+
+/// Whether a guest that was recovered on another node is on the outage's node again.
+fn has_guest_moved_back(outage: &Outage, view: &DecisionView) -> bool {
+    let Some(cluster) = view.cluster().if_known("the verdict refuses the drain") else { return false };
+    outage.lines.iter().any(|restore| {
+        restore.progress.result() == Some(RestoreResult::Elsewhere)
+            && cluster.guests.get(&restore.recovery_info.guest).is_some_and(|listed| listed.node == outage.node)
+    })
 }
 
 /// Whether the guest has moved and has an enabled replication job, which will write to its old node.

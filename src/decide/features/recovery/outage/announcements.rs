@@ -149,56 +149,66 @@ fn post_status_update(
     decision: &mut TurnDecision,
 ) {
     let view = facts.view;
-    let key = outage.key();
-    let id = |n: usize| hex::encode(&Sha256::digest(format!("{key}/{n}"))[..ID_BYTES]);
-    let incident = id(0);
     let now = view.now;
-    // Over means that all guests are recovered or skipped. The node may still be down.
-    let over = outage.guests_settled_at.is_some();
-    let must_stay_open = has_skipped_guest_down(outage, view) || is_incident_shared(outage, facts);
-    let is_resolved = over && !must_stay_open;
+    let incident = status_post_id(outage, 0);
     let mut posts: Vec<&StatusPost> = view.seen.posts.iter().filter(|post| post.incident == incident).collect();
     posts.sort_by_key(|post| post.order);
-    let last = posts.last().copied();
-    let announcement = if over {
-        needs_final_post(outage, &posts, must_stay_open, view).then_some((EtaStatus::Unknown, now))
-    } else {
-        // With no guest down, the outage is open because one may run twice, and nobody knows for how long.
-        let has_guest_down = outage.guests_still_down().next().is_some();
-        let estimate = time_when_all_guests_recovered(outage.guests_still_down(), recovery_times);
-        new_end_time_to_announce(&outage.published_estimates, if has_guest_down { estimate } else { None }, now)
-    };
-    if last.is_some_and(|last| !last.is_open() && last.by.is_some()) {
-        // An operator has resolved the incident, and pitlane does not open it again.
+    let last_post = posts.last().copied();
+
+    // An operator has resolved the incident, and pitlane does not open it again.
+    if last_post.is_some_and(|last| !last.is_open() && last.by.is_some()) {
         return;
     }
-    let Some((eta, ends)) = announcement else { return };
+
+    // Over means that all guests are recovered or skipped. The node may still be down.
+    let is_over = outage.guests_settled_at.is_some();
+    let must_stay_open = has_skipped_guest_down(outage, view) || is_incident_shared(outage, facts);
+    let is_resolved = is_over && !must_stay_open;
+
+    let (eta, ends) = if is_over {
+        if !needs_final_post(outage, &posts, must_stay_open, view) {
+            return;
+        }
+        (EtaStatus::Unknown, now)
+    } else {
+        let estimate = estimate_end_of_outage(outage, recovery_times);
+        let Some(new_end) = new_end_time_to_announce(&outage.published_estimates, estimate, now) else { return };
+        new_end
+    };
+
     let (say, revised_end) = match (outage.published_estimates.last(), eta) {
         _ if is_resolved => (Some(Sentence::Resolved), None),
         (None, _) => (Some(Sentence::Found), None),
         (Some((EtaStatus::Unknown, _)), EtaStatus::Unknown) => (Some(Sentence::NoNews), None),
         (Some(_), eta) => (None, Some(eta)),
     };
-    let promised_by_person =
-        last.filter(|last| !last.next_by_pitlane).and_then(|last| last.next).filter(|by| *by > now);
-    // When `ends` has come, `new_end_time_to_announce` asks for another post.
-    let promised_by_pitlane = (!over).then_some(ends);
+
+    let (next, next_by_pitlane) = match next_update_promised_by_person(last_post, now) {
+        _ if is_resolved => (None, false),
+        Some(promised) => (Some(promised), false),
+        None if is_over => (None, false),
+        // When `ends` has come, `new_end_time_to_announce` asks for another post.
+        None => (Some(ends), true),
+    };
+
     let post = StatusPost {
-        id: id(outage.published_estimates.len()),
+        id: status_post_id(outage, outage.published_estimates.len()),
         at: now,
         began: Some(outage.since),
-        order: last.map_or(now, |last| now.max(time_after(last.order, Duration::from_millis(1)))),
-        title: last.and_then(|last| last.title.clone()),
+        order: last_post.map_or(now, |last| now.max(time_after(last.order, Duration::from_millis(1)))),
+        title: last_post.and_then(|last| last.title.clone()),
         progress: if is_resolved { Progress::Resolved } else { Progress::Identified },
-        impact: last.map_or(Impact::Partial, |last| last.impact),
-        services: last
-            .map_or_else(|| Vec::from_iter(view.rules.recovery.service.clone()), |last| last.services.clone()),
+        impact: last_post.map_or(Impact::Partial, |last| last.impact),
+        services: match last_post {
+            Some(last) => last.services.clone(),
+            None => Vec::from_iter(view.rules.recovery.service.clone()),
+        },
         say,
         revised_end,
         text: String::new(),
         ends: (eta != EtaStatus::Unknown).then_some(ends),
-        next: if is_resolved { None } else { promised_by_person.or(promised_by_pitlane) },
-        next_by_pitlane: !over && promised_by_person.is_none(),
+        next,
+        next_by_pitlane,
         lead: None,
         corrects: None,
         by: None,
@@ -206,6 +216,28 @@ fn post_status_update(
     };
     outage.published_estimates.push((eta, ends));
     decision.records.push(post.to_write());
+}
+
+/// The ID of the outage's first post is also that of its incident.
+fn status_post_id(outage: &Outage, number: usize) -> String {
+    let key = outage.key();
+    hex::encode(&Sha256::digest(format!("{key}/{number}"))[..ID_BYTES])
+}
+
+fn estimate_end_of_outage(outage: &Outage, recovery_times: &RecoveryForecast) -> Option<Time> {
+    // With no guest down, the outage is open because one may run twice, and nobody knows for how long.
+    let has_guest_down = outage.guests_still_down().next().is_some();
+    if has_guest_down { time_when_all_guests_recovered(outage.guests_still_down(), recovery_times) } else { None }
+}
+
+/// `None` also if that time has passed.
+fn next_update_promised_by_person(last_post: Option<&StatusPost>, now: Time) -> Option<Time> {
+    let last_post = last_post?;
+    let promised = last_post.next?;
+    if last_post.next_by_pitlane || promised <= now {
+        return None;
+    }
+    Some(promised)
 }
 
 fn next_outage_letter(
@@ -216,41 +248,44 @@ fn next_outage_letter(
     recovery_times: &RecoveryForecast,
     view: &DecisionView,
 ) -> Option<CustomerLetter> {
-    let mut of_outage = correspondence
-        .iter()
-        .flat_map(|correspondence| &correspondence.letters)
-        .filter(|letter| letter.occasion.is_about_outage() && letter.update.begins == outage.since);
-    let said: Vec<_> = of_outage.clone().map(|letter| (letter.update.eta, letter.update.ends)).collect();
+    let mut earlier_letters: Vec<&CustomerLetter> = Vec::new();
+    if let Some(correspondence) = correspondence {
+        earlier_letters.clone_from(&correspondence.letters);
+        earlier_letters.retain(|letter| letter.occasion.is_about_outage() && letter.update.begins == outage.since);
+    }
+    let is_first_letter = earlier_letters.is_empty();
+
     // A customer who got no letter during the outage gets none after the turn in which it ended.
-    if said.is_empty() && outage.guests_settled_at.is_some_and(|at| at != view.now) {
+    if is_first_letter && outage.guests_settled_at.is_some_and(|at| at != view.now) {
         return None;
     }
-    let (occasion, stage, (eta, ends)) =
-        match restores.iter().try_fold(Time::MIN, |last, restore| Some(last.max(restore.progress.ended_at()?))) {
-            Some(_) if of_outage.next_back().is_some_and(|last| has_announced_end(last, restores)) => {
-                return None;
-            }
-            Some(ended) => (LetterOccasion::Recovered, MaintenanceStage::Done, (EtaStatus::OnTime, ended)),
-            None => {
-                let occasion = if said.is_empty() { LetterOccasion::Outage } else { LetterOccasion::OutageUpdate };
-                let estimate = time_when_all_guests_recovered(restores.iter().copied(), recovery_times);
-                let is_superfluous =
-                    said.last().is_some_and(|(_, promised)| is_end_imminent(restores, estimate, *promised, view.now));
-                let announcement =
-                    if is_superfluous { None } else { new_end_time_to_announce(&said, estimate, view.now) };
-                // News of lost data is sent even if the expected end has not changed.
-                let has_news = has_unannounced_loss(restores, of_outage.next_back());
-                let unchanged = if has_news { said.last().copied() } else { None };
-                (occasion, MaintenanceStage::Working, announcement.or(unchanged)?)
-            }
-        };
-    let last = correspondence.map(|correspondence| correspondence.newest);
+
+    let (occasion, stage, (eta, ends)) = if let Some(ended_at) = time_when_all_restores_ended(restores) {
+        if earlier_letters.last().is_some_and(|last| has_announced_end(last, restores)) {
+            return None;
+        }
+        (LetterOccasion::Recovered, MaintenanceStage::Done, (EtaStatus::OnTime, ended_at))
+    } else {
+        // Without news, no letter is sent.
+        let expected_end = end_time_if_there_is_news(&earlier_letters, restores, recovery_times, view.now)?;
+        let occasion = if is_first_letter { LetterOccasion::Outage } else { LetterOccasion::OutageUpdate };
+        (occasion, MaintenanceStage::Working, expected_end)
+    };
+
+    // Letters are numbered across the whole correspondence, which may have begun before the outage.
+    let newest = correspondence.map(|correspondence| correspondence.newest);
+    let number = newest.map_or(0, |newest| newest.number + 1);
+    let question = match newest {
+        Some(newest) if !is_first_letter => newest.question,
+        _ => number,
+    };
+
     Some(CustomerLetter {
         customer: customer.clone(),
         case,
-        number: last.map_or(0, |last| last.number + 1),
-        question: last.map_or(0, |last| if said.is_empty() { last.number + 1 } else { last.question }),
-        first_at: last.map_or(view.now, |last| last.first_at),
+        number,
+        question,
+        first_at: newest.map_or(view.now, |newest| newest.first_at),
         occasion,
         update: MaintenanceUpdate {
             at: view.now,
@@ -272,10 +307,42 @@ fn next_outage_letter(
                 .flatten()
                 .cloned()
                 .collect(),
-            tries: last.iter().flat_map(|last| last.delivery.bounced_attempts()).cloned().collect(),
+            tries: newest.iter().flat_map(|newest| newest.delivery.bounced_attempts()).cloned().collect(),
             ..LetterDelivery::default()
         },
     })
+}
+
+/// `None` while one of them is open.
+fn time_when_all_restores_ended(restores: &[&GuestRestore]) -> Option<Time> {
+    let mut latest = Time::MIN;
+    for restore in restores {
+        latest = latest.max(restore.progress.ended_at()?);
+    }
+    Some(latest)
+}
+
+/// The end time for a letter about guests that are still down. `None` if the `earlier_letters` have said everything.
+fn end_time_if_there_is_news(
+    earlier_letters: &[&CustomerLetter],
+    restores: &[&GuestRestore],
+    recovery_times: &RecoveryForecast,
+    now: Time,
+) -> Option<(EtaStatus, Time)> {
+    let announced: Vec<_> = earlier_letters.iter().map(|letter| (letter.update.eta, letter.update.ends)).collect();
+    let estimate = time_when_all_guests_recovered(restores.iter().copied(), recovery_times);
+
+    let is_nearly_over =
+        announced.last().is_some_and(|(_, promised)| is_end_imminent(restores, estimate, *promised, now));
+    if !is_nearly_over && let Some(new_end) = new_end_time_to_announce(&announced, estimate, now) {
+        return Some(new_end);
+    }
+
+    // News of lost data is sent even if the expected end has not changed.
+    if has_unannounced_loss(restores, earlier_letters.last()) {
+        return announced.last().copied();
+    }
+    None
 }
 
 /// Whether the letter reports the end of the recovery, and is still right about which guests are back and what

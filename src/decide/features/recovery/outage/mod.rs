@@ -159,48 +159,20 @@ impl<'a> OutageTracker<'a> {
         mut actions: Option<&mut ClearedActions>,
         decision: &mut TurnDecision,
     ) {
-        for outage in self.outages.iter_mut().filter(|outage| !outage.only_failback_remains()) {
-            let context = contexts.iter_mut().find(|context| {
-                context.case.node == outage.node
-                    && (context.case.is_holding_node() || outage.case == Some(context.case.id))
-            });
-            if let Some(context) = context {
-                link_case(outage, context.case.id);
-                context.guests_down_in_ongoing_outage = outage
-                    .is_cause_present()
-                    .then(|| outage.guests_still_down().map(|restore| restore.recovery_info.guest).collect());
-                // The case must not migrate such a guest back: that would harm its old disks, or fail.
-                for restore in outage.lines.iter().filter(|restore| needs_manual_failback(restore, self.facts.as_ref()))
-                {
-                    context.case.owed.guests.remove(&restore.recovery_info.guest);
-                }
-            }
-        }
-        for context in contexts {
-            if self.outages.iter().any(|outage| is_delaying_drain(outage, context))
-                && let Phase::Preparing { shown, .. } = &mut context.case.phase
-            {
-                *shown = None;
-                context.reason_not_to_start =
-                    Some(Wait::Drain(DrainWait::RecoveryOpen { node: context.case.node.clone() }));
-            }
-        }
+        link_outages_to_cases(&mut self.outages, contexts, self.facts.as_ref());
+        delay_drains_during_failback(&self.outages, contexts);
+
         if let Some(actions) = actions.as_deref_mut() {
             for outage in &mut self.outages {
                 advance_power_order(outage, actions, self.facts.as_ref(), self.view, decision);
             }
         }
-        // If unknown, the stored outages stay as they are.
+
+        // If unknown, no plan is made or carried out: both need the guest list and the catalog.
         let (Some(facts), Ok(cluster)) = (&self.facts, self.view.cluster()) else { return };
+
         let mut capacity = RecoveryCapacity::new(facts);
-        for restore in
-            self.outages.iter_mut().filter(|outage| outage.is_cause_present()).flat_map(|outage| &mut outage.lines)
-        {
-            if restore.may_be_replanned() && !capacity.is_target_still_usable(restore) {
-                restore.reset_restore_plan();
-            }
-            capacity.reserve_capacity_for_open_restore(restore);
-        }
+        reserve_capacity_or_reset_plans(&mut self.outages, &mut capacity);
         for outage in &mut self.outages {
             if outage.guests_settled_at.is_none() {
                 fill_missing_owners(outage, facts);
@@ -209,20 +181,21 @@ impl<'a> OutageTracker<'a> {
                 update_outage_plan(outage, &mut capacity, facts);
             }
             give_up_deleted_guests(outage, self.view);
+
             journal_guests_moved_back(outage, cluster, self.view, decision);
             journal_outage_changes(outage, facts, decision);
-            for restore in outage.lines.iter().filter(|restore| {
-                outage.is_reported_or_in_recovery()
-                    && outage.is_cause_present()
-                    && has_active_replication(restore, facts)
-            }) {
-                notify_replication_reversal(outage, restore, self.view, decision);
+            if outage.is_reported_or_in_recovery() && outage.is_cause_present() {
+                for restore in outage.lines.iter().filter(|restore| has_active_replication(restore, facts)) {
+                    notify_replication_reversal(outage, restore, self.view, decision);
+                }
             }
         }
+
         improve_waiting_plans(&mut self.outages, facts);
         for outage in &mut self.outages {
             record_disks_intact_at_home(outage, facts);
         }
+
         let Some(actions) = actions else { return };
         run_approved_recoveries(&mut self.outages, actions, facts, decision);
         for outage in &mut self.outages {
@@ -282,6 +255,50 @@ impl<'a> OutageTracker<'a> {
                 || ((outage.guests_settled_at.is_none() || has_work_left(outage))
                     && age_at(self.view.now, outage.since) < MAX_FAST_POLLING_TIME)
         })
+    }
+}
+
+/// Links each outage to the case of its node, and tells that case which guests it must leave alone.
+fn link_outages_to_cases(outages: &mut [Outage], contexts: &mut [CaseContext], facts: Option<&RecoveryFacts>) {
+    for outage in outages.iter_mut().filter(|outage| !outage.only_failback_remains()) {
+        let context = contexts.iter_mut().find(|context| {
+            context.case.node == outage.node && (context.case.is_holding_node() || outage.case == Some(context.case.id))
+        });
+        let Some(context) = context else { continue };
+
+        link_case(outage, context.case.id);
+        context.guests_down_in_ongoing_outage = outage
+            .is_cause_present()
+            .then(|| outage.guests_still_down().map(|restore| restore.recovery_info.guest).collect());
+
+        // The case must not migrate such a guest back: that would harm its old disks, or fail.
+        for restore in outage.lines.iter().filter(|restore| needs_manual_failback(restore, facts)) {
+            context.case.owed.guests.remove(&restore.recovery_info.guest);
+        }
+    }
+}
+
+fn delay_drains_during_failback(outages: &[Outage], contexts: &mut [CaseContext]) {
+    for context in contexts {
+        if outages.iter().any(|outage| is_delaying_drain(outage, context))
+            && let Phase::Preparing { shown, .. } = &mut context.case.phase
+        {
+            *shown = None;
+            context.reason_not_to_start =
+                Some(Wait::Drain(DrainWait::RecoveryOpen { node: context.case.node.clone() }));
+        }
+    }
+}
+
+/// Reserves what the existing plans need. A plan that may still change is reset if its target has become unusable.
+fn reserve_capacity_or_reset_plans(outages: &mut [Outage], capacity: &mut RecoveryCapacity) {
+    for outage in outages.iter_mut().filter(|outage| outage.is_cause_present()) {
+        for restore in &mut outage.lines {
+            if restore.may_be_replanned() && !capacity.is_target_still_usable(restore) {
+                restore.reset_restore_plan();
+            }
+            capacity.reserve_capacity_for_open_restore(restore);
+        }
     }
 }
 
@@ -393,14 +410,28 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut T
 /// Whether the outage can be deleted. That is never so in the turn in which it ends.
 fn is_outage_finished(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> bool {
     let now = facts.view.now;
+    if outage.guests_settled_at.is_none_or(|at| at == now) {
+        return false;
+    }
+    if outage.has_running_power_order() || outage.has_unfinished_changes() || outage.failback.is_running() {
+        return false;
+    }
+    if is_incident_shared(outage, facts) {
+        return false;
+    }
+
+    // A node that was removed from the cluster will not return.
+    if !cluster.nodes.contains_key(&outage.node) {
+        return true;
+    }
+    let Some(returned_at) = outage.returned_at else { return false };
+    if age_at(now, returned_at) >= MAX_FAILBACK_TIME {
+        return true;
+    }
+
     // A skipped guest may still be started, which its owner, the status page and the report have to learn.
-    let awaits_guest = outage.response.was_begun() && !outage.existing_skipped_guests(Some(cluster)).is_empty();
-    let is_failback_over = || outage.response.is_closed() || failback_advice(outage, cluster, facts).is_empty();
-    let home = |returned| age_at(now, returned) >= MAX_FAILBACK_TIME || (!awaits_guest && is_failback_over());
-    outage.guests_settled_at.is_some_and(|at| at != now)
-        && !outage.has_running_power_order()
-        && !outage.has_unfinished_changes()
-        && !outage.failback.is_running()
-        && !is_incident_shared(outage, facts)
-        && (outage.returned_at.is_some_and(home) || !cluster.nodes.contains_key(&outage.node))
+    if outage.response.was_begun() && !outage.existing_skipped_guests(Some(cluster)).is_empty() {
+        return false;
+    }
+    outage.response.is_closed() || failback_advice(outage, cluster, facts).is_empty()
 }

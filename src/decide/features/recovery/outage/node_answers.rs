@@ -24,29 +24,45 @@ const OBSERVATION_SECS: i64 = 5;
 /// Returns the nodes to ask for a sign of life: all for which the next turn may rely on their being off, and
 /// at intervals those from which guests were taken.
 pub fn plan_node_probes<'a>(state: &'a StoredState, previous: &Observed, now: Time) -> BTreeSet<&'a NodeName> {
+    let mut nodes = BTreeSet::new();
+
+    // The next turn may rely on these nodes being off.
     let had_quorum = previous.pve.first.last_known("more nodes are probed").is_some_and(|cluster| cluster.quorate);
     // A request can reopen the recovery of a guest.
     let has_request = state.requests.iter().any(|request| matches!(request.ask, RequestKind::Recovery(_)));
-    let needs_probe = |outage: &&Outage| {
+    for outage in &state.outages {
         let may_be_off = outage.is_node_offline() || (outage.is_cause_present() && outage.power_order.is_some());
         let has_open_guest = outage.lines.iter().any(|restore| restore.progress.is_open());
-        may_be_off && (has_open_guest || has_request || !had_quorum)
-    };
-    let being_confirmed = state.requests.iter().filter_map(|request| match &request.ask {
-        RequestKind::Recovery(RecoveryRequest::Off { node, .. }) => Some(node),
-        _ => None,
-    });
+        if may_be_off && (has_open_guest || has_request || !had_quorum) {
+            nodes.insert(&outage.node);
+        }
+    }
+
+    // An operator is confirming that these nodes are off.
+    for request in &state.requests {
+        if let RequestKind::Recovery(RecoveryRequest::Off { node, .. }) = &request.ask {
+            nodes.insert(node);
+        }
+    }
+
+    // Guests were taken from these nodes.
     let previous_interval = (previous.at.as_second() - OBSERVATION_SECS) / ROUTINE_PROBE_SECS;
     let is_routine_probe_due = now.as_second() / ROUTINE_PROBE_SECS != previous_interval;
-    let is_watched = |takeover: &&GuestTakeover| {
+    for takeover in &state.takeovers {
         let is_offline = state.outages.iter().any(|outage| outage.node == takeover.node && outage.is_node_offline());
-        let mut lines = state.outages.iter().flat_map(|outage| &outage.lines);
-        let has_open_guest =
-            lines.any(|restore| restore.progress.is_open() && takeover.guests.contains(&restore.recovery_info.guest));
-        is_offline && (is_routine_probe_due || has_open_guest || takeover.signs.may_run_guests())
-    };
-    let watched = state.takeovers.iter().filter(is_watched).map(|takeover| &takeover.node);
-    state.outages.iter().filter(needs_probe).map(|outage| &outage.node).chain(being_confirmed).chain(watched).collect()
+        if is_offline
+            && (is_routine_probe_due || has_guest_in_recovery(takeover, state) || takeover.signs.may_run_guests())
+        {
+            nodes.insert(&takeover.node);
+        }
+    }
+
+    nodes
+}
+
+fn has_guest_in_recovery(takeover: &GuestTakeover, state: &StoredState) -> bool {
+    let mut restores = state.outages.iter().flat_map(|outage| &outage.lines);
+    restores.any(|restore| restore.progress.is_open() && takeover.guests.contains(&restore.recovery_info.guest))
 }
 
 /// Adds this turn's answer and evidence to what is known about an offline node from which guests were taken.

@@ -105,49 +105,63 @@ fn record_observation_time(outage: &mut Outage, now: Time) {
 }
 
 pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
-    let node = outage.node.clone();
-    let before = (outage.is_node_offline(), outage.storages.clone());
-    if cluster.is_online(&node) {
+    let now = facts.view.now;
+    let was_offline = outage.is_node_offline();
+    let storages_before = outage.storages.clone();
+
+    if cluster.is_online(&outage.node) {
         // The node is back after being offline, so a storage that an operator declared lost may have been repaired.
         // Only the declarations on other nodes still count.
-        if outage.is_node_offline() {
+        if was_offline {
             outage.storages_declared_lost = find_storages_declared_elsewhere(outage, facts);
         }
         outage.availability = NodeAvailability::Online;
-        if cluster.nodes.get(&node).is_some_and(|row| row.capacity.is_some()) {
-            let on_node = cluster.guests_on(&node).filter_map(|(id, _)| facts.guests.get(id));
-            let used: BTreeSet<_> = on_node
-                .chain(outage.lines.iter().map(|restore| &restore.recovery_info))
-                .flat_map(|recovery_info| recovery_info.setup.disk_storages())
-                .collect();
-            outage.storages = &inactive_storages(&node, cluster) & &used;
-        } else if !outage.response.is_reported() {
-            // The node reports no status at all, so its status daemon hangs. Its storages only looked inactive because
-            // their status expired before the node's did.
-            outage.storages.clear();
-        }
-    } else if !outage.is_node_offline() {
-        outage.availability = NodeAvailability::newly_offline(facts.view.now);
+        update_failed_storages(outage, cluster, facts);
+    } else if !was_offline {
+        outage.availability = NodeAvailability::newly_offline(now);
     }
     outage.storages.extend(outage.storages_declared_lost.clone());
-    let has_new_failure = !before.0 && (outage.is_node_offline() || !outage.storages.is_subset(&before.1));
-    if before != (outage.is_node_offline(), outage.storages.clone()) && outage.is_cause_present() {
+
+    let is_offline = outage.is_node_offline();
+    let have_storages_changed = outage.storages != storages_before;
+    let has_cause_changed = is_offline != was_offline || have_storages_changed;
+    let has_further_storage_failed = !outage.storages.is_subset(&storages_before);
+    let has_new_failure = !was_offline && (is_offline || has_further_storage_failed);
+    if has_cause_changed && outage.is_cause_present() {
         reset_unstarted_plans(outage);
-        outage.backups_requested_at = Some(facts.view.now);
+        outage.backups_requested_at = Some(now);
         if has_new_failure {
-            outage.unpaged_since.get_or_insert(facts.view.now);
+            outage.unpaged_since.get_or_insert(now);
         }
     }
+
     // Once the outage is over, add no guests because of a storage that only an operator declared lost. That storage may
     // have been repaired since.
-    if outage.guests_settled_at.is_none()
-        || outage.is_node_offline()
-        || outage.storages != before.1
-        || outage.storages != outage.storages_declared_lost
-    {
-        let joined_at = (has_new_failure && !outage.lines.is_empty()).then_some(facts.view.now);
-        add_affected_guests(outage, joined_at, cluster, facts);
+    let is_cause_only_declared = !is_offline && outage.storages == outage.storages_declared_lost;
+    if outage.guests_settled_at.is_some() && is_cause_only_declared && !have_storages_changed {
+        return;
     }
+    let is_later_failure = has_new_failure && !outage.lines.is_empty();
+    add_affected_guests(outage, is_later_failure.then_some(now), cluster, facts);
+}
+
+/// Notes which of the storages that its guests use are inactive on a node that is online.
+fn update_failed_storages(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
+    let reports_status = cluster.nodes.get(&outage.node).is_some_and(|listed| listed.capacity.is_some());
+    if !reports_status {
+        // The node's status daemon hangs. Its storages only looked inactive because their status expired before the
+        // node's did.
+        if !outage.response.is_reported() {
+            outage.storages.clear();
+        }
+        return;
+    }
+
+    let on_node = cluster.guests_on(&outage.node).filter_map(|(id, _)| facts.guests.get(id));
+    let in_outage = outage.lines.iter().map(|restore| &restore.recovery_info);
+    let used: BTreeSet<_> =
+        on_node.chain(in_outage).flat_map(|recovery_info| recovery_info.setup.disk_storages()).collect();
+    outage.storages = &inactive_storages(&outage.node, cluster) & &used;
 }
 
 /// Adds a `GuestRestore` for each affected guest. A guest that had recovered and is affected again gets a new one.
