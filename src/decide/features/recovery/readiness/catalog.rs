@@ -193,83 +193,114 @@ pub(crate) fn updated_catalog(
 ) -> Option<RecoveryCatalog> {
     let cluster = view.ensure_guests_visible().and(view.cluster()).if_known("the catalog keeps what it has")?;
     let mut new = old_catalog.clone();
+
     new.guests.retain(|id, _| cluster.guests.contains_key(id) || view.state.is_in_outage(*id));
-    for (id, row) in cluster.guests.iter().filter(|(_, row)| is_config_readable(row, cluster)) {
-        new.guests.extend(
-            updated_guest_info(*id, row, old_catalog, &mut readings, view).map(|recovery_info| (*id, recovery_info)),
-        );
+    for (id, listed) in &cluster.guests {
+        if is_config_readable(listed, cluster)
+            && let Some(recovery_info) = updated_guest_info(*id, listed, old_catalog, &mut readings, cluster, view)
+        {
+            new.guests.insert(*id, recovery_info);
+        }
     }
     for outage in view.state.outages.iter().filter(|outage| outage.is_node_offline()) {
         save_found_disks(&mut new, outage);
     }
     record_missing_guests(old_catalog, &mut new, cluster, view.now);
-    // If unknown, the stored lists count until they expire.
+
+    // If unknown, the storages keep their saved backup lists until those expire.
     if let Some((node, NodeSurvey { stores: Seen::Known { value: stores, .. }, machines, .. })) = readings.survey {
         let setup = &mut new.cluster;
         setup.read_at = Some(view.now);
-        setup.update_nodes(&cluster.nodes);
-        setup.setups_read_at = readings.all_configs.then_some(view.now).or(setup.setups_read_at);
-        setup.privileges = view.seen.pve.privileges.last_known("the catalog keeps what it has")?.clone();
-        setup.jobs = readings.jobs.or(setup.jobs.take());
-        setup.ha_rules = readings.ha_rules.or(setup.ha_rules.take());
-        for (node, machine) in
-            machines.iter().filter_map(|(node, seen)| Some((node, seen.last_known("the catalog keeps what it has")?)))
-        {
-            setup.update_node_capabilities(node.clone(), machine);
+        if readings.all_configs {
+            setup.setups_read_at = Some(view.now);
         }
-        setup.stores = qualify_local_storages_with_node(stores, &node, setup);
-        setup.listed_at.retain(|name, _| setup.stores.contains_key(name));
-        let listed = setup.stores.iter().filter_map(|(name, store)| Some((name.clone(), store.backups.observed_at()?)));
-        setup.listed_at.extend(listed);
+
+        setup.update_nodes(&cluster.nodes);
+        setup.privileges = view.seen.pve.privileges.last_known("the catalog keeps what it has")?.clone();
+        if let Some(jobs) = readings.jobs {
+            setup.jobs = Some(jobs);
+        }
+        if let Some(ha_rules) = readings.ha_rules {
+            setup.ha_rules = Some(ha_rules);
+        }
+        for (member, machine) in &machines {
+            if let Some(machine) = machine.last_known("the catalog keeps what it has") {
+                setup.update_node_capabilities(member.clone(), machine);
+            }
+        }
+
+        save_storages(setup, stores, &node);
         assign_backups_to_guests(&mut new, view.state);
     } else if new.cluster.read_at.is_some_and(|at| age_at(view.now, at) > LISTS_MAX_AGE) {
-        // The storages themselves cannot be read, so no list was even asked for.
-        for store in new
-            .cluster
-            .stores
-            .values_mut()
-            .filter(|store| store.backups.last_known("a list that is unknown stays so").is_some())
-        {
-            store.backups = PortError::Unreachable("Proxmox does not list its storages".to_owned()).into();
-        }
+        expire_backup_lists(&mut new.cluster);
     }
+
     if let Some((layout, interfaces)) = readings.layout {
         save_cluster_layout(&mut new.cluster, layout, interfaces, view);
     }
-    new.cluster.read_at.is_some().then_some(new)
+
+    let were_storages_ever_read = new.cluster.read_at.is_some();
+    were_storages_ever_read.then_some(new)
 }
 
+/// Saves the storages as `node` sees them, and when the backups of each were last listed.
+fn save_storages(setup: &mut ClusterSetup, stores: BTreeMap<String, StorageDefinition>, node: &NodeName) {
+    setup.stores = qualify_local_storages_with_node(stores, node, setup);
+
+    setup.listed_at.retain(|name, _| setup.stores.contains_key(name));
+    for (name, store) in &setup.stores {
+        if let Some(at) = store.backups.observed_at() {
+            setup.listed_at.insert(name.clone(), at);
+        }
+    }
+}
+
+/// The storages themselves cannot be read, so no list was even asked for.
+fn expire_backup_lists(setup: &mut ClusterSetup) {
+    for store in setup.stores.values_mut() {
+        if store.backups.last_known("a list that is unknown stays so").is_some() {
+            store.backups = PortError::Unreachable("Proxmox does not list its storages".to_owned()).into();
+        }
+    }
+}
+
+/// Returns `None` if the guest's configuration was not read and no saved one fits the listed guest.
 fn updated_guest_info(
     id: GuestId,
     listed: &Guest,
     catalog: &RecoveryCatalog,
     readings: &mut CatalogReadings,
+    cluster: &ClusterSnapshot,
     view: &DecisionView,
 ) -> Option<GuestRecoveryInfo> {
     let old = catalog.guests.get(&id);
-    let read = readings.configs.remove(&id);
-    // The use is saved only with the configuration, so that it does not rewrite the catalog at every update.
-    let memory_used = if read.is_some() { memory_use_to_save(listed, &view.rules.packing) } else { old?.memory_used };
-    let is_read_alone = read.is_some() && !readings.all_configs;
-    let setup =
-        read.or_else(|| old.filter(|old| !differs_from_listed_guest(old, listed)).map(|old| old.setup.clone()))?;
+    let read_config = readings.configs.remove(&id);
+    let is_read_alone = read_config.is_some() && !readings.all_configs;
+
+    // The memory use is saved only with the configuration, so that it does not rewrite the catalog at every update.
+    let (setup, memory_used) = match (read_config, old) {
+        (Some(setup), _) => (setup, memory_use_to_save(listed, &view.rules.packing)),
+        (None, Some(old)) if !differs_from_listed_guest(old, listed) => (old.setup.clone(), old.memory_used),
+        (None, _) => return None,
+    };
     let mut recovery_info =
         GuestRecoveryInfo { memory_used, setup, ..GuestRecoveryInfo::from_listed_guest(id, listed) };
+
+    // The ID may have passed to another guest, which inherits nothing.
     let mut known = KnownGuest::from(&recovery_info);
     let is_same_guest = fill_history_and_match_stored_guest(id, &mut known, catalog, view.now);
     recovery_info.created_at = known.created_at;
     recovery_info.history = known.history;
-    recovery_info.history.setup_read_at = is_read_alone.then_some(view.now).or(recovery_info.history.setup_read_at);
-    if is_same_guest && let Some(old) = old.cloned() {
-        record_added_disks(&mut recovery_info, &old, &catalog.cluster);
-        record_volume_origins(&mut recovery_info, &old, &catalog.cluster);
+    if is_read_alone {
+        recovery_info.history.setup_read_at = Some(view.now);
+    }
+    if is_same_guest && let Some(old) = old {
+        record_added_disks(&mut recovery_info, old, &catalog.cluster);
+        record_volume_origins(&mut recovery_info, old, &catalog.cluster);
+
         // A guest that stopped because its storage is gone still counts as one that should run.
         let was_running = recovery_info.was_running
-            || (old.was_running
-                && old.has_disk_on(&inactive_storages(
-                    &listed.node,
-                    view.cluster().if_known("the catalog keeps what it has")?,
-                )));
+            || (old.was_running && old.has_disk_on(&inactive_storages(&listed.node, cluster)));
         let stopped_at = if was_running {
             None
         } else if old.was_running {
@@ -277,14 +308,25 @@ fn updated_guest_info(
         } else {
             old.stopped_at
         };
-        let GuestRecoveryInfo { owner, replicas, backups, descriptions, paged, red_since, .. } = old;
-        recovery_info =
-            GuestRecoveryInfo { was_running, stopped_at, owner, replicas, backups, paged, red_since, ..recovery_info };
-        recovery_info.descriptions = descriptions;
+
+        let GuestRecoveryInfo { owner, replicas, backups, descriptions, paged, red_since, .. } = old.clone();
+        recovery_info = GuestRecoveryInfo {
+            was_running,
+            stopped_at,
+            owner,
+            replicas,
+            backups,
+            descriptions,
+            paged,
+            red_since,
+            ..recovery_info
+        };
     }
+
     if let Some(jobs) = readings.replicas.get(&listed.node) {
         recovery_info.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();
     }
+
     match (&view.rules.customers, &readings.customers) {
         (None, _) => recovery_info.owner = None,
         (Some(rules), Some(list)) => {
@@ -301,6 +343,7 @@ fn updated_guest_info(
         // The customer list was not read, so the saved owner stays.
         (Some(_), None) => {}
     }
+
     Some(recovery_info)
 }
 

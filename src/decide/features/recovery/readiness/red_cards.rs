@@ -50,40 +50,46 @@ pub(crate) fn alert_on_red_cards(
 ) {
     // When telling has just become possible, forget which findings were reported. They were only written to the journal,
     // and must now be sent too.
-    let pages = view.rules.mode != AutomationMode::Observe && !view.rules.notify.tell.is_empty();
-    if !std::mem::replace(&mut catalog.cluster.pages, pages) && pages {
-        catalog.guests.values_mut().for_each(|recovery_info| recovery_info.paged.clear());
+    let can_tell = view.rules.mode != AutomationMode::Observe && !view.rules.notify.tell.is_empty();
+    if can_tell && !catalog.cluster.pages {
+        for recovery_info in catalog.guests.values_mut() {
+            recovery_info.paged.clear();
+        }
     }
-    let disturbed = is_cluster_disturbed(view);
-    let mut turned_red = Vec::new();
+    catalog.cluster.pages = can_tell;
+
+    let is_disturbed = is_cluster_disturbed(view);
     let has_test_copy = view.state.test_ledger.active_copy().is_some();
-    let down: Vec<_> = view
-        .state
-        .outages
-        .iter()
-        .flat_map(|outage| outage.guests_still_down())
-        .map(|restore| restore.recovery_info.guest)
-        .collect();
+    let open_restores = view.state.outages.iter().flat_map(|outage| outage.guests_still_down());
+    let guests_down: Vec<_> = open_restores.map(|restore| restore.recovery_info.guest).collect();
+
+    let mut turned_red = Vec::new();
     for mut card in all {
-        let Some(recovery_info) =
-            catalog.guests.get_mut(&card.guest).filter(|recovery_info| !down.contains(&recovery_info.guest))
-        else {
+        let Some(recovery_info) = catalog.guests.get_mut(&card.guest) else { continue };
+        if guests_down.contains(&recovery_info.guest) {
             continue;
-        };
+        }
+
         // During an outage the guest's replication is disabled on purpose until its failback.
-        let disturbed = disturbed || view.state.is_in_outage(recovery_info.guest);
+        let is_guest_disturbed = is_disturbed || view.state.is_in_outage(recovery_info.guest);
         let awaits_list = !card.red_findings.is_empty() && may_next_list_have_own_backup(recovery_info);
         card.red_findings.retain(|finding| {
-            // A finding that may go away by itself raises no new alert. One that was paged already stays, so that it
-            // does not count as fixed.
-            let may_pass = awaits_list
-                || (disturbed && finding.kind.depends_on_other_nodes())
+            // A finding that was paged already stays, so that it does not count as fixed.
+            if recovery_info.paged.contains_key(&finding.kind) {
+                return true;
+            }
+            let may_go_away_by_itself = awaits_list
+                || (is_guest_disturbed && finding.kind.depends_on_other_nodes())
                 || (has_test_copy && finding.kind.depends_on_free_room());
-            !may_pass || recovery_info.paged.contains_key(&finding.kind)
+            !may_go_away_by_itself
         });
+
         retain_new_findings(&mut card, recovery_info, view.now);
-        turned_red.extend((!card.red_findings.is_empty()).then_some(card));
+        if !card.red_findings.is_empty() {
+            turned_red.push(card);
+        }
     }
+
     notify_red_cards(&turned_red, view, decision);
 }
 

@@ -45,19 +45,23 @@ impl<'a> ClusterActivity<'a> {
 
     /// Why no test may run in the next `duration`, as a clause.
     pub(super) fn reason_to_give_way(&self, duration: Duration) -> Option<String> {
-        let outage = || {
-            let mut outages = self.state.outages.iter();
-            let open = outages.find(|outage| !outage.only_failback_remains() && !outage.response.is_closed())?;
-            Some(format!("{} has an outage", open.node))
-        };
-        let round =
-            || self.state.round.as_ref().map(|round| format!("rolling update {} is under way", round.file.round));
-        let case = || {
-            let is_unchanged = |old: &&Case| self.changed_cases.iter().all(|case| case.id != old.id);
-            let mut cases = self.changed_cases.iter().chain(self.state.cases.iter().filter(is_unchanged));
-            cases.find_map(|case| reason_to_give_way_to_case(case, duration, self.observed.at))
-        };
-        self.reason_not_to_act().or_else(outage).or_else(round).or_else(case)
+        if let Some(reason) = self.reason_not_to_act() {
+            return Some(reason);
+        }
+        for outage in &self.state.outages {
+            if !outage.only_failback_remains() && !outage.response.is_closed() {
+                return Some(format!("{} has an outage", outage.node));
+            }
+        }
+        if let Some(round) = &self.state.round {
+            return Some(format!("rolling update {} is under way", round.file.round));
+        }
+
+        // A case that changed in this turn counts in its new form.
+        let unchanged_cases =
+            self.state.cases.iter().filter(|stored| self.changed_cases.iter().all(|changed| changed.id != stored.id));
+        let mut cases = self.changed_cases.iter().chain(unchanged_cases);
+        cases.find_map(|case| reason_to_give_way_to_case(case, duration, self.observed.at))
     }
 }
 
