@@ -146,6 +146,7 @@ fn plan_description_reads(case: &Case, state: &StoredState, reads: &mut Descript
     if matches!(case.phase, Phase::Preparing { .. }) {
         reads.leaving.insert(case.node.clone());
     }
+
     let mut requests = state.requests.iter();
     let is_reported_done =
         requests.any(|request| matches!(&request.ask, RequestKind::Done { case: id, .. } if *id == case.id));
@@ -158,6 +159,7 @@ fn plan_description_reads(case: &Case, state: &StoredState, reads: &mut Descript
         }
         _ => false,
     };
+
     if case.is_returning_after_health_checks() {
         reads.returning.insert(case.node.clone());
         reads.verified_at.insert(case.node.clone(), case.phase.since());

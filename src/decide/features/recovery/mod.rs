@@ -53,11 +53,13 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
             read_plan.inventory.insert(outage.node.clone());
         }
     }
+
     // A node that has answered from outside the cluster may still run the guests that were taken from it.
     for takeover in state.takeovers.iter().filter(|one| one.rejoined_at.is_none() && one.signs.may_run_guests()) {
         read_plan.bmc.insert(takeover.node.clone());
         read_plan.inventory.insert(takeover.node.clone());
     }
+
     for outage in &state.outages {
         failback::plan_failback_reads(outage, state, read_plan);
         let unproven = outage.lines.iter().filter_map(|one| find_node_with_unproven_restore(one, outage));
@@ -67,6 +69,7 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
             read_plan.nodes.insert(outage.node.clone());
         }
     }
+
     execution::plan_script_reads(state, read_plan);
 }
 
@@ -136,6 +139,7 @@ pub fn build_recovery_view(
     let view = DecisionView::new(state, observed, rules);
     let last_known = observed.pve.first.last_for_display().is_none().then(|| with_dead_nodes_offline(catalog, state));
     let facts = RecoveryFacts::new(last_known.as_ref().unwrap_or(catalog), &view);
+
     let mut trials = state.trials.clone();
     trials.sort_by_key(|trial| Reverse(trial.at));
     let offline = facts.nodes.iter().filter(|(node, row)| !row.online && !rules.budgets.spare_nodes.contains(*node));

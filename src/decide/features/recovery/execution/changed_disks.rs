@@ -22,6 +22,7 @@ pub(super) fn replan_from_real_file(
     if restore.execution.failure.is_none() || restore.execution.has_unfinished_changes() || !is_down {
         return None;
     }
+
     if let Some(status) = status.filter(|status| !status.found_disks.is_empty()) {
         let setup = setup_with_found_disks(&restore.recovery_info.setup, &status.found_disks)?;
         adopt_setup(restore, setup, facts);
@@ -38,6 +39,7 @@ pub(super) fn replan_from_real_file(
         restore.failed.record(None);
         restore.config_node = target;
     }
+
     discard_outdated_plan(restore);
     Some(ExecutionEvent::CalledOff {
         guest: restore.recovery_info.guest,

@@ -37,6 +37,7 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
         .if_known("no job begins without a fresh guest list")
         .and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
     let has_stale_lock = listed.is_some_and(|listed| listed.lock.is_some());
+
     if restore.execution.was_placed_by_job && listed.is_some_and(|listed| &listed.node == target) {
         let mut all = steps_to_finish_recovery(restore, target, outage, facts);
         // The script does not adjust a guest again that it may have started.
@@ -48,6 +49,7 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
         }
         return vec![(target.clone(), all)];
     }
+
     let mut all = recovery_steps(restore, target, listed.is_some(), has_stale_lock, outage, facts);
     for step in &mut all {
         // The file of a failed attempt stays parked, so a retry needs another name.
@@ -57,6 +59,7 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
             *suffix = format!("{suffix}-{}", outage.execution.jobs_issued);
         }
     }
+
     let mut stages = match node_that_gives_guest_up(restore, outage) {
         Some(giver) if listed.is_some() => split_between_nodes(all, giver, target),
         _ => vec![(target.clone(), all)],
@@ -114,6 +117,7 @@ pub(super) fn store_run(
     let issued = &mut outage.execution.jobs_issued;
     let guest = restore.recovery_info.guest;
     let kind = restore.recovery_info.kind;
+
     let parks_own_file = purpose == JobPurpose::Recover && !is_file_of_failed_attempt(restore);
     let parked = stages.iter().flat_map(|(_, steps)| steps).find_map(|step| match step {
         RestoreStep::ParkConfig { node, suffix } if parks_own_file => Some(ParkedConfig {
@@ -125,6 +129,7 @@ pub(super) fn store_run(
         }),
         _ => None,
     });
+
     let since = outage.since.strftime("%Y%m%d%H%M%S").to_string();
     let mut jobs = stages.into_iter().map(|(node, steps)| {
         *issued += 1;
@@ -140,6 +145,7 @@ pub(super) fn store_run(
     });
     let Some(current) = jobs.next() else { return };
     let later = jobs.collect();
+
     restore.execution.was_started &= restore.execution.was_placed_by_job;
     restore.execution.run = Some(JobRun { purpose, since: now, current, later, earlier_steps: 0, steps_done: None });
     restore.execution.parked = parked.or(restore.execution.parked.take());

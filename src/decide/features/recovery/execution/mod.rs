@@ -74,6 +74,7 @@ pub(super) fn run_approved_recoveries(
     // If unknown, no job begins or ends.
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
     let may_act = scripts::may_send_jobs(view);
+
     for outage in outages.iter_mut() {
         // The first of two approvals must not carry over to a later failure.
         if !outage.is_cause_present() {
@@ -89,6 +90,7 @@ pub(super) fn run_approved_recoveries(
         }
         offer::announce_further_offer(outage, facts, decision);
     }
+
     forget_superseded_recoveries(outages);
     if may_act {
         for ((outage, index), wait) in queue::find_waits(outages, facts) {
@@ -98,6 +100,7 @@ pub(super) fn run_approved_recoveries(
             }
         }
     }
+
     for outage in outages {
         if may_act {
             tracking::send_unreported_jobs(outage, facts, actions);
@@ -113,12 +116,14 @@ fn find_stage(outage: &Outage, may_act: bool, facts: &RecoveryFacts) -> Option<A
     if outage.guests_still_down().count() == 0 {
         return None;
     }
+
     let is_any_down = |test: fn(&GuestRestore) -> bool| outage.guests_still_down().any(test);
     let can_approve = outage.is_cause_present()
         && why_script_is_not_used(facts.view).is_none()
         && offer::guests_awaiting_approval(outage, facts).iter().any(|restore| restore.recovery_info.was_running);
     let has_failed_target =
         outage.guests_still_down().any(|restore| failed_target(restore, outage, facts.view).is_some());
+
     if can_approve {
         Some(AutomaticRecoveryStage::AwaitsApproval)
     } else if outage.execution.approvals.is_empty() || !outage.is_cause_present() {

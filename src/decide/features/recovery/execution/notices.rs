@@ -36,6 +36,7 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
     let needs_person = |restore: &GuestRestore| will_need_person(restore, outage, facts);
+
     let (urgency, subject, does, todo) = match event {
         ExecutionEvent::FirstApproval { hash, .. } | ExecutionEvent::ApprovalNeeded { hash, .. } => (
             OUTAGE_PAGE,
@@ -93,6 +94,7 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
         | ExecutionEvent::Begun { .. }
         | ExecutionEvent::FilePutBack { .. } => return,
     };
+
     let title = format!("{node}: {}", event.to_string().trim_end_matches('.'));
     let text = notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, does, todo);
     add_recovery_notice(text, Some(node), true, facts.view, decision);

@@ -185,6 +185,7 @@ pub(super) fn why_arrived_guest_may_not_start(
     if listed.power == PowerState::Running || !facts.nodes.get(&listed.node)?.online {
         return None;
     }
+
     let start = RestoreJob {
         id: String::new(),
         node: listed.node.clone(),
@@ -285,6 +286,7 @@ pub(super) fn withdraw_outdated_approval(
     if is_begun || is_waiting_for_backups(restore, outage, facts) {
         return;
     }
+
     let lacks_second_person = restore.execution.is_queued()
         && restore.execution.has_single_approver
         && ApprovalRule::for_recovery(&outage.node, facts.view).needs_second_person;
@@ -297,6 +299,7 @@ pub(super) fn withdraw_outdated_approval(
             record_execution_event(outage, ExecutionEvent::LeftToPerson { guest, name, why }, facts, decision);
         }
     }
+
     outage.lines[index].execution.withdraw_approval();
 }
 

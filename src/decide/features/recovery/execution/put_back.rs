@@ -92,9 +92,11 @@ pub(super) fn begin_put_back_if_due(outage: &mut Outage, index: usize, cluster: 
     if restore.execution.run.is_some() || !needs_put_back(restore, outage) {
         return;
     }
+
     let is_home_usable = parked.node == outage.node && !outage.affects_guest(&restore.recovery_info);
     let first_choice = if is_home_usable { Some(&parked.node) } else { restore.restore_plan.target.as_ref() };
     let Some(node) = choose_node(first_choice, parked.failed_put_backs, cluster) else { return };
+
     let mut stages = Vec::new();
     if let Some(row) = cluster.guests.get(&restore.recovery_info.guest) {
         // Any other guest with the ID is a person's, who is restoring it or has taken the free ID.
@@ -111,6 +113,7 @@ pub(super) fn begin_put_back_if_due(outage: &mut Outage, index: usize, cluster: 
             return;
         }
     }
+
     let mut steps = vec![RestoreStep::UnparkConfig { node: parked.node.clone(), suffix: parked.suffix.clone() }];
     // The node has booted without the file, so nothing else starts the guest.
     let should_start =
@@ -140,6 +143,7 @@ pub(super) fn end_put_back(
     let guest = restore.recovery_info.guest;
     let name = restore.recovery_info.name.clone();
     let execution = &mut restore.execution;
+
     if !run.remaining_steps().any(|step| matches!(step, RestoreStep::UnparkConfig { .. })) {
         let started = status.state == RestoreJobState::Succeeded && run.current.steps.contains(&RestoreStep::Start);
         let parked = execution.parked.as_mut()?;
@@ -149,6 +153,7 @@ pub(super) fn end_put_back(
         execution.was_placed_by_job = false;
         return Some(ExecutionEvent::FilePutBack { guest, name, to: parked.node.clone(), started });
     }
+
     let parked = execution.parked.as_mut()?;
     parked.failed_put_backs += 1;
     parked.not_before = time_after(now, RETRY_AFTER * parked.failed_put_backs.min(RETRY_FACTOR_MAX) as u32);

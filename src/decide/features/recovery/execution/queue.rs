@@ -27,6 +27,7 @@ pub(super) type LinePosition = (usize, usize);
 pub(super) fn find_waits(outages: &[Outage], facts: &RecoveryFacts) -> BTreeMap<LinePosition, Option<String>> {
     let mut queue = RecoveryQueue { facts, lanes: BTreeMap::new(), jobs: Vec::new() };
     let mut waits = BTreeMap::new();
+
     for restore in outages.iter().flat_map(|outage| &outage.lines) {
         if is_restoring(restore, facts) {
             queue.occupy_lanes(restore);
@@ -36,6 +37,7 @@ pub(super) fn find_waits(outages: &[Outage], facts: &RecoveryFacts) -> BTreeMap<
         let jobs = restore.execution.run.iter().map(|run| (run.current.guest, &run.current.node));
         queue.jobs.extend(jobs.filter(|(_, node)| is_online(node)));
     }
+
     for (outage_index, outage) in outages.iter().enumerate() {
         for (index, restore) in outage.lines.iter().enumerate().filter(|(_, restore)| restore.execution.is_queued()) {
             let wait = queue.wait_for_backup_storage(restore).or_else(|| queue.find_lasting_wait(restore, outage));

@@ -99,12 +99,14 @@ pub(crate) fn retry_guest(
     if let Some(why) = why_script_is_not_used(facts.view) {
         return Err(why);
     }
+
     let has_failed =
         |restore: &GuestRestore| restore.recovery_info.guest == guest && restore.execution.failure.is_some();
     let found = outages.iter_mut().rev().find_map(|outage| Some((outage.lines.iter().position(has_failed)?, outage)));
     let (index, outage) = found.ok_or_else(|| {
         message!("guest {guest} has no failed job to repeat; [pitlane recovery NODE] shows what it waits for")
     })?;
+
     let restore = &mut outage.lines[index];
     restore.execution.failure = None;
     // A move that was interrupted may not have happened.
@@ -115,6 +117,7 @@ pub(crate) fn retry_guest(
         .and_then(|cluster| cluster.guests.get(&guest));
     restore.execution.was_placed_by_job &=
         listed.is_none_or(|row| Some(&row.node) == restore.restore_plan.target.as_ref());
+
     let event = ExecutionEvent::Retried { by: operator.clone(), guest, name: restore.recovery_info.name.clone() };
     record_execution_event(outage, event, facts, decision);
     Ok(outage.case)
@@ -142,6 +145,7 @@ pub(crate) fn withdraw_approval_of_queued_guests(
             guests.push(restore.recovery_info.guest);
         }
     }
+
     if outage.execution.first_approval.take().is_none() && guests.is_empty() {
         let node = &outage.node;
         return Err(message!(
@@ -149,6 +153,7 @@ pub(crate) fn withdraw_approval_of_queued_guests(
              recovery {node}]"
         ));
     }
+
     record_execution_event(outage, ExecutionEvent::ApprovalWithdrawn { by: operator.clone(), guests }, facts, decision);
     Ok(outage.case)
 }

@@ -115,10 +115,12 @@ pub(super) fn report_silent_scripts(
             needed.extend(nodes_for_recovery(restore, outage).filter(|node| cluster.is_online(node)).cloned());
         }
     }
+
     let mut silent: BTreeMap<_, _> =
         needed.into_iter().map(|node| (node.clone(), describe_standstill(&node, outage, actions, view))).collect();
     silent.retain(|_, events| !events.is_empty());
     outage.execution.silent_since.retain(|node, _| silent.contains_key(node));
+
     for (node, events) in silent {
         let since = record_silence(&mut outage.execution.silent_since.remove(&node), view.now);
         outage.execution.silent_since.insert(node.clone(), since);
@@ -128,6 +130,7 @@ pub(super) fn report_silent_scripts(
             }
         }
     }
+
     let execution = &mut outage.execution;
     execution.reported_silent.retain(|node| execution.silent_since.contains_key(node));
 }

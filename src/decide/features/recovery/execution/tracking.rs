@@ -46,6 +46,7 @@ pub(super) fn track_guest(
     let status = outage.lines[index].execution.run.as_ref().and_then(|run| status_of(run, outage, cluster, facts.view));
     let is_cancelled = status.as_ref().is_some_and(|status| status.state == RestoreJobState::Cancelled);
     let why_cancelled = if is_cancelled { why_job_was_cancelled(&outage.lines[index], outage, facts) } else { None };
+
     let restore = &mut outage.lines[index];
     let mut event = match &status {
         Some(status) => apply_status(restore, status, now),
@@ -56,6 +57,7 @@ pub(super) fn track_guest(
             record_unplanned_disk(restore, &disk.key, &DriveSetting::parse(&disk.to_config_value()), facts);
         }
     }
+
     event = replan_from_real_file(restore, status.as_ref(), facts).or(event);
     if let Some(ExecutionEvent::CalledOff { why, .. }) = &mut event
         && let Some(cause) = why_cancelled
@@ -68,6 +70,7 @@ pub(super) fn track_guest(
     {
         *why = refusal;
     }
+
     let left_off = event.as_ref().zip(status.as_ref());
     let left_off =
         left_off.and_then(|(event, status)| report_guest_left_off(event, status, &outage.lines[index], outage));
@@ -135,6 +138,7 @@ fn status_of(
     let restore_step = job.steps.iter().position(|step| matches!(step, RestoreStep::Restore { .. }));
     let interrupted_restore = if on_node.is_some_and(is_half_restored) { restore_step } else { None };
     let is_settled = outage.find_restore(job.guest).is_some_and(|restore| restore.recovered_at().is_some());
+
     let reason = match follow_current_job(run, view) {
         JobProgress::Running(status) | JobProgress::Ended(status) => return Some(status.clone()),
         JobProgress::Unlisted(UnlistedJob::Forgotten) => describe_forgotten_job(job),
@@ -153,6 +157,7 @@ fn status_of(
         }
         JobProgress::Unread(_) | JobProgress::Unlisted(_) => return None,
     };
+
     Some(lost_status(interrupted_restore.or(run.steps_done).unwrap_or(0), reason))
 }
 
@@ -189,6 +194,7 @@ fn record_effects(restore: &mut GuestRestore, run: &JobRun, status: &RestoreJobS
     let may_have_begun =
         matches!(status.refusal, None | Some(RestoreRefusal::NoSpace | RestoreRefusal::BackupStorageAway));
     let tried = status.steps_done.saturating_add(usize::from(is_interrupted && may_have_begun));
+
     for (index, step) in run.current.steps.iter().enumerate().take(tried) {
         let is_done = index < status.steps_done;
         let may_be_done = is_done || status.state == RestoreJobState::Lost;
@@ -219,22 +225,26 @@ fn end_recovery(
     let name = restore.recovery_info.name.clone();
     let is_recovered = restore.recovered_at().is_some();
     let execution = &mut restore.execution;
+
     if status.state == RestoreJobState::Succeeded {
         execution.finished_at = Some(now);
         execution.parked = None;
         return None;
     }
+
     let is_certainly_unparked = status.state != RestoreJobState::Lost
         && run.remaining_steps().any(|step| matches!(step, RestoreStep::ParkConfig { .. }));
     execution.parked.take_if(|_| is_certainly_unparked);
     if let Some(parked) = &mut execution.parked {
         parked.not_before = time_after(now, Duration::from_secs(1));
     }
+
     // The guest is back although its job did not succeed, so there is no failure to report.
     if is_recovered {
         execution.withdraw_approval();
         return None;
     }
+
     let is_node_back = run.current.steps.iter().any(|step| matches!(step, RestoreStep::AssertNodeOffline { .. }))
         && status.refusal == Some(RestoreRefusal::NodeOnline);
     let is_taken = matches!(status.refusal, Some(RestoreRefusal::ConfigGone | RestoreRefusal::HaGuest));
@@ -248,6 +258,7 @@ fn end_recovery(
         };
         return Some(ExecutionEvent::CalledOff { guest, name, why });
     }
+
     let lines = status.lines.iter().skip(status.lines.len().saturating_sub(FAILURE_LINES_MAX));
     let failure = JobFailure {
         node: run.current.node.clone(),

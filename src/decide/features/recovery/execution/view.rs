@@ -40,6 +40,7 @@ pub(crate) fn build_approval_view(
     if !facts.rules.has_restore_key && outage.execution.is_empty() {
         return None;
     }
+
     let guests = guests_awaiting_approval(outage, facts);
     let may_follow = !guests.is_empty() || outage.lines.iter().any(|one| is_waiting_for_backups(one, outage, facts));
     let why_no_offer = if may_follow { ensure_approvable(outage, facts).err() } else { None };
@@ -57,10 +58,12 @@ pub(crate) fn build_approval_view(
             hash,
         }
     });
+
     let is_unsent = |run: &JobRun| run.steps_done.is_none();
     let has_work =
         outage.lines.iter().any(|one| one.execution.is_queued() || one.execution.run.as_ref().is_some_and(is_unsent));
     let held_back = if has_work { why_held_back(outage, facts) } else { None };
+
     Some(RecoveryApprovalView { offer, why_no_offer, given: outage.execution.approvals.clone(), held_back })
 }
 
@@ -94,9 +97,11 @@ fn describe_data_loss(guests: &[&GuestRestore], outage: &Outage) -> Message {
             losses.entry((age, lost)).or_default().push(&recovery_info.name);
         }
     }
+
     if losses.is_empty() {
         return message!("No data on their disks is lost.");
     }
+
     let sentences = losses.into_iter().rev().map(|((age, disks), names)| {
         let recent = age.map(|age| {
             if age == Duration::MAX {
@@ -120,6 +125,7 @@ pub(crate) fn approval_instructions(
 ) -> Vec<RecoveryInstruction> {
     let node = &outage.node;
     let mut all = Vec::new();
+
     if let Some(why) = &approval.held_back {
         all.push(RecoveryInstruction::new(message!("pitlane begins no approved guest at the moment: {why}."), []));
     } else if outage.lines.iter().any(|restore| restore.execution.is_queued()) {
@@ -129,6 +135,7 @@ pub(crate) fn approval_instructions(
                 .with_action(RecoveryAction::Stop { node: node.clone() }),
         );
     }
+
     if let Some(offer) = &approval.offer {
         let begins = if outage.response.was_begun() {
             String::new()
@@ -149,6 +156,7 @@ pub(crate) fn approval_instructions(
                 .with_action(RecoveryAction::Approve { node: node.clone() }),
         );
     }
+
     // The instruction before these says how to confirm that the node is off.
     let lacks_evidence = outage.is_node_offline() && !may_run_recovery_commands(outage, view);
     if !lacks_evidence && let Some(why) = &approval.why_no_offer {
@@ -165,6 +173,7 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
     let is_held = why_held_back(outage, facts).is_some();
     let is_approvable = ensure_approvable(outage, facts).is_ok();
     let times = forecast_recovery(outage, &outages[..outage_index], facts.view.now, facts);
+
     for (index, (line, restore)) in lines.iter_mut().zip(&outage.lines).enumerate() {
         if restore.progress.is_open()
             && let Some(target) = failed_target(restore, outage, facts.view)
@@ -176,8 +185,10 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
             line.back_at = None;
             continue;
         }
+
         let wait = waits.remove(&(outage_index, index)).flatten();
         line.execution = describe_execution(restore, outage, wait, facts);
+
         // No commands are printed for a job that the gate holds back.
         let is_silent = |node: &NodeName| {
             has_been_silent_for_long(node, outage, facts.view.now)
@@ -205,6 +216,7 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
             Some(GuestExecutionView::Offered) if is_approvable => line.back_at = times.get(&line.guest).copied(),
             _ => {}
         }
+
         if restore.execution.parked.is_some() && !outage.affects_guest(&restore.recovery_info) {
             let node = &outage.node;
             line.notes = match restore.progress.result() {
@@ -268,6 +280,7 @@ fn describe_execution(
     } else if is_waiting_for_backups(restore, outage, facts) || why_script_is_not_used(facts.view).is_some() {
         return None;
     }
+
     match who_recovers(restore, outage, facts) {
         RecoveredBy::Script => Some(GuestExecutionView::Offered),
         RecoveredBy::Person(why) => Some(GuestExecutionView::NeedsPerson { why: why.into() }),

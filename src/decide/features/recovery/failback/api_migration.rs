@@ -32,6 +32,7 @@ pub(super) fn advance_api_migration(
         Some(at) => track_request(migration, at, outage, actions, view),
         None => request_migration(migration, outage, actions, view),
     };
+
     match progress {
         Ok(end) => end,
         Err(wait) if is_refusal_final(&wait) => Some(MigrationEnd::Failed(wait.to_string())),
@@ -64,6 +65,7 @@ fn request_migration(
         migration.silent_since = None;
         return Ok(None);
     }
+
     let id = migration.job.guest;
     let home = &outage.node;
     let guest = view.listed_guest(id)?;
@@ -78,6 +80,7 @@ fn request_migration(
     {
         return fail(why);
     }
+
     let detail = view.guest_detail(id)?;
     // The gate counts the memory of the stored job.
     if (detail.current_power(guest.power) == PowerState::Stopped) != was_guest_stopped(&migration.job) {
@@ -87,6 +90,7 @@ fn request_migration(
         Ok(how) => how,
         Err(obstacle) => return fail(obstacle.why),
     };
+
     actions.request_failback_migration(&migration.job, how, outage, view)?;
     let requests = migration.via_api.get_or_insert_default();
     requests.migration_count += 1;
@@ -134,6 +138,7 @@ fn track_request(
     let source = migration.job.node.clone();
     let guest = view.listed_guest(id)?;
     let tasks = migration_tasks(id, &source, requested_at, view)?;
+
     if tasks.is_in_progress(requested_at, None, view.now) {
         migration.silent_since = None;
         return Ok(None);
@@ -141,6 +146,7 @@ fn track_request(
     if guest.ha {
         ensure_ha_is_not_moving(id, view)?;
     }
+
     let end = if guest.node == outage.node {
         MigrationEnd::Arrived
     } else if let Some((failed_at, cause)) = tasks.failure_time_and_reason_since(requested_at, None) {
@@ -160,6 +166,7 @@ fn track_request(
     } else {
         MigrationEnd::Failed(format!("Proxmox has started no migration; see pitlane's log and the tasks of {source}"))
     };
+
     if guest.power != PowerState::Running && !was_guest_stopped(&migration.job) {
         // A guest that is still stopped when the migration ends is reported as down.
         let since = record_silence(&mut migration.silent_since, view.now);

@@ -22,6 +22,7 @@ pub(super) fn print_block_to_attach(
         format!("test -e {}", config_path(old, node)),
         format!("test -z \"$({config} | grep -v ^unused | grep -F {})\"", quote_for_shell(&disk.volume)),
     ];
+
     let mut attach = step_to_attach_disks(old, [disk])?;
     let detach = step_to_free_mount_paths(old, &[disk], current);
     let is_place_taken = restore
@@ -36,6 +37,7 @@ pub(super) fn print_block_to_attach(
         commands.push(format!("test -z \"$({config} | grep ^{key}:)\""));
         disks.first_mut()?.key = key;
     }
+
     let printer = StepPrinter::for_guest(old, node);
     commands.extend(detach.iter().chain([&attach]).flat_map(|step| printer.print_step(step)));
     Some(wrap_commands_in_shell_block(node, commands))

@@ -65,6 +65,7 @@ pub(crate) fn advance_failback(
     let is_paused = view.name_of_pausing_person_or_file().is_some();
     // If unknown, no job begins or ends.
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
+
     // An order that waits for a second person is dropped if the node fails again.
     if !cluster.is_online(&outage.node) {
         outage.failback.first_order = None;
@@ -72,11 +73,13 @@ pub(crate) fn advance_failback(
     if !outage.failback.is_running() {
         return;
     }
+
     if let Some(why) = why_no_guest_may_move(outage, cluster, facts) {
         call_off_failback(outage, why.into(), facts, decision);
     } else if outage.failback.has_single_approver && ApprovalRule::for_order(&outage.node, view).needs_second_person {
         call_off_failback(outage, "the policy requires two people, and one gave the order".to_owned(), facts, decision);
     }
+
     // The next migration begins a turn later, when the list of guests shows where this one has ended.
     if let Some(mut migration) = outage.failback.current.clone() {
         match advance_migration(&mut migration, outage, cluster, actions, facts) {
@@ -86,6 +89,7 @@ pub(crate) fn advance_failback(
     } else if !is_paused {
         store_next_migration(outage, cluster, facts, decision);
     }
+
     if !is_paused {
         send_job_if_due(outage, actions, facts);
     }
@@ -103,11 +107,13 @@ fn advance_migration(
     if migration.cleanup.is_some() {
         return None;
     }
+
     let end = if migration.via_api.is_some() {
         advance_api_migration(migration, outage, actions, view)
     } else {
         track_migration(migration, outage, cluster, facts)
     };
+
     match end {
         Some(MigrationEnd::Failed(cause)) if migration.cancelled_at.is_some() => {
             Some(MigrationEnd::Failed(format!("its migration took too long and was cancelled ({cause})")))

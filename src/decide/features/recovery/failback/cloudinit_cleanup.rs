@@ -33,6 +33,7 @@ pub(super) fn advance_cleanup(
         migration.silent_since = None;
         return;
     }
+
     // Running this job twice does no harm.
     let progress = follow_restore_job(job, JobHistory::Stored, &JobLimits::FAILBACK, view);
     let since = record_silence(&mut migration.silent_since, view.now);
@@ -41,11 +42,13 @@ pub(super) fn advance_cleanup(
         || is_script_missing(&job.node, view)
         || is_silence_too_long(since, view.now, &JobLimits::FAILBACK);
     migration.has_cleanup_failed = has_ended && !has_succeeded;
+
     let mut is_over = migration.is_called_off || has_ended;
     if !is_over && progress.needs_sending() {
         let sent = actions.begin_failback_cleanup(job, &migration.job, outage, view);
         is_over = sent.is_err_and(|refusal| is_refusal_final(&refusal));
     }
+
     if is_over {
         migration.cleanup = None;
         migration.silent_since = None;

@@ -38,6 +38,7 @@ pub(crate) fn migration_advice(
     let mut staying = list_staying_guests(outage, cluster, facts);
     // The advice names failures already.
     staying.retain(|left| outage.failback.failures.get(&left.guest) != Some(&left.why));
+
     let recovered = guests_away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
     let mut migrations = BTreeMap::<_, Vec<_>>::new();
     let mut others = Vec::new();
@@ -49,6 +50,7 @@ pub(crate) fn migration_advice(
             claimed.push(guest.need_at_home(outage));
         }
     }
+
     for (restore, listed) in
         recovered.clone().filter(|(restore, _)| !moved_by_pitlane.contains(&restore.recovery_info.guest))
     {
@@ -58,6 +60,7 @@ pub(crate) fn migration_advice(
             others.push(RecoveryInstruction::suggesting(text, [message!("[pitlane recovery {}]", listed.node)]));
             continue;
         }
+
         let guest = ReturningGuest::new(restore, listed, home, facts);
         if let Some(why) = guest.why_it_may_be_another_guest() {
             let text = format!("Guest {} stays on {}: {why}.", restore.recovery_info.guest, listed.node);
@@ -78,6 +81,7 @@ pub(crate) fn migration_advice(
             others.push(RecoveryInstruction::new(text, []));
             continue;
         }
+
         match guest.why_migration_would_be_refused() {
             Some(why) => others.push(guest.offline_move_advice(&why)),
             None => {
@@ -93,6 +97,7 @@ pub(crate) fn migration_advice(
             }
         }
     }
+
     let migrations = migrations.into_iter().map(|(text, commands)| RecoveryInstruction::new(text, commands));
     let first = cloudinit_cleanup_advice(home, recovered.map(|(restore, _)| *restore), facts);
     first.into_iter().chain(automatic).chain(migrations).chain(others).collect()
@@ -374,6 +379,7 @@ impl<'a> ReturningGuest<'a> {
         if self.listed.ha || self.has_local_disks() || !self.storages_missing_at_home().is_empty() {
             return RecoveryInstruction::new(format!("{refusal} It stays on {node} until you change that."), []);
         }
+
         let here = config_path(recovery_info, node);
         let runs = self.listed.power == PowerState::Running;
         let mut block = vec![format!("test -e {here}")];
@@ -386,6 +392,7 @@ impl<'a> ReturningGuest<'a> {
         steps.push(RestoreStep::MoveConfig { from: node.clone(), to: home.clone() });
         block.extend(StepPrinter::for_guest(recovery_info, node).print_steps(&steps));
         block.extend(runs.then(|| format!("pvesh create {}/status/start", quoted_guest_api_path(recovery_info, home))));
+
         let when = if self.awaits_health_checks() {
             format!(" once {home} has passed its health checks")
         } else {

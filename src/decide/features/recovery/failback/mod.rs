@@ -154,15 +154,18 @@ pub(crate) fn failback_advice(
         let text = message!("Move no guest back to {} yet: {wait}; {}.", outage.node, wait.remedy());
         return vec![RecoveryInstruction::new(text, [])];
     }
+
     let listed =
         outage.lines.iter().filter_map(|restore| Some((restore, cluster.guests.get(&restore.recovery_info.guest)?)));
     let (on_node, mut away): (Vec<_>, Vec<_>) = listed.partition(|(_, row)| row.node == outage.node);
+
     let mut all = if outage.is_node_offline() { advice_before_node_boots(outage, &on_node) } else { Vec::new() };
     all.extend(replication_advice(outage, facts));
     all.extend(
         away.iter().chain(&on_node).flat_map(|(restore, row)| old_volumes::old_volume_advice(restore, row, facts)),
     );
     all.extend(advice_to_return_to_ha(away.iter().chain(&on_node).copied(), facts));
+
     // A visitor was on the failed node only during the maintenance of its own, so it does not move back there.
     away.retain(|(restore, _)| !restore.is_visitor);
     // A storage that an operator declared lost counts as lost until the outage is closed, even after its repair.
@@ -175,6 +178,7 @@ pub(crate) fn failback_advice(
             )),
             None => all.extend(migration::migration_advice(outage, &away, cluster, facts)),
         }
+
         if (!all.is_empty() || outage.lines.iter().any(has_left_data_behind)) && outage.guests_settled_at.is_some() {
             all.push(
                 RecoveryInstruction::suggesting(
@@ -230,6 +234,7 @@ fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &
     let own = guests_on_node.iter().filter(|(_, row)| !row.ha).map(|(restore, _)| *restore);
     let (starts, stays): (Vec<_>, Vec<_>) = own.clone().partition(|restore| restore.recovery_info.setup.onboot);
     let ids = |restores: &[&GuestRestore]| format_list(restores.iter().map(|restore| restore.recovery_info.guest));
+
     let mut all = vec![RecoveryInstruction::new(
         format!(
             "If {node} returned now, it would start by itself: {}. These would stay off: {}.",
@@ -238,6 +243,7 @@ fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &
         ),
         [],
     )];
+
     for restore in own.filter(|restore| restore.progress.result() == Some(RestoreResult::Marked)) {
         let text = format!(
             "{} is marked as done, but its file is still on {node}. Park the file (rename it), or the guest may run \
@@ -253,6 +259,7 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
     let node = &outage.node;
     let mut hold = Vec::new();
     let mut release = Vec::new();
+
     for restore in &outage.lines {
         let now = facts.guests.get(&restore.recovery_info.guest).unwrap_or(&restore.recovery_info);
         if outage.is_cause_present()
@@ -263,12 +270,14 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
                 list_reversed_jobs(restore, now).map(|job| format!("pvesr disable {}", quote_for_shell(&job.job))),
             );
         }
+
         let held = now
             .replicas
             .iter()
             .filter(|job| job.disabled && !restore.progress.is_open() && !is_id_reused(restore, now));
         release.extend(held.map(|job| format!("pvesr enable {}", quote_for_shell(&job.job))));
     }
+
     let all = [
         (
             format!(

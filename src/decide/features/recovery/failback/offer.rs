@@ -26,6 +26,7 @@ pub(super) fn automatic_failback_advice(
     let mut advice: Vec<_> = failures
         .map(|(guest, cause)| RecoveryInstruction::new(format!("Guest {guest} could not be moved back: {cause}."), []))
         .collect();
+
     let mut guests = movable_guests(outage, cluster, facts);
     if failback.is_running() {
         let ordered: Vec<_> = failback.ordered_guests().collect();
@@ -44,6 +45,7 @@ pub(super) fn automatic_failback_advice(
             guests.clear();
         }
     }
+
     // A guest that pitlane has failed to move gets printed commands too.
     guests.retain(|guest| !failback.failures.contains_key(guest));
     (advice, guests)
@@ -83,6 +85,7 @@ fn describe_offer(
     if !containers.is_empty() {
         text += &format!(" Containers are restarted for it: {}.", format_guest_ids(&containers));
     }
+
     let mut claimed = Vec::new();
     for guest in guests {
         let Some((restore, listed)) = outage.find_restore(*guest).zip(cluster.guests.get(guest)) else { continue };
@@ -94,6 +97,7 @@ fn describe_offer(
             text += &format!(" It frees the old cloud-init drive {volume} on {node}, which holds no data.");
         }
     }
+
     match why_no_guest_may_move(outage, cluster, facts) {
         Some(why) => RecoveryInstruction::new(message!("{text} Not yet: {why}."), []),
         None => RecoveryInstruction::suggesting(text, [message!("[pitlane recovery failback {node}]")])
@@ -182,6 +186,7 @@ pub(super) fn find_movable_guest<'a>(
     } else if is_ordered_to_another_node(guest, outage, facts) {
         return Err("the failback of another node moves it".to_owned());
     }
+
     let returning = ReturningGuest::new(restore, listed, &outage.node, facts);
     if let Some(why) = returning.why_it_may_be_another_guest() {
         return Err(why.to_owned());
@@ -197,6 +202,7 @@ pub(super) fn find_movable_guest<'a>(
     if let Some(refusal) = returning.refusal_by_home(outage) {
         return Err(refusal.to_string());
     }
+
     let obstacle = returning
         .why_migration_would_be_refused()
         .or_else(|| returning.why_old_disks_are_at_risk())

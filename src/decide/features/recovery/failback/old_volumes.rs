@@ -36,6 +36,7 @@ pub(crate) fn old_volume_advice(
     if may_be_another_guest(restore, listed_guest, facts) {
         return guest.advice_for_reused_id().into_iter().collect();
     }
+
     let has_failed_again = has_failed_again(current.guest, &listed_guest.node, facts.view);
     let mut all = Vec::new();
     let mut outdated = Vec::new();
@@ -56,6 +57,7 @@ pub(crate) fn old_volume_advice(
             _ => all.extend(guest.advice_to_keep_disk(disk, &listed_guest.node)),
         }
     }
+
     all.extend(guest.unused_volume_advice());
     if !outdated.is_empty() && has_failed_again {
         let volumes = outdated
@@ -71,6 +73,7 @@ pub(crate) fn old_volume_advice(
         all.push(RecoveryInstruction::new(text, []));
         return all;
     }
+
     all.extend(guest.deletable_leftovers_advice(&outdated).map(|list| {
         // A configuration that was read on another node is outdated, and may lack a volume that is in use.
         if current.node == listed_guest.node {
@@ -240,6 +243,7 @@ impl RecoveredGuest<'_> {
         if self.is_known_to_be_attached(volume) {
             return None;
         }
+
         let is_replicated = disk.replicated && !self.is_on_shared_storage(volume) && !old.replicas.is_empty();
         let has_older_copy = disk.backed_up || self.restore.find_backup_of_lost_disk(disk).is_some();
         let copy = if has_older_copy || is_replicated { "only current copy" } else { "only copy" };
@@ -252,10 +256,12 @@ impl RecoveredGuest<'_> {
         if is_replicated {
             text.push_str(" A run of the guest's replication would delete it.");
         }
+
         // The saved configuration is from before the guest's last move, and the recovery may have attached the disk.
         if self.is_on_shared_storage(volume) && &self.current.node != present_node {
             return Some(RecoveryInstruction::new(text, []));
         }
+
         let (node, when) = if self.is_on_shared_storage(volume) {
             (&self.current.node, "that storage works")
         } else {

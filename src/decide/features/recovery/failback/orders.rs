@@ -27,6 +27,7 @@ pub(crate) fn order_failback(
     } else if outage.failback.is_running() {
         return Err(message!("guests are being moved back already; [pitlane recovery {node}] shows which"));
     }
+
     let refusals: Vec<_> = named_guests
         .iter()
         .filter_map(|guest| Some(format!("{guest}: {}", find_movable_guest(*guest, outage, cluster, facts).err()?)))
@@ -34,6 +35,7 @@ pub(crate) fn order_failback(
     if !refusals.is_empty() {
         return Err(message!("pitlane cannot move {}; see [pitlane recovery {node}]", refusals.join("; ")));
     }
+
     let mut guests = movable_guests(outage, cluster, facts);
     guests.retain(|guest| named_guests.is_empty() || named_guests.contains(guest));
     if guests.is_empty() {
@@ -42,6 +44,7 @@ pub(crate) fn order_failback(
         parts.extend(staying.iter().map(|left| format!("{}: {}", left.guest, left.why)));
         return Err(message!("{}; [pitlane recovery {node}] shows what is left", parts.join("; ")));
     }
+
     approve_order(outage, FailbackOrder { by: by.clone(), at: facts.view.now, guests: guests.clone() }, facts)?;
     outage.failback.failures.retain(|guest, _| !guests.contains(guest));
     outage.failback.waiting.clone_from(&guests);

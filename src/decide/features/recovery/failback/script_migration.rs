@@ -44,11 +44,13 @@ pub(super) fn track_migration(
     let now = facts.view.now;
     let job = migration.job.clone();
     let runs_at_home = is_running_at_home(job.guest, outage, cluster);
+
     let progress = follow_migration(migration, facts);
     if progress.is_listed() && !migration.was_job_listed {
         migration.was_job_listed = true;
         migration.silent_since = None;
     }
+
     if matches!(&progress, JobProgress::Ended(status) if is_power_state_in_doubt(&job, status, runs_at_home)) {
         // What is awaited here is the node's next report of the guest.
         let since = record_silence(&mut migration.silent_since, now);
@@ -56,6 +58,7 @@ pub(super) fn track_migration(
             return None;
         }
     }
+
     let why_silent = match &progress {
         JobProgress::Unread(why) => Some(why.to_string()),
         _ if progress.needs_sending() && !is_paused => Some(JOB_NOT_ACCEPTED.to_owned()),

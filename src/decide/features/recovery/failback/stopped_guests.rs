@@ -72,17 +72,20 @@ pub(crate) fn report_guests_left_stopped(
         if listed.power == PowerState::Running || !cluster.is_online(node) {
             continue;
         }
+
         let open = outages.iter().position(|outage| &outage.node == node && !outage.only_failback_remains());
         let index = open.unwrap_or(outages.len());
         if open.is_none() {
             outages.push(Outage::caused_by_failback(node.clone(), view.now));
         }
+
         let mut recovery_info = guest_info_at_outage_start(guest, listed, facts);
         recovery_info.was_running = true;
         let outage = &mut outages[index];
         outage.lines.retain(|restore| restore.recovery_info.guest != guest);
         outage.lines.push(GuestRestore::new(recovery_info));
         outage.response.mark_reported();
+
         let event = RecoveryEvent::OutageSeen { node: node.clone(), headline: outage.headline() };
         record_outage_event(outage, JournalEvent::Recovery(event), view, decision);
     }

@@ -31,6 +31,7 @@ pub(crate) fn fill_history_and_match_stored_guest(
     let known = catalog.guests.get(&id).map(KnownGuest::from);
     let earlier = known.as_ref().or(catalog.cluster.destroyed_guests.get(&id));
     let same = earlier.and_then(|earlier| is_same_guest(earlier, current));
+
     if let (Some(earlier), Some(true)) = (earlier, same) {
         current.created_at = earlier.created_at;
         current.history = earlier.history.clone();
@@ -38,6 +39,7 @@ pub(crate) fn fill_history_and_match_stored_guest(
         names.insert(0, earlier.name.clone());
         names.retain(|name| *name != current.name);
         names.truncate(FORMER_NAMES_KEPT);
+
         if earlier.identity.is_same_guest(&current.identity) == Some(false) {
             current.history.macs_changed_at = Some(now);
         }
@@ -47,6 +49,7 @@ pub(crate) fn fill_history_and_match_stored_guest(
         macs.truncate(FORMER_NAMES_KEPT);
         return known.is_some();
     }
+
     // Guests found by the very first poll have existed for an unknown time.
     if catalog.cluster.read_at.is_some() && !catalog.cluster.unread_guests.contains(&id) {
         current.created_at = Some(now);

@@ -18,10 +18,12 @@ impl InstructionBuilder<'_> {
         } else if !outage.is_cause_present() {
             return vec![RecoveryInstruction::new("The plan has stopped. Paste nothing from an older copy of it.", [])];
         }
+
         let mut all = Vec::new();
         if outage.is_node_offline() {
             all.extend(node_loss_advice(&self.facts.loss_in_outage(outage), self.facts));
         }
+
         let is_offered = self.approval.is_some_and(|approval| approval.offer.is_some());
         // Approving an offered plan also begins the recovery, so `begin` is suggested only without an offer.
         if !outage.response.was_begun()
@@ -41,6 +43,7 @@ impl InstructionBuilder<'_> {
                 .with_action(RecoveryAction::Begin { node: node.clone() }),
             );
         }
+
         all.extend(RecoveryInstruction::for_unowned_guests(&unowned_guests(outage, self.facts.view)));
         if outage.is_node_offline() && !self.may_run_commands {
             let what = if self.approval.is_some() { "Nothing is run" } else { "The commands are commented out" };
@@ -53,6 +56,7 @@ impl InstructionBuilder<'_> {
                     .with_action(RecoveryAction::ConfirmPowerOff { node: node.clone() }),
             );
         }
+
         all.extend(self.approval.iter().flat_map(|approval| approval_instructions(approval, outage, self.facts.view)));
         if self.may_run_commands && !is_offered && outage.execution.approvals.is_empty() {
             let hangs = if outage.is_node_offline() {

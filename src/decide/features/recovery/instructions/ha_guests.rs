@@ -22,6 +22,7 @@ impl InstructionBuilder<'_> {
         let recovery_info = &restore.recovery_info;
         let view = self.facts.view;
         let state = guest_ha_state(recovery_info.guest, self.facts);
+
         // HA will not recover a guest that it has given up, nor one whose node lives and has only lost a storage.
         // `recovery_info.ha` is cleared once HA has given the guest up.
         let given_up = state == Some("error")
@@ -40,9 +41,11 @@ impl InstructionBuilder<'_> {
                 self.comment_out_unsafe_commands(advice)
             };
         }
+
         if let Some(advice) = self.advise_starting_ha_services(restore) {
             return (GuestRestoreState::NoWay, advice);
         }
+
         let late = self.outage.response.is_reported()
             && recovery_info.was_running
             && self
@@ -58,6 +61,7 @@ impl InstructionBuilder<'_> {
                 [command_to_set_ha_state(recovery_info, "ignored")],
             ));
         }
+
         let text = match restore.restore_plan.way {
             _ if late => {
                 "HA is late: see ha-manager status, and whether it is armed. If a person has moved the file of an HA guest, put back the one that the master's log names."

@@ -112,6 +112,7 @@ fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &Recov
         may_run_commands: false,
         forecast: RecoveryForecast::new(),
     };
+
     let rule = format!(
         "The commands are comments. Remove the # only when the cluster has quorum and you have seen that {node} is off: a node that is \
          only cut off goes on writing."

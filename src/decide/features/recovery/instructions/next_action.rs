@@ -179,6 +179,7 @@ impl InstructionBuilder<'_> {
         if self.facts.view.cluster().is_err() {
             return (GuestRestoreState::Waits, RecoveryInstruction::new("The cluster cannot be read.", []));
         }
+
         let is_ready_at_home = listed_guest.is_some_and(|listed| &listed.node == node && listed.lock.is_none());
         // No block is needed for a guest that its node starts at boot, or that is meant to stay off.
         if is_ready_at_home && (recovery_info.setup.onboot || !recovery_info.was_running) {
@@ -186,6 +187,7 @@ impl InstructionBuilder<'_> {
             let text = format!("It stays on {node}. If it should run and does not: {start}");
             return (GuestRestoreState::Waits, RecoveryInstruction::new(text, []));
         }
+
         let Some(steps) = steps_to_start_at_home(restore, listed_guest, self.outage) else {
             let own = config_path(recovery_info, node);
             let mut text = format!(
@@ -202,6 +204,7 @@ impl InstructionBuilder<'_> {
             }
             return (GuestRestoreState::NoWay, RecoveryInstruction::new(text, []));
         };
+
         let block = shell_block_for_steps(recovery_info, node, &steps, &GuardSettings::default());
         (
             GuestRestoreState::Ready,
@@ -229,6 +232,7 @@ fn advice_for_recovery_in_progress(
             [],
         );
     }
+
     let start = command_to_start_guest(&restore.recovery_info);
     let done = message!("[pitlane recovery done {id}]");
     let finish = match (&remaining_commands, restore.recovery_info.was_running) {
@@ -238,6 +242,7 @@ fn advice_for_recovery_in_progress(
         (Some(_), true) => message!("paste the rest of its block there, remove the obstacle, then {start}"),
         (Some(_), false) => message!("paste the rest of its block there, then {done}"),
     };
+
     let text = if restored {
         message!(
             "It is on {node} and does not run. If the restore ended well: {finish}. If not: [pitlane recovery failed {id} --reason WHY]"

@@ -46,10 +46,12 @@ pub(crate) fn announce_outage(
     if !outage.response.was_begun() || !view.rules.public || view.rules.mode == AutomationMode::Observe {
         return;
     }
+
     let recovery_times = recovery_forecast_for_customers(outage, earlier_outages, facts);
     if !outage.guests_still_down().any(|restore| is_waiting_for_backups(restore, outage, facts)) {
         post_status_update(outage, &recovery_times, facts, decision);
     }
+
     // Letters need a list of customers, and are stored with a case.
     let (Some(_), Some(case)) = (&view.rules.customers, outage.case) else { return };
     let mut owners = BTreeMap::<_, Vec<_>>::new();
@@ -57,6 +59,7 @@ pub(crate) fn announce_outage(
         restore.recovery_info.owner.iter().for_each(|owner| owners.entry(owner).or_default().push(restore));
     }
     owners.retain(|_, restores| !restores.iter().any(|restore| is_waiting_for_backups(restore, outage, facts)));
+
     let correspondences = Correspondence::group_by_customer(case, &view.state.letters, &[]);
     let mut counts = BTreeMap::new();
     for (customer, restores) in owners {
@@ -72,6 +75,7 @@ pub(crate) fn announce_outage(
             decision.records.push(letter.to_write());
         }
     }
+
     let written = counts
         .into_iter()
         .map(|(occasion, customers)| JournalEvent::Customer(CustomerEvent::LettersWritten { occasion, customers }));

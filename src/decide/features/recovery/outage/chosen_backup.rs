@@ -30,11 +30,13 @@ pub(super) fn record_backup_choice(
     if let Some(why) = why_no_backup_may_be_chosen(&outage.lines[index], outage, facts) {
         return Err(message!("no backup can be chosen for guest {guest}: {why}"));
     }
+
     let choice = if volume == AUTOMATIC_BACKUP_CHOICE {
         None
     } else {
         Some(check_choice(&outage.lines[index], volume, operator, outage, facts)?)
     };
+
     let restore = &mut outage.lines[index];
     let keeps_plan = match &choice {
         Some(choice) => restore.restore_plan.backup_or_replica_id() == Some(&choice.volume),
@@ -47,6 +49,7 @@ pub(super) fn record_backup_choice(
         restore.execution.is_offer_announced = true;
         restore.reset_restore_plan();
     }
+
     let event = RecoveryEvent::BackupChosen {
         guest,
         name: restore.recovery_info.name.clone(),

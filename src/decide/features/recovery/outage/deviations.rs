@@ -25,6 +25,7 @@ pub(super) fn record_actual_target(restore: &mut GuestRestore, node: &NodeName) 
     {
         return;
     }
+
     let replica = restore.recovery_info.replicas.iter().find(|job| job.target.as_ref() == Some(node));
     match plan.way {
         RestoreMethod::Ha if matches!(plan.data, DataState::AsOf(_)) => {
@@ -50,6 +51,7 @@ pub(super) fn record_actual_disks(restore: &mut GuestRestore, outage_start: Time
     if !has_just_arrived || restore.execution.was_placed_by_job {
         return;
     }
+
     let Some(current) = facts.guests.get(&restore.recovery_info.guest) else { return };
     let Some(started_at) = restore.progress.started_at() else { return };
     // The catalog may read a moved file before a turn notices the move.
@@ -57,11 +59,13 @@ pub(super) fn record_actual_disks(restore: &mut GuestRestore, outage_start: Time
     if last_config_read_time(current, facts.cluster) < Some(moved_after) || is_being_restored(current) {
         return;
     }
+
     // What runs under the ID is another guest, so this one was not recovered.
     if is_new_guest(current, restore) {
         restore.progress.end_with(RestoreResult::Skipped, facts.view.now);
         return;
     }
+
     match restore.restore_plan.way {
         RestoreMethod::Restore { .. } => {
             record_unrestored_disks(restore, &current.setup);

@@ -44,14 +44,17 @@ pub(super) fn record_failure_report(
     ensure_source_is_planned(restore, source)?;
     ensure_no_job_runs(restore, outage, None, view)?;
     ensure_plan_applies(restore, outage)?;
+
     // For a skipped guest, the report only takes it back into the recovery.
     if is_skipped(restore) {
         return reopen_guest(outage, index, by, facts, decision);
     }
+
     match parse_disk_report(reason)? {
         Some(disks) => replan_from_reported_disks(&mut outage.lines[index], &disks, facts)?,
         None => give_up_attempt(outage, index, report, facts)?,
     }
+
     let event = RecoveryEvent::RestoreMarked {
         guest,
         name: outage.lines[index].recovery_info.name.clone(),
@@ -92,6 +95,7 @@ fn give_up_attempt(
     let is_cleared_away = can_put_back(&outage.lines[index], outage, facts.view);
     let restore = &mut outage.lines[index];
     let guest = restore.recovery_info.guest;
+
     let row = facts.view.cluster().map_err(|wait| wait.message())?.guests.get(&guest);
     if let Some(row) = row.filter(|row| row.node != outage.node && row.power == PowerState::Running) {
         return Err(message!("guest {guest} runs on {}; stop it first", row.node));
@@ -109,12 +113,14 @@ fn give_up_attempt(
             outage.node
         ));
     }
+
     let is_backup_blamed = report.source.is_some() || restore.execution.is_backup_reported_damaged(report.reason);
     if !is_backup_blamed && find_untried_backup(restore, facts).is_some() {
         // Fresh lists may have another backup, and the target may have filled up.
         restore.reset_restore_plan();
         return Ok(());
     }
+
     let attempt = classify_failure(restore, report.reason, facts);
     restore.failed.record(attempt);
     adopt_moved_file(restore, facts);

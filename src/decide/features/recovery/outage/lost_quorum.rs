@@ -44,6 +44,7 @@ impl OutageTracker<'_> {
         let cluster = snapshot_without_quorum(view)?;
         let votes = last_known_votes(self.facts.as_ref(), view);
         let (present, absent): (Vec<_>, Vec<_>) = cluster.nodes.keys().partition(|node| cluster.is_online(node));
+
         let describe = |node: &&NodeName| {
             let ran = cluster.guests_on(node).filter(|(id, guest)| self.did_run(**id, guest));
             let (guests, guest_names) = ran.map(|(id, guest)| (*id, self.last_known_name(*id, guest))).unzip();
@@ -52,6 +53,7 @@ impl OutageTracker<'_> {
             MissingNode { node: NodeName::clone(node), guests, guest_names, is_confirmed_off, answers }
         };
         let missing: Vec<MissingNode> = absent.iter().map(describe).collect();
+
         let are_all_off = !missing.is_empty() && missing.iter().all(|node| node.is_confirmed_off && !node.answers);
         let commands = are_all_off.then(|| commands_to_lower_votes(&cluster.member, &present, &absent, votes));
         let votes_left = count_votes(&present, votes);
@@ -125,6 +127,7 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
         // Every member is present, so there is no node to confirm as off.
         return None;
     }
+
     let member = &cluster.member;
     if let Some(answer) = missing.iter().find_map(|node| ensure_node_is_silent(node, view).err()) {
         let text = message!(
@@ -133,6 +136,7 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
         );
         return Some(RecoveryInstruction::new(text, []));
     }
+
     let unconfirmed: Vec<_> =
         missing.iter().filter(|node| !is_confirmed_off(node, &view.state.outages, view)).collect();
     Some(if unconfirmed.is_empty() {

@@ -113,9 +113,11 @@ impl<'a> OutageTracker<'a> {
             .recovery_catalog
             .last_known("the stored outages stay as they are")
             .map(|catalog| RecoveryFacts::new(catalog, view));
+
         // A parked file must not be forgotten because recovery was switched off meanwhile.
         let is_kept = |outage: &&Outage| view.rules.recovery.enabled || outage.has_unfinished_changes();
         let mut outages: Vec<_> = view.state.outages.iter().filter(is_kept).cloned().collect();
+
         // If unknown, the stored outages stay as they are.
         if let (Some(facts), Ok(cluster)) = (&facts, view.ensure_guests_visible().and(view.cluster())) {
             // Even without guests, such a node needs an outage, which holds the evidence that it is off.
@@ -132,10 +134,12 @@ impl<'a> OutageTracker<'a> {
                     outages.push(Outage::new(node.clone(), since));
                 }
             }
+
             for outage in &mut outages {
                 progress::update_outage(outage, cluster, facts, decision);
             }
             outages.iter_mut().for_each(|outage| update_wait_for_backup_lists(outage, facts));
+
             // An outage that nobody has been told about is dropped silently once no guest is down because of it.
             outages.retain(|outage| {
                 outage.response.is_reported()
@@ -145,6 +149,7 @@ impl<'a> OutageTracker<'a> {
             });
             add_outages_of_rebooted_nodes(&mut outages, cluster, facts);
         }
+
         expire_power_off_confirmations(&mut outages, view);
         discard_refuted_evidence(&mut outages, view);
         track_takeovers(&outages, view, decision);
@@ -230,6 +235,7 @@ impl<'a> OutageTracker<'a> {
                 self.outages.retain(|outage| !is_outage_finished(outage, cluster, facts));
             }
         }
+
         for outage in &mut self.outages {
             link_closed_case(outage, self.view);
         }
@@ -241,6 +247,7 @@ impl<'a> OutageTracker<'a> {
                 decision.display.outlooks.entry(case).or_default().unowned = unowned;
             }
         }
+
         let counts = &self.view.state.card_counts;
         decision
             .records
@@ -249,6 +256,7 @@ impl<'a> OutageTracker<'a> {
         let gone = before.iter().filter(|old| self.outages.iter().all(|outage| outage.key() != old.key()));
         decision.records.extend(gone.map(Outage::to_removal));
         decision.records.extend(self.outages.iter().filter(|outage| !before.contains(outage)).map(Outage::to_write));
+
         self.outages.iter().any(|outage| {
             outage.lines.iter().any(|restore| restore.execution.run.is_some())
                 || outage.failback.is_running()
@@ -328,6 +336,7 @@ fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, decision: 
         // Guests that run again need nobody. The page stays due, in case one of them stops.
         return;
     }
+
     let due = outage.unpaged_since.take_if(|since| age_at(view.now, *since) >= delay).is_some();
     if due && (outage.is_cause_present() || has_returned_unreported) && outage.guests_still_down().next().is_some() {
         if has_returned_unreported {
@@ -342,6 +351,7 @@ fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, decision: 
             decision,
         );
     }
+
     if outage.response.is_reported() {
         track_power_off_proof(outage, view, decision);
         track_outage_end(outage, facts, decision);
@@ -356,11 +366,13 @@ fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, decision: &mu
     {
         outage.availability.clear_power_off_confirmation();
     }
+
     let proof = name_of_source_proving_power_off(outage, view);
     // After a restart the BMC has yet to answer, which does not mean that the proof is lost.
     if proof.is_none() && is_awaiting_first_bmc_reading(&node, view) {
         return;
     }
+
     let NodeAvailability::Offline { proof_journaled, .. } = &mut outage.availability else { return };
     let changed = *proof_journaled != proof.is_some();
     *proof_journaled = proof.is_some();
@@ -389,6 +401,7 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut T
             decision,
         );
     }
+
     if !outage.response.was_begun() && outage.returned_at.is_some_and(|at| age_at(view.now, at) >= GUEST_START_GRACE) {
         for restore in outage
             .lines
@@ -398,6 +411,7 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut T
             restore.progress.end_if_open(RestoreResult::Skipped, view.now);
         }
     }
+
     if outage.guests_still_down().next().is_some() {
         outage.guests_settled_at = None;
     } else if needs_end_entry(outage, view) {

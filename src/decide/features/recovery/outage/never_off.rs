@@ -51,6 +51,7 @@ pub(super) fn track_takeovers(outages: &[Outage], view: &DecisionView, decision:
     let stored = &view.state.takeovers;
     let mut nodes: BTreeSet<_> = stored.iter().map(|takeover| &takeover.node).collect();
     nodes.extend(view.state.outages.iter().map(|outage| &outage.node));
+
     for node in nodes {
         if !cluster.nodes.contains_key(node) {
             decision.records.extend(stored.iter().filter(|old| &old.node == node).map(GuestTakeover::to_removal));
@@ -60,6 +61,7 @@ pub(super) fn track_takeovers(outages: &[Outage], view: &DecisionView, decision:
             decision.records.extend(stored.iter().filter(|old| &old.node == node).map(GuestTakeover::to_removal));
             continue;
         };
+
         match judge_uptime(&takeover, cluster, view.now) {
             UptimeFinding::Offline => {
                 takeover.rejoined_at = None;
@@ -96,6 +98,7 @@ pub(super) fn track_takeovers(outages: &[Outage], view: &DecisionView, decision:
                 continue;
             }
         }
+
         if !stored.contains(&takeover) {
             decision.records.push(takeover.to_write());
         }

@@ -48,6 +48,7 @@ pub(crate) fn update_outage(
         }
         update_outage_cause(outage, cluster, facts);
     }
+
     for n in 0..outage.lines.len() {
         // A guest is affected while its node is offline or one of its storages is lost.
         let hit = outage.affects_guest(&outage.lines[n].recovery_info);
@@ -59,6 +60,7 @@ pub(crate) fn update_outage(
             restore.config_node = listed.node.clone();
             restore.progress = RestoreProgress::Waiting;
         }
+
         let was_off = !restore.recovery_info.was_running;
         let is_skipped = !was_off && restore.progress.result() == Some(RestoreResult::Skipped);
         let recovered = if is_skipped {
@@ -68,6 +70,7 @@ pub(crate) fn update_outage(
         } else {
             None
         };
+
         let Some(row) = recovered else { continue };
         let guest = restore.recovery_info.guest;
         let name = restore.recovery_info.name.clone();
@@ -87,6 +90,7 @@ pub(crate) fn update_outage(
         }));
         update_restore_estimates(outage, n, facts);
     }
+
     for restore in &mut outage.lines {
         record_actual_disks(restore, outage.since, facts);
         record_further_lost_disks(restore, facts);
@@ -175,16 +179,19 @@ fn add_affected_guests(outage: &mut Outage, joined_at: Option<Time>, cluster: &C
         });
         let belongs_to_other_outage = is_leftover_of_other_outage(*id, row, facts.view)
             || is_being_restored_to_working_storage(*id, outage, facts.view);
+
         if !known && !belongs_to_other_outage && !recovery_info.template && outage.affects_guest(&recovery_info) {
             if recovery_info.was_running {
                 outage.response.reopen();
             }
+
             // Without a new failure, the downtime counts from the start of the outage, and includes the earlier one.
             let earlier =
                 outage.find_restore(*id).filter(|restore| joined_at.is_some() && restore.recovery_info.was_running);
             let promised = facts.rules.promised_recovery_time(&recovery_info);
             let outcome = earlier.map(|restore| restore.to_outcome(outage.since, promised));
             outage.earlier_outcomes.extend(outcome);
+
             outage.lines.retain(|restore| restore.recovery_info.guest != *id);
             let mut debts = facts.view.state.cases.iter().filter_map(|case| case.owed.guests.get(id));
             // A visitor is here only because a case has moved it off its own node. The failback leaves it out.
@@ -355,11 +362,13 @@ pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, 
         _ => None,
     };
     let Some(storages) = pair(&outage.lines[ended_index]) else { return };
+
     let (over, open): (Vec<_>, Vec<_>) = outage
         .lines
         .iter_mut()
         .filter(|restore| pair(restore).as_ref() == Some(&storages))
         .partition(|restore| !restore.progress.is_open());
+
     let spans = over.iter().filter_map(|restore| {
         Some((
             restore.progress.started_at().filter(|at| facts.view.is_cluster_watched_continuously_since(*at))?,
@@ -377,6 +386,7 @@ pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, 
         until = until.max(ended_index);
         bytes = bytes.saturating_add(size);
     }
+
     if took >= MIN_MEASURED_RESTORE && bytes > 0 {
         for restore in open {
             let copied_bytes = restore.planned_needs().copied_bytes;

@@ -41,6 +41,7 @@ pub(super) fn add_outages_of_rebooted_nodes(
         if outages.iter().any(covers_boot) {
             continue;
         }
+
         let down =
             cluster.guests_on(node).filter(|(id, row)| is_down(row) && !is_watched_already(**id, outages, facts));
         let lines: Vec<_> =
@@ -48,6 +49,7 @@ pub(super) fn add_outages_of_rebooted_nodes(
         if lines.is_empty() {
             continue;
         }
+
         match outages.iter_mut().find(|outage| &outage.node == node && !outage.only_failback_remains()) {
             Some(open) => {
                 open.lines.retain(|old| lines.iter().all(|new| new.recovery_info.guest != old.recovery_info.guest));

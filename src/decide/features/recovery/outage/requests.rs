@@ -77,6 +77,7 @@ fn carry_out_request<'a>(
                               recovery] says which"
     ))?;
     let mut request = RecoveryRequestHandler { by: operator, outages: all, facts, out: decision };
+
     match kind {
         RecoveryRequest::Begin { node, storages } => {
             let (at, context, begun) = request.begin_recovery(node, storages, contexts, next_case_id, view)?;
@@ -215,6 +216,7 @@ fn open_or_strand_case<'t, 'a>(
         contexts[at].case.phase = stranded;
         contexts[at].case.in_place = None;
     }
+
     Ok(&mut contexts[at])
 }
 
@@ -270,6 +272,7 @@ impl RecoveryRequestHandler<'_> {
                 format_list(cluster.nodes.keys())
             ));
         }
+
         self.ensure_storages_exist(lost_storages)?;
         if lost_storages.iter().any(|name| !outage.storages_declared_lost.contains(name)) {
             outage.storages_declared_lost.extend(lost_storages.iter().cloned());
@@ -279,6 +282,7 @@ impl RecoveryRequestHandler<'_> {
                 "{first} has begun it already, and there is only one plan: [pitlane recovery {node}]"
             ));
         }
+
         update_outage_cause(&mut outage, cluster, self.facts);
         let reopened = outage.response.is_closed();
         outage.response.reopen();
@@ -288,11 +292,13 @@ impl RecoveryRequestHandler<'_> {
             }
             restore.recovery_info.was_running |= has_stopped_with_fault(&restore.recovery_info, outage.since);
         }
+
         if !outage.is_cause_present() || outage.lines.iter().all(|restore| !restore.recovery_info.was_running) {
             return Err(message!(
                 "no guest of {node} is known to be down; if a storage under them is lost, name it with --storage"
             ));
         }
+
         match at {
             Some(at) => self.outages[at] = outage,
             None => self.outages.push(outage),
@@ -322,6 +328,7 @@ impl RecoveryRequestHandler<'_> {
         } else if verified_power_state_or_reason(node, view) == Ok(OnOff::On) {
             return Err(message!("the BMC of {node} says that its power is on; switch it off first"));
         }
+
         let is_listed_online = view
             .seen
             .pve
@@ -332,12 +339,14 @@ impl RecoveryRequestHandler<'_> {
         if !is_listed_online {
             ensure_node_is_silent(node, view).map_err(|wait| message!("{wait}; {}", wait.remedy()))?;
         }
+
         open_outage_without_quorum(node, self.outages, self.facts);
         let at = self.current_outage_index(node).filter(|at| self.outages[*at].is_node_offline());
         let outage = &mut self.outages[at.ok_or_else(|| {
             message!("no cluster with quorum lists {node} as offline with guests; [pitlane recovery {node}] tells more")
         })?];
         outage.availability.record_power_off_confirmation(self.by.clone());
+
         record_outage_event(
             outage,
             JournalEvent::Recovery(RecoveryEvent::PowerOffAttested {
@@ -359,13 +368,16 @@ impl RecoveryRequestHandler<'_> {
         if result == RestoreResult::Marked {
             ensure_no_second_instance_at_boot(&outage.lines[at], outage, view)?;
         }
+
         let restore = &mut outage.lines[at];
         // The guest counts as recovered already, and keeps its recorded result and time.
         if result == RestoreResult::Marked && restore.recovered_at().is_some() {
             return Ok(outage.case);
         }
+
         let ended_at = restore.progress.running_since().unwrap_or(view.now);
         restore.progress.end_with(result, ended_at);
+
         let mark = if result == RestoreResult::Marked { "done" } else { "skipped" };
         let event = RecoveryEvent::RestoreMarked {
             guest,
@@ -386,6 +398,7 @@ impl RecoveryRequestHandler<'_> {
         let outage = find_newest_open_outage(self.outages, node)?;
         ensure_nothing_is_unfinished(outage)?;
         outage.lines.iter().try_for_each(|restore| ensure_no_second_instance_at_boot(restore, outage, view))?;
+
         let before = outage.clone();
         outage.storages_declared_lost.clear();
         if !outage.only_failback_remains() {
@@ -399,6 +412,7 @@ impl RecoveryRequestHandler<'_> {
                 outage.headline()
             ));
         }
+
         for restore in &mut outage.lines {
             let runs = cluster
                 .guests
@@ -413,6 +427,7 @@ impl RecoveryRequestHandler<'_> {
             };
             restore.progress.end_if_open(end, view.now);
         }
+
         outage.response.close();
         record_outage_event(
             outage,
@@ -444,6 +459,7 @@ impl RecoveryRequestHandler<'_> {
         if duration.is_some_and(|duration| duration < Period::secs(1) || duration > Period::hours(30 * 24)) {
             return Err(message!("write how long the restore took, between 1s and 30d, such as 12m30s"));
         }
+
         let tested = find_manually_tested_backup(recovery_info, &source_storage, at, self.facts);
         let trial = RestoreTest {
             guest,
@@ -455,6 +471,7 @@ impl RecoveryRequestHandler<'_> {
             by: self.by.clone(),
             automatic: None,
         };
+
         self.out.records.extend(trial.to_writes_with_history());
         self.out.notes.push(JournalEntry { at, case: None, what: RecoveryEvent::RestoreTried { trial }.into() });
         Ok(None)

@@ -76,6 +76,7 @@ pub(super) fn record_decision(request: &RecoveryRequest, decision: LastDecision,
         }
         RecoveryRequest::Tried { .. } | RecoveryRequest::Test { .. } => false,
     };
+
     if let Some(outage) = outages.iter_mut().rfind(|outage| is_meant(outage)) {
         outage.last_decision = Some(decision);
     }

@@ -27,6 +27,7 @@ pub(super) fn reopen_guest(
     if restore.execution.run.is_some() {
         return Err(message!("a job for guest {guest} still runs; try again when it has ended"));
     }
+
     restore.progress.reopen_if_skipped();
     let execution = &restore.execution;
     let has_begun = execution.was_placed_by_job || execution.parked.is_some() || execution.failure.is_some();
@@ -34,6 +35,7 @@ pub(super) fn reopen_guest(
         restore.execution.withdraw_approval();
         restore.reset_restore_plan();
     }
+
     let event = RecoveryEvent::RestoreMarked {
         guest,
         name: restore.recovery_info.name.clone(),

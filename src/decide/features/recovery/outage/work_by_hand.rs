@@ -50,6 +50,7 @@ pub(super) fn is_file_moved_without_data(
     if !is_moved_by_person || listed.lock.is_some() || listed.node == restore.recovery_info.node {
         return false;
     }
+
     let is_on_target = restore.restore_plan.target.as_ref() == Some(&listed.node);
     match restore.restore_plan.way {
         // For these methods, moving the file is the recovery itself.

@@ -147,6 +147,7 @@ pub(crate) fn notes_on_backup_list_freshness(
     if !depends_on_backups(restore, outage.since, facts) {
         return Vec::new();
     }
+
     let stores = facts.backup_stores();
     let loss = facts.loss_in_outage(outage);
     let mut notes = Vec::new();
@@ -167,6 +168,7 @@ pub(crate) fn notes_on_backup_list_freshness(
             Seen::NotAsked => {}
         }
     }
+
     let which = if notes.is_empty() { "the backups" } else { "the other backups" };
     if is_listed {
         notes.extend(facts.cluster.read_at.map(|at| message!("{which} were read at {}", at)));

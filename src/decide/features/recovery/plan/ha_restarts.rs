@@ -30,10 +30,12 @@ impl<'a> HaRestarts<'a> {
             .values()
             .filter(|recovery_info| recovery_info.was_running)
             .partition(|recovery_info| recovery_info.ha);
+
         let places = managed.iter().map(|recovery_info| (recovery_info.guest, vec![&recovery_info.node])).collect();
         let scheduler = rules.and_then(|rules| {
             BasicScheduler::new(rules, places, unmanaged.iter().map(|recovery_info| &recovery_info.node))
         });
+
         let mut by_node: BTreeMap<&NodeName, Vec<_>> = BTreeMap::new();
         for recovery_info in managed {
             by_node.entry(&recovery_info.node).or_default().push((recovery_info.guest, recovery_info.kind));
@@ -89,6 +91,7 @@ pub(crate) fn find_ha_start_obstacles(
         Err(why) => return vec![unmet(format!("HA has no node for it: {why}"), "change the HA rule", true)],
     };
     let Some(expected) = capacity.expected_ha_target(recovery_info) else { return Vec::new() };
+
     let needs = capacity.guest_needs(recovery_info, ArrivalMethod::StartByHa);
     let unfit = |node: &NodeName| {
         let lacks_disks = replica_nodes.is_some_and(|nodes| !nodes.contains(node));
@@ -97,11 +100,13 @@ pub(crate) fn find_ha_start_obstacles(
             .then(|| unmet(format!("{node} has no replica of its disks"), remedy, true))
             .or_else(|| capacity.unmet_requirement(&needs, node))
     };
+
     // After a failed start HA tries one more node, so an unsuitable node is fatal only if no suitable one is left.
     let fit = [&expected].into_iter().chain(candidates.iter().copied()).find(|node| unfit(node).is_none());
     let Some(fit) = fit else {
         return Vec::from_iter(capacity.start_obstacle(recovery_info, &needs, &expected).or_else(|| unfit(&expected)));
     };
+
     let mut all = Vec::from_iter(capacity.start_obstacle(recovery_info, &needs, fit));
     all.extend(candidates.iter().find_map(|node| Some((node, unfit(node)?))).map(|(node, why)| {
         let remedy = format!("{}; or keep it off {node} with an HA rule", why.remedy);
@@ -109,6 +114,7 @@ pub(crate) fn find_ha_start_obstacles(
         unmet(format!("HA may choose {node} first, but {}", why.reason), remedy, false)
     }));
     all.extend(capacity.possible_start_obstacles(&needs, fit));
+
     if let Some(HaRuleDoubt::UnknownValue(what)) =
         capacity.ha.rules.and_then(|rules| rules.doubts.get(&recovery_info.guest))
     {

@@ -105,6 +105,7 @@ pub(crate) fn add_missing_restore_plans(
     let at = outage.since;
     let offline = outage.is_node_offline();
     let needs_plan = |restore: &GuestRestore| restore.progress.is_open() && !restore.has_restore_method();
+
     if should_reorder_guests {
         // Capacity goes to the guests in order, but the order depends on the restore times. So each guest is first
         // planned as if it were alone.
@@ -118,6 +119,7 @@ pub(crate) fn add_missing_restore_plans(
         let ways: Vec<_> = outage.lines.iter().map(alone).collect();
         outage.lines = sort_for_recovery(std::mem::take(&mut outage.lines).into_iter().zip(ways).collect(), facts);
     }
+
     for restore in outage.lines.iter_mut().filter(|restore| needs_plan(restore)) {
         let best = find_restore_plan(restore, &loss, at, offline, capacity, facts);
         restore.restore_plan = approved_plan_if_still_good(restore, &best, capacity).unwrap_or(best);
@@ -174,10 +176,12 @@ fn choose_restore_plan(restore: &GuestRestore, is_node_offline: bool, planner: &
     {
         return chosen;
     }
+
     let way = backdate_data_to_storage_server_replica(best, &restore.recovery_info, loss, facts);
     if let Some(again) = plan_with_full_targets(&way, planner) {
         return again;
     }
+
     // Only if failed attempts have ruled out every way are they ignored, so that the operator can try again.
     if planner.failed.is_empty() || !matches!(way.way, RestoreMethod::None { .. }) {
         return way;
@@ -214,6 +218,7 @@ fn sort_for_recovery(mut restores: Vec<(GuestRestore, RestorePlan)>, facts: &Rec
         let total: &mut Duration = totals.entry(restore.recovery_info.owner.clone()).or_default();
         *total = total.saturating_add(takes(way));
     }
+
     restores.sort_by_cached_key(|(GuestRestore { recovery_info, .. }, way)| {
         let serves = facts.servers.values().any(|server| server.guest == recovery_info.guest);
         let needed = facts
@@ -237,6 +242,7 @@ fn sort_for_recovery(mut restores: Vec<(GuestRestore, RestorePlan)>, facts: &Rec
         );
         (!recovery_info.was_running, way.way != RestoreMethod::Ha, needed.unwrap_or(usize::MAX), customer, own)
     });
+
     restores.into_iter().map(|(restore, _)| restore).collect()
 }
 

@@ -53,17 +53,21 @@ impl<'a> NodeLosses<'a> {
             addresses: addresses.collect(),
             guests: candidates.collect(),
         };
+
         let votes =
             view.seen.pve.votes.last_known("the catalog's copy counts, or no guest is green").or(setup.votes.as_ref());
+
         let observed = view.ceph_status().if_known("the catalog's copy counts, or no guest is green");
         let ceph = if view.has_ceph() { observed.or(setup.ceph.as_ref()) } else { None };
         let mut unread_ceph = BTreeSet::new();
         if view.has_ceph() && ceph.is_none() {
             unread_ceph.extend(storages_on_own_ceph(&finder).into_keys());
         }
+
         let node_of_guest = |guest: GuestId| catalog.guests.get(&guest).map(|recovery_info| recovery_info.node.clone());
         let quorum_server = votes.and_then(|votes| QuorumServer::find_in_cluster(votes, &finder, node_of_guest));
         let quorum = votes.map(|votes| nodes_critical_for_quorum(votes, quorum_server.as_ref(), nodes, view));
+
         Self {
             unread_ceph,
             servers: finder.find_all_servers(),

@@ -14,11 +14,13 @@ pub(crate) fn improve_waiting_plans(outages: &mut [Outage], facts: &RecoveryFact
     if !restores().any(|restore| may_improve(restore, facts)) {
         return;
     }
+
     let mut capacity = RecoveryCapacity::new(facts);
     // A blocked restore must not compete with the space that is reserved for its own disks.
     for restore in restores().filter(|restore| !is_blocked(restore)) {
         capacity.reserve_capacity_for_open_restore(restore);
     }
+
     for outage in outages.iter_mut().filter(|outage| outage.is_cause_present()) {
         let loss = facts.loss_in_outage(outage);
         let since = outage.since;

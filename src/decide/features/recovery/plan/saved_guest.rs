@@ -25,11 +25,13 @@ pub(crate) fn guest_info_at_outage_start(
     let mut recovery_info = facts.guests.get(&id).cloned().unwrap_or_else(listed);
     apply_earlier_recovery(&mut recovery_info, &listed_guest.node, facts.view);
     reverse_replication_after_migration(&mut recovery_info, &listed_guest.node, facts);
+
     // A guest that is stopped on a drained node, or that a drain has shut down, is off on purpose.
     let meant_off = facts.view.state.cases.iter().filter(|case| case.node == listed_guest.node).any(|case| {
         matches!(case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. })
             || case.owed.guests.get(&id).is_some_and(|debt| debt.at.is_shut_down_by_plan())
     });
+
     GuestRecoveryInfo {
         node: listed_guest.node.clone(),
         ha: listed_guest.ha,

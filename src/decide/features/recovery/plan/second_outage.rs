@@ -72,6 +72,7 @@ pub(super) fn apply_earlier_recovery(saved: &mut GuestRecoveryInfo, node: &NodeN
         saved.was_running = restore.recovery_info.was_running;
         return;
     }
+
     let Some((outage, restore)) = find_recovery_to(saved.guest, node, view) else { return };
     let was_read_since = saved.node != outage.node || saved.history.setup_read_at > restore.progress.started_at();
     let was_adjusted = restore.execution.finished_at.is_some() || restore.recovered_at().is_some();
@@ -79,11 +80,13 @@ pub(super) fn apply_earlier_recovery(saved: &mut GuestRecoveryInfo, node: &NodeN
     if was_read_since || !was_adjusted {
         return;
     }
+
     let plan = &restore.restore_plan;
     // The restore of a container creates its lost mount points empty.
     if saved.kind != GuestKind::Lxc || !restore.is_from_backup() {
         saved.setup.disks.retain(|disk| !plan.unrecovered_disks.contains(&disk.key));
     }
+
     let RestoreMethod::Restore { to, .. } = &plan.way else { return };
     let Some(backup) = restore.backup_content() else { return };
     for disk in &mut saved.setup.disks {
@@ -135,6 +138,7 @@ pub(crate) fn forget_superseded_recoveries(outages: &mut [Outage]) {
             }
         }
     }
+
     for outage in outages {
         for restore in &mut outage.lines {
             let Some((_, last_node)) = latest.get(&restore.recovery_info.guest) else { continue };

@@ -58,11 +58,13 @@ pub(super) fn warn_of_intact_disks(restore: &GuestRestore, lost_storages: &BTree
     let node = &info.node;
     let intact: Vec<_> = info.setup.disks.iter().filter(|disk| plan.intact_at_home.contains(&disk.key)).collect();
     let lost: Vec<_> = info.setup.disks.iter().filter(|disk| lost_storages.contains(disk.storage_name())).collect();
+
     let mut warnings = Vec::new();
     for GuestDisk { key, volume, .. } in &intact {
         let effect = if plan.unrecovered_disks.contains(key) { "without its data" } else { "with an older copy of it" };
         warnings.push(message!("{guest} has an intact {key} on {node} ({volume}), but comes back {effect}"));
     }
+
     let is_dispensable = |disk: &&GuestDisk| disk.is_firmware_state() || plan.unrecovered_disks.contains(&disk.key);
     let has_intact_data = intact.iter().any(|disk| !disk.is_firmware_state());
     if has_intact_data && !lost.is_empty() && lost.iter().all(is_dispensable) && restore.may_be_replanned() {

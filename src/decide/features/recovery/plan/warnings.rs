@@ -64,6 +64,7 @@ fn describe_unusable_replica(job: &ReplicationJob, restore: &GuestRestore, facts
     if is_replica_used || !restore.may_be_replanned() || restore.failed.is_avoided(&job.job) {
         return None;
     }
+
     let guest = restore.recovery_info.id_and_name();
     let node = job.target.as_ref()?;
     // The guest has moved to the job's target, and the job reverses only at its next run. So the job does not tell
@@ -71,6 +72,7 @@ fn describe_unusable_replica(job: &ReplicationJob, restore: &GuestRestore, facts
     if node == &restore.recovery_info.node {
         return Some(message!("{guest} may have a replica on the node that it came from; look there with zfs list"));
     }
+
     let synced = job.synced?;
     let has_newer_data = match plan.data {
         DataState::AsOf(backup) => synced > backup,
@@ -82,6 +84,7 @@ fn describe_unusable_replica(job: &ReplicationJob, restore: &GuestRestore, facts
     if !has_newer_data || can_take_recovered_guests(node, facts) {
         return None;
     }
+
     let replicated = restore.recovery_info.setup.disks.iter().filter(|disk| disk.replicated);
     let mut local = replicated.map(GuestDisk::storage_name).filter(|name| !facts.cluster.is_storage_shared(name));
     if let Some(storage) = local.find(|name| facts.is_storage_declared_lost(node, name)) {

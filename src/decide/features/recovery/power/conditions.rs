@@ -74,6 +74,7 @@ impl<'a> PowerConditions<'a> {
         let (Some(outage), Some(_)) = (self.outage, cluster.nodes.get(node)) else {
             return Err(describe_missing_outage(node));
         };
+
         let may_run_guests = may_run_taken_guests(node, self.facts.view);
         if to == OnOff::On {
             return self.ensure_may_switch_on(outage, cluster).map(|()| None);
@@ -85,6 +86,7 @@ impl<'a> PowerConditions<'a> {
             // With no guest waiting or running twice, nothing outweighs the risk of interrupting a firmware update.
             self.ensure_no_technician_has_node()?;
         }
+
         // The remaining checks protect what still runs on a node that is online.
         if !self.is_node_online(cluster) {
             return Ok(None);
@@ -94,11 +96,13 @@ impl<'a> PowerConditions<'a> {
                 "a member lists {node} as online again; [pitlane recovery {node}] shows how it stands"
             ));
         }
+
         self.ensure_cluster_can_lose_node()?;
         let healthy = self.healthy_guests_that_would_stop();
         if may_stop.is_some_and(|allowed| healthy.is_subset(allowed)) {
             return Ok(Some(healthy));
         }
+
         let stops = if healthy.is_empty() {
             "no healthy guest".to_owned()
         } else {
@@ -182,17 +186,20 @@ impl<'a> PowerConditions<'a> {
         let node = self.node;
         let view = self.facts.view;
         let refusal = |wait: Wait| message!("{node} is online and must stay on: {wait}");
+
         view.ensure_guests_visible().map_err(refusal)?;
         let votes = votes_left_without_node(node, view).map_err(refusal)?;
         let monitors = obstacle_to_power_off(node, view).map_err(refusal)?;
         if let Some(obstacle) = votes.quorum_obstacle().or(monitors) {
             return Err(refusal(obstacle));
         }
+
         let stopped = self.facts.losses.ceph.iter().filter(|(_, by_node)| by_node.contains_key(node));
         let stopped: Vec<_> = stopped.map(|(storage, _)| storage).collect();
         if !stopped.is_empty() {
             return Err(message!("{node} is online and must stay on: Ceph needs it for {}", format_list(stopped)));
         }
+
         let hosts_pitlane = match &view.rules.own.declared {
             DeclaredLocation::Node(own) => own == node,
             DeclaredLocation::Guest(id) => {
@@ -219,6 +226,7 @@ impl<'a> PowerConditions<'a> {
             return Err(message!("{node} is online, so its power is on"));
         }
         self.ensure_no_technician_has_node()?;
+
         let guests_where = |condition: &dyn Fn(&GuestRestore) -> bool| -> Vec<GuestId> {
             outage.lines.iter().filter(|line| condition(line)).map(|line| line.recovery_info.guest).collect()
         };
@@ -231,6 +239,7 @@ impl<'a> PowerConditions<'a> {
                 format_guest_ids(&in_jobs)
             ));
         }
+
         let half_recovered = guests_where(&|line| line.progress.is_open() && line.progress.started_at().is_some());
         if !half_recovered.is_empty() {
             return Err(message!(
@@ -238,6 +247,7 @@ impl<'a> PowerConditions<'a> {
                 format_guest_ids(&half_recovered)
             ));
         }
+
         let starting = self.guests_started_at_boot();
         let doubled = guests_where(&|line| {
             line.progress.result() == Some(RestoreResult::Marked) && starting.contains(&line.recovery_info.guest)

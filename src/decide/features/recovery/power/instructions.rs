@@ -16,9 +16,11 @@ pub(crate) fn add_power_control(mut plan: RecoveryPlan, facts: &RecoveryFacts) -
     let outage = facts.view.state.outages.iter().rfind(|outage| outage.node == plan.node);
     let Some(outage) = outage.filter(|outage| facts.rules.power_nodes.contains(&outage.node)) else { return plan };
     let control = build_power_control(outage, facts);
+
     // The BMC is the quicker way, so it comes before the walk to the server.
     let walk = Some(RecoveryAction::ConfirmPowerOff { node: outage.node.clone() });
     let place = plan.first.iter().position(|instruction| instruction.action == walk);
+
     let mut first = Vec::from_iter(order_instruction(&control));
     if !outage.has_running_power_order() {
         let may_guests_hang = !plan.offline && plan.begun && outage.guests_still_down().next().is_some();
@@ -30,6 +32,7 @@ pub(crate) fn add_power_control(mut plan: RecoveryPlan, facts: &RecoveryFacts) -
             plan.home.push(power_on_instruction(outage, &control.on));
         }
     }
+
     let rest = plan.first.split_off(place.unwrap_or(plan.first.len()));
     plan.first.extend(first.into_iter().chain(rest));
     RecoveryPlan { power: Some(control), ..plan }
@@ -42,9 +45,11 @@ fn build_power_control(outage: &Outage, facts: &RecoveryFacts) -> PowerControl {
         .cluster()
         .is_known_and("every power order is refused without the cluster", |cluster| conditions.is_node_online(cluster));
     let may_stop = is_online.then(|| conditions.healthy_guests_that_would_stop());
+
     let refusal = |to| {
         conditions.ensure_no_order_is_running().and_then(|()| conditions.ensure_allowed(to, may_stop.as_ref())).err()
     };
+
     PowerControl {
         state: verified_power_state_or_reason(&outage.node, facts.view).for_display(),
         off: PowerOffer {

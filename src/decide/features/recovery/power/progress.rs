@@ -42,11 +42,13 @@ pub(crate) fn advance_power_order(
         PowerOrderState::Sent { sent_at } => state_after_sending(&order, sent_at, view),
         _ => return,
     };
+
     order.state = match next {
         Ok(Some(state)) => state,
         Ok(None) => return,
         Err(why) => PowerOrderState::Failed { ended_at: view.now, why },
     };
+
     if let PowerOrderState::Sent { sent_at } = order.state {
         order.deadline = time_after(sent_at, CONFIRM_WITHIN.0);
         if order.to == OnOff::On {
@@ -54,6 +56,7 @@ pub(crate) fn advance_power_order(
             outage.availability.restart_offline_period(view.now);
         }
     }
+
     store_and_journal_order(order, outage, view, decision);
 }
 
@@ -79,6 +82,7 @@ fn send_command_if_allowed(
     // One member alone may have lost sight of a node that the others still see.
     let cluster = view.second_member_snapshot(&order.node);
     let reading = fresh_power_reading(&order.node, view);
+
     if is_overdue(order, view) {
         return Err(match (cluster, reading) {
             (Err(wait), _) => wait.to_string(),
@@ -86,11 +90,13 @@ fn send_command_if_allowed(
             _ => "the order is too old".to_owned(),
         });
     }
+
     let is_stored = view.state.outages.iter().any(|stored| stored.power_order.as_ref() == Some(order));
     if !is_stored || cluster.is_err() {
         // The command is sent only after its order is stored, and after a fresh look at the cluster.
         return Ok(None);
     }
+
     let Some(facts) = facts else { return Ok(None) };
     let conditions = PowerConditions::new(&order.node, Some(outage), facts);
     conditions.ensure_allowed(order.to, order.may_stop.as_ref())?;
@@ -98,6 +104,7 @@ fn send_command_if_allowed(
     if reading.is_err() {
         return Ok(None);
     }
+
     let call = PowerCall {
         node: order.node.clone(),
         to: order.to,
@@ -123,6 +130,7 @@ fn state_after_sending(
     if reading == Ok(PowerReading::Known(order.to)) {
         return Ok(Some(PowerOrderState::Confirmed { ended_at: view.now }));
     }
+
     let report = view.seen.power_calls.get(node).filter(|report| report.sent_at == sent_at);
     let call = match report.map(|report| &report.outcome) {
         Some(PowerCallOutcome::Rejected { why }) => return Err(why.clone()),
@@ -131,6 +139,7 @@ fn state_after_sending(
         Some(PowerCallOutcome::Doubtful { why }) => why.as_str(),
         None => "pitlane was restarted, may not have sent the command, and does not repeat it",
     };
+
     let state = match reading {
         Ok(PowerReading::Known(state)) => format!("the power is {}", power_state_name(state)),
         Ok(PowerReading::Undetermined) => "the BMC does not report the power state".to_owned(),

@@ -38,9 +38,11 @@ fn commands_for_newest_backup(
         GuestKind::Qemu => ("/vm/", "/vzdump-qemu-"),
         GuestKind::Lxc => ("/ct/", "/vzdump-lxc-"),
     };
+
     let mut commands = vec![format!(
         "backups=$({list_command} | awk '$4 != 1 {{print $1}}' | grep -E '{snapshot}|{archive}' | sort -r)"
     )];
+
     // Proxmox Backup Server names snapshots in UTC; vzdump names archives in the node's local time.
     commands.extend(search.not_before.map(|at| {
         format!(
@@ -50,6 +52,7 @@ fn commands_for_newest_backup(
             at.as_second()
         )
     }));
+
     commands.extend(commands_to_avoid_failed_backups(recovery_info.guest, search, node));
     commands.extend([
         match identity_check_command(search, "$one") {

@@ -25,12 +25,14 @@ impl StepPrinter<'_> {
         let disables_all_jobs = steps.iter().any(|step| step.guards().contains(&StepGuard::ReplicationDisabled));
         let mut printed_guards = BTreeSet::new();
         let mut commands = Vec::new();
+
         if let Some(node) = steps.iter().find_map(|step| node_of_checked_disks(step, settings)) {
             let file = self.config_file_on(node);
             // A block that is pasted twice must not report that the disks are gone.
             commands.push(format!("test -e {file}"));
             commands.push(print_command_to_collect_disks(&format!("{CURRENT_SECTION} {file}")));
         }
+
         for step in steps {
             for guard in step.guards() {
                 if printed_guards.insert(*guard) {
@@ -58,6 +60,7 @@ impl StepPrinter<'_> {
             RestoreStep::MoveConfig { from: node, .. } | RestoreStep::ParkConfig { node, .. } => node,
             _ => self.node,
         });
+
         match guard {
             StepGuard::NotManagedByHa => self.assert_not_managed_by_ha(),
             StepGuard::DisksMovable => check_for_unplanned_disks(&file, self.id, settings),

@@ -365,11 +365,13 @@ fn qualify_local_storages_with_node(
         })
         .collect();
     stores.extend(own);
+
     for (name, store) in &old_setup.stores {
         // One failed reading of the jobs must not make every weekly backup overdue.
         if let Some(unread) = stores.get_mut(name).filter(|new| new.backup_jobs.is_none()) {
             unread.backup_jobs.clone_from(&store.backup_jobs);
         }
+
         let offline =
             store.nodes.first().filter(|node| old_setup.nodes.get(*node).is_some_and(|listed| !listed.online));
         if let Some(node) = offline

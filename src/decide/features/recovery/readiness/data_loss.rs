@@ -42,6 +42,7 @@ pub(crate) fn estimate_data_loss(
             (Some(Period::rounded_up_to_minutes(age_at(failure_time, copied_at))), interval)
         }
     };
+
     DataLoss { now, worst: interval.and(interval.max(now)), promised: facts.rules.promised_data_loss(guest) }
 }
 

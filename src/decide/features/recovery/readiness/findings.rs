@@ -46,6 +46,7 @@ impl CardInputs<'_> {
             matches!(self.backup, LastBackup::Good { .. } | LastBackup::Doubtful { .. }),
             facts,
         );
+
         let mut all = vec![
             self.backup_finding(),
             self.stalled_job_finding(),
@@ -64,6 +65,7 @@ impl CardInputs<'_> {
         ];
         all.extend(self.choice.best.map(|copy| guessed_content_finding(recovery_info, copy, facts)));
         all.extend(node_loss_findings(recovery_info, facts));
+
         // If storages are hidden from the API token, it is unknown which disks are local.
         if why_storages_hidden(&facts.cluster.privileges).is_none() {
             all.extend([
@@ -82,6 +84,7 @@ impl CardInputs<'_> {
                 )
             }));
         }
+
         all.push(firmware_state_finding(recovery_info, self.restore_plan));
         let mut all: Vec<RecoveryFinding> = all.into_iter().flatten().collect();
         all.sort_by_key(|finding| finding.kind);
@@ -279,6 +282,7 @@ impl CardInputs<'_> {
         let guest = recovery_info.guest;
         let last = facts.tests.newest_of(recovery_info)?;
         let reason = last.reason().map(|reason| format!(": {}", reason.trim_end_matches('.'))).unwrap_or_default();
+
         match last.result() {
             RestoreTestResult::Answered => None,
             RestoreTestResult::BootNotSeen => build_finding(
@@ -328,6 +332,7 @@ impl CardInputs<'_> {
         let RestorePlanner { recovery_info, at, facts, .. } = self.planner;
         let limits = &facts.view.rules.limits.recovery;
         let remedy_text = format!("see pvesr status on {}", recovery_info.node);
+
         recovery_info.replicas.iter().find_map(|job| {
             let (state, remedy) = match replica_state(job, &recovery_info.node, *at, facts.view) {
                 ReplicaState::Current | ReplicaState::Interrupted => return None,
@@ -386,6 +391,7 @@ impl CardInputs<'_> {
         let recovery_info = self.planner.recovery_info;
         let copy = self.choice.best?;
         let backup = recovery_info.content_of_listed_backup(copy);
+
         let mut clauses = Vec::new();
         for disk in &recovery_info.setup.disks {
             match recovery_info.find_disk_in_backup(disk, &backup, DataState::AsOf(copy.backup.at)) {
@@ -399,6 +405,7 @@ impl CardInputs<'_> {
                 None | Some(_) => {}
             }
         }
+
         if clauses.is_empty() {
             return None;
         }

@@ -44,6 +44,7 @@ fn quorum_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> O
             suggest_doctor(),
         );
     }
+
     let losses = &facts.losses.quorum;
     if let Some(votes) = losses.get(&recovery_info.node) {
         let left = votes.left;
@@ -52,6 +53,7 @@ fn quorum_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> O
             format!("without its node {left} of {total} votes stay: the cluster has no quorum, and no guest can start");
         return build_quorum_finding(FindingKind::QuorumLost, text, &recovery_info.node, facts);
     }
+
     if !recovery_info.ha {
         // Without quorum, only a node with HA guests resets itself.
         return None;
@@ -88,18 +90,21 @@ fn ceph_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Opt
         let text = format!("pitlane cannot tell whether storage {storage} works without its node: Ceph is unread");
         return build_finding(FindingKind::CopiesUnknown, text, suggest_doctor());
     }
+
     let on_any_node = || {
         let mut storages = recovery_info.setup.disks.iter().map(|disk| disk.storage_name());
         storages.find_map(|storage| Some((storage, facts.losses.ceph.get(storage)?.values().next()?)))
     };
     let (storage, stop) =
         facts.losses.find_stopped_ceph_storage(recovery_info, &recovery_info.node).or_else(on_any_node)?;
+
     let nodes = facts.losses.ceph.get(storage)?.iter().filter(|(_, other)| *other == stop).map(|(node, _)| node);
     let nodes: Vec<_> = nodes.collect();
     let which = match nodes.as_slice() {
         [one] => one.to_string(),
         several => format!("any of {}", format_list(several)),
     };
+
     let remedy = match stop {
         CephStoppage::Monitors { .. } => "run three monitors, each on a node of its own",
         CephStoppage::Pool { .. } => "give the pool a size above its min_size, and enough hosts for that size",
@@ -194,6 +199,7 @@ fn advice_for_guests_using_lost_storage(
         // No guest of another node is affected.
         return None;
     }
+
     let server = facts
         .servers
         .get(storage)
@@ -204,6 +210,7 @@ fn advice_for_guests_using_lost_storage(
         format_guest_ids(&ids),
         format_list(&nodes)
     );
+
     Some(if loss.storages.contains(storage) {
         let begin = nodes.iter().map(|node| message!("[pitlane recovery begin {node} --storage {storage}]"));
         RecoveryInstruction::suggesting(

@@ -145,6 +145,7 @@ const FINDINGS_MAX: usize = 20;
 pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, decision: &mut TurnDecision) {
     let grouped =
         group_guests_by_finding(new_cards.iter().map(|card| (card.guest, card.colour, card.red_findings.as_slice())));
+
     let mut todo = "pitlane recovery shows the recovery status of all guests.".to_owned();
     for (_, finding, guests) in grouped.iter().take(FINDINGS_MAX).cloned() {
         todo += &format!(
@@ -159,6 +160,7 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, d
             RecoveryEvent::RedCard { guests, finding: join_into_one_line(&finding.text) },
         );
     }
+
     if let Some((_, worst, guests)) = grouped.first() {
         let risks = format_count(new_cards.len(), "new recovery risk");
         let title = format!("{risks}; the worst, for {}: {}", words::format_guest_ids(guests), worst.text);

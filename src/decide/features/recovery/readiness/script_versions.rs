@@ -35,8 +35,10 @@ pub(super) fn old_script_finding(planner: &RestorePlanner, plan: &RestorePlan) -
     if !facts.rules.has_restore_key {
         return None;
     }
+
     let backup = guest.content_of_planned_backup(plan)?;
     let setting = find_setting_to_correct(&guest.setup, &backup)?;
+
     let nodes_with = |answer: Option<bool>| -> Vec<&NodeName> {
         let targets = facts.nodes.keys().filter(|node| **node != guest.node && capacity.is_in_service(node));
         targets.filter(|node| facts.cluster.script_has_guards.get(*node).copied() == answer).collect()
@@ -50,6 +52,7 @@ pub(super) fn old_script_finding(planner: &RestorePlanner, plan: &RestorePlan) -
     } else {
         return None;
     };
+
     Some(RecoveryFinding {
         kind: FindingKind::ScriptTooOld,
         text: format!(

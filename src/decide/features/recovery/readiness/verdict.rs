@@ -36,6 +36,7 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
     let cluster = view.cluster()?;
     let limits = &view.rules.limits.recovery;
     let privileges = view.fresh_value_or_wait(ReadingSource::Privileges, &view.seen.pve.privileges)?;
+
     let served = survey
         .stores
         .last_known("the card says that it could not be listed")
@@ -48,6 +49,7 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
     let tests = &RestoreTestIndex::new(&view.state.trials);
     let catalog = view.seen.recovery_catalog.last_known("no backup is known to be unreadable");
     let read_failures = catalog.map(|catalog| &catalog.cluster.description_failures);
+
     let mut cards = Vec::new();
     for (id, guest) in cluster.guests_on(node).filter(|(_, guest)| !guest.template) {
         let detail = view.guest_detail(*id)?;
@@ -67,6 +69,7 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
                 LastBackup::Unseen { why, unanswered }
             }
         };
+
         let jobs = survey
             .replicas
             .last_known("the card says that it could not be listed")

@@ -41,12 +41,14 @@ pub(super) fn earliest_start(
         let budget = tests.time_per_day;
         return Err(never(format!("its test takes about {about}, and recovery.tests.time_per_day is {budget}")));
     }
+
     let shortage = budget_shortage(expected, ledger, tests, now);
     let expiries = ledger.recent.iter().map(|spent| time_after(spent.started_at, DAY)).filter(|at| *at > now);
     let mut times = std::iter::once(now).chain(expiries);
     let affordable = times.find(|at| budget_shortage(expected, ledger, tests, *at).is_none()).unwrap_or(now);
     let wait_for_budget =
         |until| shortage.clone().map(|reason| StartDelay { reason, until: Some(until), is_for_budget: true });
+
     let Some(name) = &tests.when else { return wait_for_budget(affordable).map_or(Ok(None), Err) };
     let calendar: &Calendar = (rules.rounds.calendars.iter().find(|calendar| calendar.name == *name))
         .ok_or_else(|| never(format!("there is no calendar {name}")))?;
@@ -57,6 +59,7 @@ pub(super) fn earliest_start(
             format!("its test takes about {about}, and the calendar {name} is never open for so long")
         })
     })?;
+
     match wait_for_budget(span.opens) {
         Some(delay) => Err(delay),
         None if span.opens <= now => Ok(span.closes),

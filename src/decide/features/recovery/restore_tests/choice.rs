@@ -96,6 +96,7 @@ impl<'a> TestPlanner<'a> {
         if view.ensure_guests_visible().and(view.cluster()).is_err() {
             return Ok(None);
         }
+
         for (_, guest) in self.guests_by_due_time().into_iter().take_while(|(due, _)| *due <= view.now) {
             if self.ledger.postponed_guests.contains_key(&guest.guest) {
                 continue;
@@ -105,6 +106,7 @@ impl<'a> TestPlanner<'a> {
                 passed_over.push(guest.guest);
                 continue;
             };
+
             match earliest_start(placement.expected, self.ledger, self.tests, view.rules, view.now) {
                 Ok(calendar_closes) if activity.reason_to_give_way(placement.expected).is_none() => {
                     return Ok(Some(TestCopy { calendar_closes, ..self.build_copy(guest, &placement)? }));
@@ -138,6 +140,7 @@ impl<'a> TestPlanner<'a> {
         let backup = guest.needs_of_backup(volume.as_deref());
         let bytes = backup.copied_bytes;
         let steps = restore_test_steps(guest, from, volume.as_ref(), to, self.tests.agent_wait.0.as_secs().max(1));
+
         Ok(TestCopy {
             id,
             job: RestoreJob {

@@ -85,6 +85,7 @@ impl TestTurn<'_> {
             self.record_missing_result(copy, NoResultCause::Interrupted, reason);
             return false;
         }
+
         if report.is_none() {
             if !is_silence_too_long(copy.started_at, self.view.now, &JobLimits::PLANNED_RESTORE_TEST) {
                 return true;
@@ -94,10 +95,12 @@ impl TestTurn<'_> {
             self.record_missing_result(copy, NoResultCause::Node, reason);
             return false;
         }
+
         if let Err(refusal) = self.begin_job(&copy.job, ScriptPurpose::RestoreTest(copy)) {
             self.record_missing_result(copy, NoResultCause::Interrupted, refusal.to_string());
             return false;
         }
+
         copy.phase = TestCopyPhase::Sent;
         let from = copy.from.clone();
         let to = copy.to.clone();
@@ -110,6 +113,7 @@ impl TestTurn<'_> {
         let history = JobHistory::from_listing(copy.was_job_listed);
         let progress = follow_restore_job(&copy.job, history, &JobLimits::RESTORE_TEST, self.view);
         copy.was_job_listed |= progress.is_listed();
+
         let is_marked = report.is_some_and(|report| copy.is_marked_in(report));
         let end = match progress {
             JobProgress::Ended(status) => Some((status.clone(), judge_job(copy, status, self.view.now))),
@@ -120,11 +124,13 @@ impl TestTurn<'_> {
             return self.record_end_returning_is_owed(copy, &status, outcome, is_marked)
                 && (copy.phase == TestCopyPhase::Planned || self.follow_removal_returning_is_owed(copy, report));
         }
+
         if copy.phase == TestCopyPhase::Sent
             && let Some(reason) = self.reason_to_cancel(copy)
         {
             self.start_cancelling(copy, reason);
         }
+
         match (&copy.phase, report) {
             (TestCopyPhase::Cancelling { .. }, Some(_)) => {
                 self.actions.cancel_restore_job(&copy.job, self.view);
@@ -198,11 +204,13 @@ impl TestTurn<'_> {
         if is_id_taken || is_marked || has_restore_broken_off {
             self.ledger.retired_ids.insert(copy.id);
         }
+
         let has_copied = has_job_made_copy(copy, status) || is_marked;
         // A job that ended while pitlane was down has not taken all that time.
         let took = Period::secs(age_at(now.min(copy.ends_by), copy.started_at).as_secs());
         self.ledger.recent.retain(|spent| counts_at(spent, now));
         self.ledger.recent.push(SpentTest { started_at: copy.started_at, took: has_copied.then_some(took) });
+
         self.update_rejected_backups(copy.job.guest, status, &outcome);
         match outcome {
             TestOutcome::Result(trial) => {
@@ -222,6 +230,7 @@ impl TestTurn<'_> {
                 self.record_missing_result(copy, cause, reason);
             }
         }
+
         let removal = CopyRemoval { since: now, attempts: 0, attempted_at: None, released_at: None, failure: None };
         copy.phase = TestCopyPhase::Ended(removal);
         has_copied

@@ -33,6 +33,7 @@ pub(crate) fn next_restore_test(guest: Option<GuestId>, facts: &RecoveryFacts) -
         )
     };
     let mut catalog: Vec<_> = facts.guests.values().filter(wanted).collect();
+
     catalog.sort_by_cached_key(|recovery_info| {
         let tried = facts
             .view
@@ -48,6 +49,7 @@ pub(crate) fn next_restore_test(guest: Option<GuestId>, facts: &RecoveryFacts) -
             recovery_info.setup.backup_bytes(),
         )
     });
+
     let rooms = RecoveryCapacity::new(facts);
     catalog.into_iter().find_map(|recovery_info| plan_restore_test(recovery_info, guest.is_some(), &rooms, facts))
 }
@@ -71,6 +73,7 @@ fn plan_restore_test(
     let (RestoreMethod::Restore { from, volume, to }, Some(node)) = (way.way, way.target) else {
         return None;
     };
+
     if way.obstacle.is_some() {
         let backup = recovery_info.needs_of_backup(volume.as_deref());
         let does_copy_fit = capacity.unmet_requirement_of_test_copy(recovery_info, &backup, &node).is_none()
@@ -79,12 +82,14 @@ fn plan_restore_test(
             return None;
         }
     }
+
     let guest = recovery_info.guest;
     let copy = (COPY_ID_OFFSET + guest.0 % COPY_ID_OFFSET..).map(GuestId).find(|id| !facts.guests.contains_key(id))?;
     let printer = StepPrinter::for_copy(recovery_info, &node, copy);
     let mut block = restore_test_steps(recovery_info, &from, volume.as_ref(), &to, 0);
     block.retain(|step| *step != RestoreStep::RemoveCopy);
     let removal = wrap_commands_in_shell_block(&node, printer.print_copy_removal(&to));
+
     let tried = message!("[pitlane recovery tried {guest} --from {} --to {} --took TIME]", from, to);
     let steps = vec![
         RecoveryInstruction::new(

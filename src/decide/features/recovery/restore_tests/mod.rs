@@ -133,17 +133,21 @@ pub(crate) fn advance_restore_tests(
     let stored = &view.state.test_ledger;
     let tests = test_rules_if_enabled(view.rules);
     let mut ledger = stored.clone();
+
     rejections::apply_reported_and_stored_tests(&mut ledger.rejected_backups, view, decision);
     rejections::apply_failed_recoveries(&mut ledger.rejected_backups, view, decision);
     rejections::apply_undone_reports(&mut ledger.rejected_backups, view, decision);
+
     // Tests are off, and the ledger has nothing to follow or to save.
     if tests.is_none() && stored.enabled_since.is_none() && stored.copies.is_empty() && ledger == *stored {
         return None;
     }
+
     let activity = ClusterActivity::after_decision(view, decision);
     let mut turn = TestTurn { ledger, activity: &activity, view, actions, decision };
     turn.ledger.enabled_since = tests.and(stored.enabled_since.or(Some(view.now)));
     turn.follow_copies();
+
     if let (Some(tests), Some(catalog)) = (tests, view.seen.recovery_catalog.last_known("no test begins")) {
         let requested = accepted_test_request(view.state, turn.decision);
         if let Some((guest, by)) = requested {
@@ -159,8 +163,10 @@ pub(crate) fn advance_restore_tests(
             start_due_test(&mut turn, tests, &RecoveryFacts::new(catalog, view));
         }
     }
+
     let ledger = turn.ledger;
     decision.records.extend((ledger != *stored).then(|| ledger.to_write()));
+
     let is_new = |copy: &TestCopy| copy.phase == TestCopyPhase::Planned && copy.started_at == view.now;
     let was_unread = |copy: &TestCopy| !view.seen.restore_jobs.contains_key(&copy.job.node);
     ledger
@@ -177,16 +183,19 @@ fn start_due_test(turn: &mut TestTurn, tests: &RestoreTestRules, facts: &Recover
     let now = facts.view.now;
     turn.ledger.postponed_guests.retain(|_, postponement| now < postponement.until);
     turn.ledger.postponed_nodes.retain(|_, postponement| now < postponement.until);
+
     // Every turn loads the newest test of each guest, so those of destroyed guests must not pile up.
     let obsolete = facts.view.state.trials.iter().filter(|test| {
         test.automatic.is_some() && !facts.guests.contains_key(&test.guest) && age_at(now, test.at) > tests.every.0
     });
     turn.decision.records.extend(obsolete.map(|test| test.to_removal()));
+
     let mut passed_over = Vec::new();
     let planned = TestPlanner::new(tests, &turn.ledger, facts).plan_due_test(turn.activity, &mut passed_over);
     let untested = &mut turn.ledger.untested_guests;
     untested.extend(passed_over);
     untested.retain(|id| facts.guests.get(id).is_some_and(|guest| facts.tests.newest_of(guest).is_none()));
+
     match planned {
         Ok(Some(copy)) => turn.add_planned_copy(copy),
         Ok(None) => turn.ledger.searched_at = Some(now),

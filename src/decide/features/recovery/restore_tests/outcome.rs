@@ -33,21 +33,25 @@ pub(super) fn judge_job(copy: &TestCopy, status: &RestoreJobStatus, now: Time) -
     let no_result = |cause, reason| TestOutcome::NoResult { cause, reason };
     let result = |result| TestOutcome::Result(build_test(copy, status, result, now));
     let has_reached_removal = copy.has_reached(status.steps_done, |step| *step == RestoreStep::RemoveCopy);
+
     // What happens to the removal of the copy does not change what the test has shown.
     if status.restore_millis.is_some() && (status.state == RestoreJobState::Succeeded || has_reached_removal) {
         let answered = status.boot_millis.is_some();
         return result(if answered { RestoreTestResult::Answered } else { RestoreTestResult::BootNotSeen });
     }
+
     if let TestCopyPhase::Cancelling { since, reason } = &copy.phase {
         // A test that ran out of time would do so again, unlike one that gave way to other work.
         let is_too_slow = *since >= copy.ends_by || copy.calendar_closes.is_some_and(|closes| *since >= closes);
         return no_result(if is_too_slow { NoResultCause::Guest } else { NoResultCause::Interrupted }, reason.clone());
     }
+
     match status.find_outside_cause(&copy.job) {
         Some(OutsideCause::NoSpace | OutsideCause::NoMemory) => return no_result(NoResultCause::Guest, reason),
         Some(OutsideCause::StorageAway) => return no_result(NoResultCause::BackupGone, reason),
         None => {}
     }
+
     match (status.state, status.refusal, copy.job.steps.get(status.steps_done)) {
         (RestoreJobState::Lost, ..) => {
             no_result(NoResultCause::Node, format!("its job on {} was interrupted, as by a reboot", copy.job.node))
@@ -83,6 +87,7 @@ fn build_test(copy: &TestCopy, status: &RestoreJobStatus, result: RestoreTestRes
     let is_about_removal = status.state != RestoreJobState::Succeeded
         && copy.has_reached(status.steps_done, |step| *step == RestoreStep::RemoveCopy);
     let reason = if is_about_removal { None } else { status.reason.clone() };
+
     RestoreTest {
         guest: copy.job.guest,
         from: copy.from.clone(),

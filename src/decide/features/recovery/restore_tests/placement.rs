@@ -41,6 +41,7 @@ pub(super) fn place_test(
     let loss = facts.loss_of_node(&guest.node, Default::default());
     let now = facts.view.now;
     let recovery = RestorePlanner { recovery_info: guest, loss: &loss, at: now, failed: &[], capacity, facts };
+
     let choice = recovery.choose_backup();
     let repeated = if is_requested { choice.backup_to_test_again() } else { None };
     let (store, volume) = match repeated.or(choice.best) {
@@ -49,6 +50,7 @@ pub(super) fn place_test(
     };
     let from = storage_name_of_volume(&store).to_owned();
     let backup = guest.needs_of_backup(volume.as_deref());
+
     let mut nodes = capacity.other_nodes_by_free_memory(&guest.node);
     nodes.extend(capacity.is_in_service(&guest.node).then_some(&guest.node));
     let mut first_obstacle = None;
@@ -65,12 +67,14 @@ pub(super) fn place_test(
                 .or_else(|| storage_obstacle(guest, backup.space, node, to, planner))
                 .or_else(|| start_obstacle(guest, &backup, node, planner))
         };
+
         if obstacle.is_none() {
             let expected = expected_duration(guest, backup.copied_bytes, &from, to, planner);
             return Ok(TestPlacement { node: node.clone(), from, volume, to: to.clone(), expected });
         }
         first_obstacle = first_obstacle.or(obstacle);
     }
+
     Err(first_obstacle.unwrap_or_else(|| "no node in service has a scratch storage in recovery.tests".to_owned()))
 }
 

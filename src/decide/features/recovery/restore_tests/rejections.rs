@@ -38,11 +38,13 @@ pub(super) fn apply_reported_and_stored_tests(
     rejected.retain_guests(|guest| {
         catalog.guests.contains_key(guest) || catalog.cluster.destroyed_guests.contains_key(guest)
     });
+
     let stored = view.state.trials.iter().filter(|test| is_unapplied_failure(test, view.state));
     let reported = decision.notes.iter().filter_map(|entry| match &entry.what {
         JournalEvent::Recovery(RecoveryEvent::RestoreTried { trial }) => Some(trial),
         _ => None,
     });
+
     let mut facts = None;
     for test in stored.chain(reported) {
         let Some(guest) = catalog.guests.get(&test.guest) else { continue };

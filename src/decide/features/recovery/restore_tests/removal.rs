@@ -28,6 +28,7 @@ impl TestTurn<'_> {
         // Callers pass only copies whose job has ended. Any other would still be owed.
         let TestCopyPhase::Ended(mut removal) = copy.phase.clone() else { return true };
         let now = self.view.now;
+
         let is_gone = match report {
             // The script lists a copy that it has made until it has removed it.
             Some(report) if copy.is_marked_in(report) => {
@@ -41,6 +42,7 @@ impl TestTurn<'_> {
             }
             None => self.is_gone_without_report(copy),
         };
+
         copy.phase = TestCopyPhase::Ended(removal);
         if is_gone {
             self.record_change(copy, RestoreTestChange::CopyGone);
@@ -67,10 +69,12 @@ impl TestTurn<'_> {
             JobProgress::Unlisted(UnlistedJob::Send) => removal.attempts == 0,
             JobProgress::Unlisted(_) | JobProgress::Running(_) | JobProgress::Unread(_) => return,
         };
+
         if let Some(reason) = self.activity.reason_not_to_act() {
             removal.failure = Some(reason);
             return;
         }
+
         if needs_new_job {
             removal.attempts += 1;
             removal.attempted_at = Some(now);

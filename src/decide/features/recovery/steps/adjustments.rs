@@ -48,6 +48,7 @@ impl GuestAdjuster<'_> {
             left_out.iter().filter(|disk| !disk.is_firmware_state()).map(|disk| disk.key.clone()).collect();
         let mut all =
             Vec::from_iter((!keys.is_empty()).then_some(RestoreStep::DetachDisks { keys, protected: setup.protected }));
+
         if let Some(storage) = kept.first().map(|disk| disk.storage_name()) {
             all.extend(left_out.iter().filter(|disk| disk.is_firmware_state()).map(|disk| RestoreStep::ReplaceDrive {
                 old_volume: disk.volume.clone(),
@@ -60,6 +61,7 @@ impl GuestAdjuster<'_> {
                 new: DiskEntry { key: key.clone(), volume: format!("{storage}:cloudinit"), options: None },
             }));
         }
+
         // An entry for a volume that the node lacks would make migrations and replication fail.
         let missing = left_out.iter().map(|disk| &disk.volume).chain(self.unreachable_unused_volumes());
         all.extend(missing.map(|volume| RestoreStep::ForgetVolume { volume: volume.clone() }));

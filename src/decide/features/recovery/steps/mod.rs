@@ -35,6 +35,7 @@ pub(crate) fn recovery_steps(
     let recovery_info = &restore.recovery_info;
     let config_node = &restore.config_node;
     let mut all = Vec::from_iter(assert_still_offline(outage));
+
     // The volumes of an unstarted restore have unknown names, and hold nothing but the backup.
     let is_unstarted = find_unstarted_restore(recovery_info.guest, &outage.node, facts.view).is_some();
     if is_listed && restore.failed.is_empty() && !is_unstarted {
@@ -45,12 +46,14 @@ pub(crate) fn recovery_steps(
         all.extend(assert_attached_disks_unchanged(&adjusting_steps, config_node));
     }
     all.extend(check_backup_or_replica(restore, facts));
+
     // The node that has the file is alive and may still run the guest. A dead one could not be asked.
     if is_listed && !(outage.is_node_offline() && config_node == &outage.node) {
         all.extend((config_node == &outage.node).then(|| RestoreStep::Stop { node: config_node.clone() }));
         all.push(RestoreStep::AssertStopped { node: config_node.clone() });
     }
     all.extend(disable_replication(recovery_info));
+
     if let RestoreMethod::Restore { to, .. } = &restore.restore_plan.way {
         all.extend(is_listed.then(|| park_config(restore, config_node, outage)));
         all.extend(recovery_info.setup.cloudinit.as_ref().map(|_| RestoreStep::ClearCloudinit { storage: to.clone() }));
@@ -63,6 +66,7 @@ pub(crate) fn recovery_steps(
         );
         all.extend(has_stale_lock.then_some(RestoreStep::Unlock));
     }
+
     all.extend(adjusting_steps);
     all.extend(start_if_it_ran(restore));
     all

@@ -40,15 +40,18 @@ pub(crate) fn backup_job_finding(
         // Nothing shows that the guest has no job.
         return None;
     }
+
     let jobs = jobs_selecting_guest(recovery_info, facts);
     let risk = |job: &BackupJob| facts.backup_stores().why_storage_is_lost_with_guest(job.storage.as_deref()?, loss);
     let (safe, at_risk): (Vec<&BackupJob>, Vec<_>) = jobs.iter().partition(|job| risk(job).is_none());
     let taking = |node: &NodeName| safe.iter().find(|job| is_job_enabled_on_node(job, node));
+
     let finding = |kind, text, remedy: &str| {
         Some(RecoveryFinding { kind, text, remedy: message!("{remedy} in Datacenter, Backup") })
     };
     let red = FindingKind::NoBackupJob;
     let all_nodes = "let the job run on all nodes";
+
     match (
         taking(&recovery_info.node),
         safe.first(),

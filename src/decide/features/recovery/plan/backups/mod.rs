@@ -284,6 +284,7 @@ impl BackupStores<'_> {
         let store = self.stores.get(&copy.store);
         let backup = &copy.backup;
         let key = store.and_then(|store| store.key.as_deref());
+
         let mut rejections =
             self.view.state.test_ledger.rejected_backups.of_guest(backup.guest, owner.guest.created_at);
         let rejected_for =
@@ -294,6 +295,7 @@ impl BackupStores<'_> {
             } else {
                 owner.classify_backup(backup, store)
             };
+
         let doubt = match ownership {
             BackupOwnership::Foreign(why) if owner.may_have_changed_identity(backup, store) => {
                 Some(BackupFlaw::OtherIdentity(why))
@@ -308,6 +310,7 @@ impl BackupStores<'_> {
             }
             BackupOwnership::Own => None,
         };
+
         match self.why_storage_is_lost_with_guest(&copy.store, loss) {
             _ if backup.is_unfinished() => Some(BackupFlaw::Unfinished),
             Some(why) => Some(BackupFlaw::OutOfReach(why)),

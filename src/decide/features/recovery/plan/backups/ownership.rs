@@ -150,6 +150,7 @@ impl BackupOwner {
         if let Some(why) = self.why_backup_cannot_be_own(backup) {
             return BackupOwnership::Foreign(why);
         }
+
         let identity = self.described.get(&backup.volume).map(|described| described.identity);
         if matches!(identity, Some(IdentityMatch::Changed | IdentityMatch::Different)) {
             let identifier = if guest.identity.uuid.is_some() { "UUID" } else { "MAC address" };
@@ -161,6 +162,7 @@ impl BackupOwner {
         if identity.is_none() && self.is_older_than_macs(backup) {
             return BackupOwnership::Foreign("the container had another MAC address then".to_owned());
         }
+
         let notes = backup.notes.as_deref().unwrap_or_default();
         let named = self.subject_of_notes(backup, store);
         let mut doubts = Vec::new();
@@ -171,6 +173,7 @@ impl BackupOwner {
         }
         doubts.extend((named == NotesSubject::AnotherGuest).then(|| format!("its notes say \"{notes}\"")));
         doubts.extend(self.describe_excess_size(backup));
+
         let is_unverifiable = identity.is_none() && named == NotesSubject::AnotherGuest && self.is_known_by_name_only();
         match doubts.len() {
             0 => BackupOwnership::Own,

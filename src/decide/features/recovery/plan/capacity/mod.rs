@@ -222,14 +222,17 @@ impl<'a> RecoveryCapacity<'a> {
             let reason = format!("{node} lacks {} of huge pages", format_size(short));
             return Some(UnmetRequirement { reason, remedy: RESERVE_HUGE_PAGES.to_owned(), is_certain: true });
         }
+
         let demand = memory.map_or(demand, |memory| memory.demand_outside_pool(demand));
         let short = i128::from(demand.by_size) - self.free_memory_bytes(node);
         let short = u64::try_from(short).into_option().filter(|short| recovery_info.was_running && *short > 0)?;
+
         let mut reason = format!("{node} lacks {} of memory", format_size(short));
         let drained = self.facts.view.nodes_off_for_other_cases(&recovery_info.node);
         if !drained.is_empty() {
             reason += &format!(" while {} is out for maintenance", format_list(drained));
         }
+
         let needs_huge_pages = needs.setup.requirements.needs_huge_pages();
         let key = memory.and_then(|memory| memory.config_hint_for_more_room(demand.by_use, needs_huge_pages));
         let remedy = key.map_or_else(String::new, |key| format!("free memory on another node; {key}"));

@@ -67,6 +67,7 @@ impl<'a> RecoveryCapacity<'a> {
             files: Default::default(),
             ..backup.setup.requirements.clone()
         };
+
         let offers = &self.facts.view.rules.packing.every_node_offers;
         let is_kept_in_copy = |need: &&SettingNeed| need.is_numa_binding() && !need.is_declared_in(offers);
         let isolated = GuestNeeds {

@@ -14,6 +14,7 @@ pub(crate) fn guessed_content_finding(
     if !guest.content_of_listed_backup(copy).is_guess {
         return None;
     }
+
     let failures = &facts.cluster.description_failures;
     let (cause, remedy) = if !facts.rules.has_restore_key && !may_api_read_backup(copy, facts) {
         (
@@ -33,6 +34,7 @@ pub(crate) fn guessed_content_finding(
     } else {
         ("it has not been read yet", message!("wait; pitlane reads it in the background when its storage answers"))
     };
+
     Some(RecoveryFinding {
         kind: FindingKind::BackupContentGuessed,
         text: format!("the content of its backup on {} is a guess: {cause}", copy.store),

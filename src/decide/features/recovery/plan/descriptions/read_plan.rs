@@ -138,6 +138,7 @@ fn find_used_backups<'g>(
             .map(|copy| copy.backup.volume.clone())
             .collect()
     };
+
     let mut volumes = BTreeSet::<String>::new();
     if let Some((outage, restore)) = restore {
         volumes.extend(planned_volume(restore).cloned());
@@ -149,6 +150,7 @@ fn find_used_backups<'g>(
             volumes.extend(choose(&facts.loss_of_node(&guest.node, lost_storages), &[]));
         }
     }
+
     guest.backups.iter().filter(|copy| volumes.contains(&copy.backup.volume)).collect()
 }
 
@@ -165,6 +167,7 @@ fn find_backups_to_search<'c>(guest: &GuestRecoveryInfo, choice: &BackupChoice<'
     let Some((newest_read, _)) = recent.iter().find(|(copy, flaw)| flaw.is_none() && is_read(copy)) else {
         return Vec::new();
     };
+
     let newest = guest.content_of_listed_backup(newest_read);
     let mut searched = Vec::new();
     for disk in guest.setup.disks.iter().filter(|disk| !disk.is_firmware_state() && newest.has_left_out(disk)) {

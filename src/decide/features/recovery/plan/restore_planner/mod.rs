@@ -54,6 +54,7 @@ impl RestorePlanner<'_> {
         let recovery_info = self.recovery_info;
         let lost = self.facts.lost_disks(self.recovery_info, self.loss);
         let of_ha = |data| RestorePlan::new(RestoreMethod::Ha, Some(HA_RESTART_TIME), data);
+
         let unread = !self.facts.guests.contains_key(&recovery_info.guest);
         let unknown = unread.then(|| {
             format!(
@@ -61,6 +62,7 @@ impl RestorePlanner<'_> {
                 config_path(recovery_info, &recovery_info.node)
             )
         });
+
         match unknown.or_else(|| why_storages_hidden(&self.facts.cluster.privileges)) {
             Some(_) if is_started_by_ha => of_ha(DataState::Unknown),
             Some(why) => RestorePlan::unrecoverable(why),
@@ -92,6 +94,7 @@ impl RestorePlanner<'_> {
         let storages = self.recovery_info.setup.disk_storages();
         let mut able = self.capacity.other_nodes_by_free_memory(&self.loss.node);
         able.retain(|node| self.capacity.can_reach_disks(self.recovery_info, node));
+
         let needs = self.capacity.guest_needs(self.recovery_info, ArrivalMethod::StartByHand);
         let can_start = |node: &&&NodeName| self.capacity.start_obstacle(self.recovery_info, &needs, node).is_none();
         let is_sure = |node: &&&NodeName| self.capacity.possible_start_obstacles(&needs, node).is_empty();
@@ -99,6 +102,7 @@ impl RestorePlanner<'_> {
         let is_fit = |node: &&&NodeName| self.capacity.unmet_requirement(&needs, node).is_none();
         let is_sound = |node: &&&NodeName| !self.capacity.has_fault(node);
         let best = able.iter().filter(is_sound).filter(can_start).find(is_sure).or_else(|| able.iter().find(can_start));
+
         match best.or_else(|| able.iter().find(is_fit)).or(able.first()) {
             Some(node) => self.with_target_and_start_obstacles(
                 node,
@@ -195,6 +199,7 @@ impl RestorePlanner<'_> {
                 format_size(space_with_reserve(backup.space))
             ));
         };
+
         let mut plan = RestorePlan::new(
             RestoreMethod::Restore { from: from.to_owned(), volume: volume.cloned(), to: to.clone() },
             None,
@@ -210,11 +215,13 @@ impl RestorePlanner<'_> {
                 "the backups on {from} cannot be listed, so the commands take the newest one that is finished and fits the guest, and print its date"
             ));
         }
+
         self.add_restore_losses(&mut plan, node, to);
         plan.is_overbooked = overbooked.is_some();
         let mut doubts = Vec::from_iter(self.find_stopping_restore_storage(to));
         doubts.extend(overbooked.map(|(.., free)| describe_overbooking(to, backup.space, free)));
         doubts.extend(self.find_overfull_container_volume(&backup, to));
+
         self.with_restore_target(node, &backup, with_obstacles(plan, doubts))
     }
 

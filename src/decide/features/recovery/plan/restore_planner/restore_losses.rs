@@ -15,6 +15,7 @@ impl RestorePlanner<'_> {
         let Some(backup) = self.recovery_info.content_of_planned_backup(plan) else { return };
         let is_reachable = |disk: &GuestDisk| can_node_reach_volume(node, &disk.volume, self.loss, self.facts);
         let destroyed = self.facts.lost_disks(self.recovery_info, self.loss);
+
         for (disk, fate) in self.recovery_info.volume_fates(plan, is_reachable) {
             if fate == VolumeFate::Lost {
                 plan.unrecovered_disks.push(disk.key.clone());
@@ -28,6 +29,7 @@ impl RestorePlanner<'_> {
                 ));
             }
         }
+
         plan.notes.extend(self.describe_detached_volumes(&backup, plan.data));
         plan.notes.extend(self.describe_shared_paths(&backup));
         if setup.devices.is_empty() && !backup.setup.devices.is_empty() {
@@ -40,12 +42,14 @@ impl RestorePlanner<'_> {
         if setup.has_snapshots {
             plan.notes.push("it comes back without its snapshots".to_owned());
         }
+
         let in_the_way = |volume: &str| {
             storage_name_of_volume(volume) == target_storage && self.facts.cluster.is_storage_shared(target_storage)
         };
         if let Some((_, volume)) = setup.cloudinit.as_ref().filter(|(_, volume)| in_the_way(volume)) {
             plan.notes.push(format!("its block frees {volume}, which the restore generates again"));
         }
+
         let note = if self.facts.rules.has_restore_key {
             "its settings, tags and notes go back to those of the backup; the job's log shows what differs"
         } else {
@@ -69,9 +73,11 @@ impl RestorePlanner<'_> {
             (Some(_), true) => "may be newer than the backup",
             (_, false) => "is excluded from backups",
         };
+
         // The restore of a container also creates the mount points whose data it lacks.
         let creates_empty = backup.kind == GuestKind::Lxc && !(backup.is_guess && disk.backed_up);
         let created = backup.setup.disks.iter().find(|other| &other.key == key && (other.backed_up || creates_empty));
+
         match fate {
             VolumeFate::Restored(BackupMatch::Changed) => {
                 let state = held.filter(|held| &held.key != key).map_or("it was then", |held| held.key.as_str());

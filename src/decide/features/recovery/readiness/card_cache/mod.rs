@@ -88,10 +88,12 @@ impl CardCache {
         if shared_inputs != self.shared_inputs {
             *self = Self { shared_inputs, ..Self::default() };
         }
+
         let hashes = hash_guests_by_node(facts);
         let node_groups = group_identical_nodes(&capacity, facts);
         let mut work = CardWork::default();
         let mut summaries = Vec::new();
+
         for node in facts.nodes.keys() {
             let guests_hash = hashes.get(node).map_or(0, Hasher::finish);
             if let Some(cached) = self.nodes.get(node)
@@ -101,6 +103,7 @@ impl CardCache {
                 summaries.extend_from_slice(&cached.summaries);
                 continue;
             }
+
             let others = node_groups.iter().filter_map(|group| group.iter().copied().find(|other| *other != node));
             let made = NodeCards::new(node, guests_hash, &others.collect::<Vec<_>>(), &capacity, facts);
             work.cards_made += made.summaries.len();
@@ -113,6 +116,7 @@ impl CardCache {
                 self.nodes.remove(node);
             }
         }
+
         self.last_work = work;
         summaries
     }
@@ -168,6 +172,7 @@ impl NodeCards {
                 remaining.reserve_capacity_on_node(guest, cached, &target);
                 continue;
             }
+
             *replanned_count += 1;
             let current = in_turn.best_plan(guest.ha);
             if !has_same_recovery_rank(&alone.best_plan(guest.ha), cached) || !has_same_findings(&current, cached) {

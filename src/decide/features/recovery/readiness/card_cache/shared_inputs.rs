@@ -44,9 +44,11 @@ impl SharedInputs {
         for node in facts.nodes.keys() {
             (node, NodeTraits::new(node, capacity, facts)).hash(&mut hasher);
         }
+
         let NodeLosses { servers, quorum, ceph, votes, quorum_server, unread_ceph } = &facts.losses;
         let qdevice = votes.map(|votes| (votes.qdevice_away, &votes.qdevice_clients));
         (servers, quorum, ceph, qdevice, quorum_server, unread_ceph).hash(&mut hasher);
+
         for server in facts.servers.values() {
             let listed = view
                 .seen
@@ -56,6 +58,7 @@ impl SharedInputs {
                 .and_then(|cluster| cluster.guests.get(&server.guest));
             (server, listed.map(|row| &row.node)).hash(&mut hasher);
         }
+
         Self {
             read_at: facts.cluster.read_at,
             listed_storages: facts
