@@ -381,9 +381,9 @@ pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, 
     let mut bytes = 0_u64;
     let mut spans: Vec<_> = spans.collect();
     spans.sort();
-    for (began, ended_index, size) in spans {
-        took += age_at(ended_index, began.max(until));
-        until = until.max(ended_index);
+    for (began, ended, size) in spans {
+        took += age_at(ended, began.max(until));
+        until = until.max(ended);
         bytes = bytes.saturating_add(size);
     }
 
