@@ -240,6 +240,7 @@ impl<'a> PartSearch<'a> {
 
         // A forgotten disk without a successor is judged like any part that no source lists.
         let old_disk = old_disk?;
+        // No new disk is listed. That is fine only if an operator has accepted the loss of the disk or of its OSDs.
         let parts = &self.case.parts;
         let is_loss_accepted = parts.accepted.contains_key(old_disk) || parts.osds_given_up.is_some();
         if is_loss_accepted {
