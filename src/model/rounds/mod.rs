@@ -30,7 +30,7 @@ pub use event::RoundEvent;
 pub use forecast::NodeSlot;
 pub use halts::RoundHalt;
 pub use in_place_update::{InPlaceUpdateEvent, warn_of_guests_on_node};
-pub use node_boot::{NodeBoot, UptimeSample};
+pub use node_boot::{BootTrust, NodeBoot, UptimeSample};
 pub use order::CephRank;
 pub use plan::{PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
@@ -238,7 +238,7 @@ impl Round {
 impl RoundNode {
     /// Whether the node may have rebooted since the round finished it.
     pub fn is_boot_in_doubt(&self) -> bool {
-        self.boot.is_in_doubt && matches!(self.state, RoundNodeState::Done { watched: true, .. })
+        self.boot.trust == BootTrust::InDoubt && matches!(self.state, RoundNodeState::Done { watched: true, .. })
     }
 
     pub fn done_at(&self) -> Option<Time> {

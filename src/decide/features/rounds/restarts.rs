@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
-use pitlane_model::rounds::{NodeBoot, UptimeSample};
+use pitlane_model::rounds::{BootTrust, NodeBoot, UptimeSample};
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{ReadingSource, Wait};
 
@@ -60,17 +60,33 @@ pub(super) fn detect_new_boot_id(
     current: UptimeSample,
     view: &DecisionView,
 ) -> bool {
-    let was_in_doubt = boot.is_in_doubt;
-    boot.is_in_doubt = boot.id.is_some() && boot.uptime.is_some_and(|earlier| has_fallen_behind(earlier, current));
-    // A reading from before the doubt may be older than the reboot.
-    if !was_in_doubt {
-        return false;
+    match boot.trust {
+        // A doubt that begins here is settled in a later turn, because this turn's boot ID may predate the reboot.
+        BootTrust::Trusted => {
+            boot.trust = judge_uptime(boot, current);
+            false
+        }
+        BootTrust::InDoubt => {
+            // If unknown, the doubt lasts, and the round waits, for as long as the uptime is behind.
+            let Ok(software) = view.node_software(node) else {
+                boot.trust = judge_uptime(boot, current);
+                return false;
+            };
+            boot.settle_doubt(current);
+            boot.id.as_ref() != Some(&software.boot_id)
+        }
     }
-    // If unknown, the round waits for as long as the uptime is behind.
-    let Ok(software) = view.node_software(node) else { return false };
-    boot.is_in_doubt = false;
-    boot.uptime = Some(current);
-    boot.id.as_ref() != Some(&software.boot_id)
+}
+
+fn judge_uptime(boot: &NodeBoot, current: UptimeSample) -> BootTrust {
+    // Without a recorded boot ID, no reading could settle a doubt.
+    if boot.id.is_none() {
+        return BootTrust::Trusted;
+    }
+    match boot.uptime {
+        Some(earlier) if has_fallen_behind(earlier, current) => BootTrust::InDoubt,
+        _ => BootTrust::Trusted,
+    }
 }
 
 fn has_fallen_behind(earlier: UptimeSample, current: UptimeSample) -> bool {
