@@ -46,6 +46,30 @@ pub struct WorkSchedule {
     pub timing_changes: TimingChanges,
 }
 
+/// What decides when the work begins. It is derived from the stored fields of [`WorkSchedule`].
+///
+/// A schedule starts as `WhenReady`. [`WorkSchedule::set_date`] leads to `OnDate`, and
+/// [`WorkSchedule::declare_emergency`] to `Emergency`; each undoes the other. [`WorkSchedule::waive_answers`] does not
+/// change the timing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WorkTiming {
+    /// No date is ahead: there is none, or the work has begun.
+    WhenReady,
+    OnDate,
+    /// The work waits for no date and no customer.
+    Emergency,
+}
+
+/// What [`WorkSchedule::set_date`] has done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WorkDateOutcome {
+    /// The work has its first date, or another one.
+    Scheduled,
+    /// The date is the same, which decides that the faults that appeared meanwhile can wait for it.
+    FaultsCanWait,
+    Unchanged,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkDate {
     pub begins: Time,
@@ -81,6 +105,47 @@ impl WorkSchedule {
     /// The scheduled date, if the work has not begun yet.
     pub fn pending_date(&self) -> Option<WorkDate> {
         self.date.filter(|_| !self.has_begun())
+    }
+
+    pub fn timing(&self) -> WorkTiming {
+        if self.pending_date().is_some() {
+            WorkTiming::OnDate
+        } else if self.emergency {
+            WorkTiming::Emergency
+        } else {
+            WorkTiming::WhenReady
+        }
+    }
+
+    /// Sets the date that an operator has chosen while knowing of `confirmed_faults`.
+    pub fn set_date(&mut self, date: WorkDate, confirmed_faults: BTreeSet<FaultKey>) -> WorkDateOutcome {
+        // Setting a date, even the same one, answers the question whether new faults can wait for it.
+        let had_undecided_faults = !self.undecided_faults.is_empty();
+        self.undecided_faults.clear();
+        if self.date == Some(date) {
+            return if had_undecided_faults { WorkDateOutcome::FaultsCanWait } else { WorkDateOutcome::Unchanged };
+        }
+
+        self.date = Some(date);
+        self.known_faults = confirmed_faults;
+        // A decision not to wait for customers does not carry over to another date.
+        self.waived_at = None;
+        self.emergency = false;
+        WorkDateOutcome::Scheduled
+    }
+
+    /// Drops the date, unless the work has begun, and waits for no customer.
+    pub fn declare_emergency(&mut self) {
+        self.emergency = true;
+        if !self.has_begun() {
+            self.date = None;
+        }
+    }
+
+    /// Lets the work proceed without the missing answers, and although `unowned_guests` have no owner to ask.
+    pub fn waive_answers(&mut self, now: Time, unowned_guests: impl IntoIterator<Item = GuestId>) {
+        self.waived_at = Some(now);
+        self.waived_guests.extend(unowned_guests);
     }
 }
 

@@ -1,7 +1,10 @@
 //! Requests about when work begins: on a date, without waiting for customers' answers, or immediately in an emergency.
 
-use pitlane_model::case::schedule::WorkDate;
+use std::collections::BTreeSet;
+
+use pitlane_model::case::schedule::{WorkDate, WorkDateOutcome, WorkTiming};
 use pitlane_model::case::{Case, Phase};
+use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{Person, PolicyName};
 use pitlane_model::journal::CustomerEvent;
 use pitlane_model::message::{JoinMessages, Message, message};
@@ -12,7 +15,7 @@ use pitlane_model::wait::{CustomerWait, Wait};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{confirming_policy, withdraw_approval_of_old_date};
 use crate::features::preflight::policy_of_manual_drain;
-use crate::rules::planned_work::MAX_LEAD_TIME;
+use crate::rules::planned_work::{MAX_LEAD_TIME, is_emergency};
 use crate::view::{DecisionView, Reading};
 
 const MAX_WORK_DURATION: Period = Period::hours(30 * 24);
@@ -85,39 +88,44 @@ pub(super) fn ensure_not_scheduled(case: Option<&Case>) -> Result<(), Message> {
 }
 
 pub(super) fn set_work_date(context: &mut CaseContext, operator: Person, date: WorkDate, reason: &str) {
-    let confirmed = |key: &&_| {
-        context
-            .view
-            .find_fault(key)
-            .if_known("the fault counts as new later")
-            .flatten()
-            .and_then(|fault| confirming_policy(fault, context.view))
-            .is_some()
-    };
-    let known_faults = context.case.faults.iter().filter(confirmed).cloned().collect();
-    let schedule = &mut context.case.schedule;
+    let confirmed_faults = confirmed_faults_of_case(&context.case, context.view);
+
     // Setting the first date drops an earlier approval. Approving scheduled work sends letters to customers, and the
     // earlier approver had not seen those letters.
-    if let (None, Phase::Preparing { approval, shown, .. }) = (schedule.date, &mut context.case.phase) {
+    let schedule = &mut context.case.schedule;
+    if schedule.date.is_none()
+        && let Phase::Preparing { approval, shown, .. } = &mut context.case.phase
+    {
         *approval = None;
         *shown = None;
         schedule.timing_changes.count_first_date(date.begins);
     }
-    // Setting a date, even the same one, answers the question whether new faults can wait for it.
-    let has_decided = !std::mem::take(&mut schedule.undecided_faults).is_empty();
-    if schedule.date.replace(date) != Some(date) {
-        schedule.known_faults = known_faults;
-        schedule.waived_at = None;
-        schedule.emergency = false;
-        context.record_event(CustomerEvent::Scheduled {
-            by: operator,
-            begins: date.begins,
-            ends: date.ends,
-            reason: reason.to_owned(),
-        });
-    } else if has_decided {
-        context.record_event(CustomerEvent::FaultCanWait { by: operator });
+
+    match schedule.set_date(date, confirmed_faults) {
+        WorkDateOutcome::Scheduled => {
+            context.record_event(CustomerEvent::Scheduled {
+                by: operator,
+                begins: date.begins,
+                ends: date.ends,
+                reason: reason.to_owned(),
+            });
+        }
+        WorkDateOutcome::FaultsCanWait => {
+            context.record_event(CustomerEvent::FaultCanWait { by: operator });
+        }
+        WorkDateOutcome::Unchanged => {}
     }
+}
+
+fn confirmed_faults_of_case(case: &Case, view: &DecisionView) -> BTreeSet<FaultKey> {
+    let mut confirmed = BTreeSet::new();
+    for key in &case.faults {
+        let fault = view.find_fault(key).if_known("the fault counts as new later").flatten();
+        if fault.is_some_and(|fault| confirming_policy(fault, view).is_some()) {
+            confirmed.insert(key.clone());
+        }
+    }
+    confirmed
 }
 
 /// Lets a case begin without the customers' answers or, in an emergency, immediately.
@@ -128,7 +136,7 @@ pub(super) fn proceed_without_waiting(
     context: &mut CaseContext,
     operator: Person,
     reason: &str,
-    is_emergency: bool,
+    as_emergency: bool,
 ) -> Result<(), Message> {
     let id = context.case.id;
     if !matches!(context.case.phase, Phase::Preparing { .. }) {
@@ -137,39 +145,57 @@ pub(super) fn proceed_without_waiting(
     if reason.trim().is_empty() {
         return Err(message!("a reason is needed: [pitlane proceed {id} --reason TEXT]"));
     }
-    let was_emergency =
-        context.case.schedule.pending_date().is_none() && crate::rules::planned_work::is_emergency(&context.case);
-    if is_emergency && !was_emergency {
+
+    if as_emergency {
+        begin_as_emergency(context, operator, reason.to_owned());
+        return Ok(());
+    }
+    proceed_without_answers(context, operator, reason.to_owned())
+}
+
+fn begin_as_emergency(context: &mut CaseContext, operator: Person, reason: String) {
+    let was_emergency = match context.case.schedule.timing() {
+        WorkTiming::OnDate => false,
+        WorkTiming::Emergency => true,
+        // A case that an alarm has opened is an emergency without being declared one.
+        WorkTiming::WhenReady => is_emergency(&context.case),
+    };
+    if !was_emergency {
         withdraw_approval_of_old_date(context);
     }
-    let schedule = &mut context.case.schedule;
-    let reason = reason.to_owned();
-    if is_emergency {
-        schedule.emergency = true;
-        if !schedule.has_begun() {
-            schedule.date = None;
-        }
-        context.record_event(if context.view.rules.site_features().has_audience() {
-            CustomerEvent::Emergency { by: operator, reason }
-        } else {
-            CustomerEvent::BeginsEarly { by: operator, reason }
-        });
-        // A faulty node needs a technician, so it is taken out of its round.
-        context.case.work.take_if(|_| !context.case.faults.is_empty());
-    } else if schedule.approval_for_date.is_some() && context.view.rules.customers.is_some() {
-        schedule.waived_at = Some(context.view.now);
-        if let Some(Wait::Customer(CustomerWait::OwnerUnknown { guests })) = &context.case.wait {
-            schedule.waived_guests.extend(guests);
-        }
-        context.record_event(CustomerEvent::AnswersWaived { by: operator, reason });
+
+    context.case.schedule.declare_emergency();
+    context.record_event(if context.view.rules.site_features().has_audience() {
+        CustomerEvent::Emergency { by: operator, reason }
     } else {
-        let advice = if schedule.pending_date().is_some() || context.view.rules.customers.is_some() {
+        CustomerEvent::BeginsEarly { by: operator, reason }
+    });
+
+    // A faulty node needs a technician, so it is taken out of its round.
+    if !context.case.faults.is_empty() {
+        context.case.work = None;
+    }
+}
+
+fn proceed_without_answers(context: &mut CaseContext, operator: Person, reason: String) -> Result<(), Message> {
+    let id = context.case.id;
+    let has_customers = context.view.rules.customers.is_some();
+    let may_wait_for_answers = has_customers && context.case.schedule.approval_for_date.is_some();
+    if !may_wait_for_answers {
+        let advice = if has_customers || context.case.schedule.timing() == WorkTiming::OnDate {
             message!("if the work cannot wait: {}", context.case.command_to_begin_at_once())
         } else {
             message!("see [pitlane show {id}]")
         };
         return Err(message!("case {id} waits for no answer; {advice}"));
     }
+
+    let unowned_guests = match &context.case.wait {
+        Some(Wait::Customer(CustomerWait::OwnerUnknown { guests })) => guests.clone(),
+        _ => Vec::new(),
+    };
+    context.case.schedule.waive_answers(context.view.now, unowned_guests);
+    context.record_event(CustomerEvent::AnswersWaived { by: operator, reason });
     Ok(())
 }
 
