@@ -6,11 +6,9 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::{HYPERVISOR_PACKAGES, NodeSoftware, PROXMOX_PACKAGE};
 use pitlane_model::rounds::RoundNodePlan;
 use pitlane_model::rules::rounds::RoundFile;
-use pitlane_model::wait::{
-    AccessWait, CephWait, ClusterWait, DrainWait, ExitNodeWait, GuestWait, HaWait, MaintenanceWait, StorageWait,
-    TargetWait, Wait,
-};
+use pitlane_model::wait::{CephWait, GuestWait, Wait};
 
+use super::obstacle_kinds::{ObstacleKind, classify_obstacle};
 use super::software_checks::pending_upgrade;
 use crate::rules::nodes_out::other_nodes_out;
 use crate::view::{DecisionView, Reading};
@@ -22,20 +20,6 @@ pub(super) struct DrainObstacles {
     pub missing_targets: Vec<String>,
     pub warnings: Vec<String>,
     pub goes_last: bool,
-}
-
-enum ObstacleKind {
-    /// It lasts until a person changes the node or its guests.
-    OfNode,
-    /// It lasts until a person changes pitlane's setup.
-    OfSetup,
-    /// The other nodes lack votes, daemons or copies.
-    Redundancy,
-    /// No other node takes one of the guests, or the required spare capacity is lacking.
-    MissingTarget,
-    /// A guest needs attention, which it can get while the other nodes are updated.
-    GuestState,
-    Temporary,
 }
 
 impl DrainObstacles {
@@ -91,42 +75,6 @@ fn is_catching_up(file: &RoundFile, software: &NodeSoftware, ahead: &NodeSoftwar
         let is_behind = versions.is_some_and(|(own, other)| compare_debian_versions(own, other).is_lt());
         is_behind && upgrade.installs.contains_key(name)
     })
-}
-
-fn classify_obstacle(reason: &Wait) -> ObstacleKind {
-    match reason {
-        Wait::Storage(StorageWait::NodeServesStorage { .. } | StorageWait::GuestServesStorage { .. })
-        | Wait::Guest(GuestWait::Unmovable { .. })
-        | Wait::Target(TargetWait::NetworkChangesStaged { .. })
-        | Wait::Cluster(ClusterWait::QuorumServerOnNode { .. })
-        | Wait::Ceph(CephWait::HostSplit { .. } | CephWait::HostUnknown { .. })
-        | Wait::Cluster(ClusterWait::ChannelOnNode { .. } | ClusterWait::PitlaneOnNode { command: Some(_), .. }) => {
-            ObstacleKind::OfNode
-        }
-        Wait::ExitNode(ExitNodeWait::LastExitNode { others_out, .. }) if others_out.is_empty() => ObstacleKind::OfNode,
-        Wait::ExitNode(ExitNodeWait::LastExitNode { .. }) => ObstacleKind::Redundancy,
-        Wait::Access(AccessWait::MissingPrivilege { .. })
-        | Wait::Ceph(CephWait::CephUnexpected { .. })
-        | Wait::Cluster(ClusterWait::OwnLocationUnset)
-        | Wait::Maintenance(MaintenanceWait::NoHelper { .. } | MaintenanceWait::NoMaintenanceCall { .. }) => {
-            ObstacleKind::OfSetup
-        }
-        Wait::Cluster(ClusterWait::QuorumAtRisk { .. })
-        | Wait::Ha(HaWait::HaServicesStopped { .. })
-        | Wait::Ceph(
-            CephWait::MonQuorumAtRisk { .. }
-            | CephWait::NoStandbyMgr
-            | CephWait::NoStandbyMds { .. }
-            | CephWait::TooFewCopies { .. },
-        ) => ObstacleKind::Redundancy,
-        Wait::Target(TargetWait::NoTarget { .. } | TargetWait::HaTargetCpuDiffers { .. })
-        | Wait::Drain(DrainWait::NoSpareCapacity { .. })
-        | Wait::Ha(HaWait::HaNoCandidate { .. } | HaWait::HaOverfills { .. }) => ObstacleKind::MissingTarget,
-        Wait::Guest(GuestWait::LockLeftBehind { .. }) | Wait::Ha(HaWait::HaGuestInError { .. }) | Wait::Backup(_) => {
-            ObstacleKind::GuestState
-        }
-        _ => ObstacleKind::Temporary,
-    }
 }
 
 /// Whether waiting will bring the cluster no further votes, copies or room.

@@ -13,6 +13,7 @@ mod gate;
 mod in_place_update;
 mod kept_back;
 mod notices;
+mod obstacle_kinds;
 mod obstacles;
 mod outcome;
 mod overdue;
