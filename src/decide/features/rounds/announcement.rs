@@ -11,7 +11,9 @@ use pitlane_model::record::Record as _;
 use pitlane_model::rounds::{Round, RoundAnnouncement, RoundNode, RoundPlanState};
 use pitlane_model::rules::{AutomationMode, MANUAL_POLICY};
 use pitlane_model::state::{StoredState, TurnDecision};
-use pitlane_model::status_page::maintenance::{MaintenanceChange, MaintenanceStage, PublicMaintenance};
+use pitlane_model::status_page::maintenance::{
+    MaintenanceChange, MaintenanceStage, MaintenanceUpdate, PublicMaintenance,
+};
 use pitlane_model::wait::{CustomerWait, Wait};
 
 use super::announcement_notices::add_customer_notices;
@@ -22,7 +24,7 @@ use crate::features::case_context::CaseContext;
 use crate::features::customers::{
     AffectedCustomers, AnnouncedWork, customer_outlook, guest_effects_of_node, round_announcing_case, write_due_letters,
 };
-use crate::features::status_page::next_maintenance_update;
+use crate::features::status_page::{PublicProgress, next_maintenance_update};
 use crate::view::{DecisionView, Reading, is_time_unknown};
 
 /// The most guests that one observation reads for each of two reasons: their owner was never read, or is unknown.
@@ -67,57 +69,78 @@ fn publish_progress(
     view: &DecisionView,
     decision: &mut TurnDecision,
 ) -> Vec<JournalEvent> {
-    let before = view.state.maintenances.iter().find(|known| known.case == announcement.number);
-    let outline = RoundOutline::new(round, before.map(|before| before.latest), cases, view);
+    let published = view.state.maintenances.iter().find(|known| known.case == announcement.number);
+    let outline = RoundOutline::new(round, published.map(|published| published.latest), cases, view);
     let is_approved = !round.status.has_ended() && matches!(round.plan, RoundPlanState::Approved(_));
     let all_guests = outline.guest_effects(|_| true);
-    // A round without a date stops before a node that customers would notice, so it must not tell them that it begins.
-    let is_cleared = |entry: &RoundNode| {
-        round.date.is_some()
-            || entry.work_began_at.is_some()
-            || entry.plan.as_ref().is_some_and(|plan| !plan.needs_announcement)
-    };
-    let guests = is_approved.then(|| outline.guest_effects(is_cleared));
-    let progress = outline.public_progress(guests.as_ref().map(worst_harm));
+    let announced_guests = is_approved.then(|| outline.guest_effects(|entry| may_announce_node(round, entry)));
+    let progress = outline.public_progress(announced_guests.as_ref().map(worst_harm));
     let work = AnnouncedWork::of_round(round, announcement, is_approved.then(|| all_guests.clone()), view);
     let find_owners = |guests: &GuestEffects| AffectedCustomers::from_guests(guests, hints, &work, view);
 
-    let outlook = find_owners(&all_guests)
-        .filter(|_| !round.status.has_ended())
-        .map(|audience| audience.map(|audience| customer_outlook(&work, &progress.first_update, &audience, view)));
-    // If unknown, what is recorded stays.
+    let owners = if round.status.has_ended() { None } else { find_owners(&all_guests) };
+    let outlook =
+        owners.map(|found| found.map(|audience| customer_outlook(&work, &progress.first_update, &audience, view)));
+    // If unknown, the recorded list of guests without an owner stays.
     if let (Some(Ok(outlook)), Some(rules)) = (&outlook, &view.rules.customers) {
         announcement.unowned = work.unowned_guests_holding_work(&outlook.unowned, rules);
         decision.display.outlooks.insert(work.number, outlook.clone());
     }
+
     let is_waiting = progress.stage == MaintenanceStage::Announced;
     if is_waiting && is_announcing_muted(view) {
         return Vec::new();
     }
-    let mut maintenance = match (before, progress.harm) {
-        (Some(before), _) => before.clone(),
-        (None, Some(harm)) if outline.is_draining() || (round.date.is_some() && outline.has_nodes_to_drain()) => {
-            let mut latest = progress.first_update;
-            latest.harm = harm;
+    let maintenance = match published {
+        Some(published) => update_maintenance(published, &progress, announcement, view),
+        None => {
+            let Some(latest) = first_public_update(round, &outline, &progress) else { return Vec::new() };
             PublicMaintenance { case: work.number, earlier: Vec::new(), latest }
         }
-        (None, _) => return Vec::new(),
     };
-    if let Some(update) = before.and_then(|before| next_maintenance_update(before, &progress, view)) {
+
+    if published != Some(&maintenance) {
+        decision.records.push(maintenance.to_write());
+    } else if is_approved && let Some(outlook) = &outlook {
+        // In a turn that publishes something, the stored letters and answers are about to be outdated.
+        add_customer_notices(round, &work, outlook, cases, view, decision);
+    }
+
+    let audience =
+        announced_guests.as_ref().and_then(find_owners).and_then(|found| found.if_known("the letters stay due"));
+    write_due_letters(&work, &maintenance.latest, audience.as_ref(), view, decision)
+}
+
+/// A round without a date stops before a node that customers would notice, so it must not tell them that it begins.
+fn may_announce_node(round: &Round, entry: &RoundNode) -> bool {
+    round.date.is_some()
+        || entry.work_began_at.is_some()
+        || entry.plan.as_ref().is_some_and(|plan| !plan.needs_announcement)
+}
+
+/// The update with which an approved round becomes public, once it has a date or drains a node.
+fn first_public_update(round: &Round, outline: &RoundOutline, progress: &PublicProgress) -> Option<MaintenanceUpdate> {
+    let harm = progress.harm?;
+    let is_due = outline.is_draining() || (round.date.is_some() && outline.has_nodes_to_drain());
+    is_due.then_some(MaintenanceUpdate { harm, ..progress.first_update })
+}
+
+/// The published maintenance with this turn's update, if there is one.
+fn update_maintenance(
+    published: &PublicMaintenance,
+    progress: &PublicProgress,
+    announcement: &mut RoundAnnouncement,
+    view: &DecisionView,
+) -> PublicMaintenance {
+    let mut maintenance = published.clone();
+    if let Some(update) = next_maintenance_update(published, progress, view) {
         if update.change == MaintenanceChange::Moved {
             // An operator's decision to go on without answers was for the old date.
             announcement.waived_at = None;
         }
         maintenance.add_update(update);
     }
-    if before != Some(&maintenance) {
-        decision.records.push(maintenance.to_write());
-    } else if let Some(outlook) = outlook.as_ref().filter(|_| is_approved) {
-        // In a turn that publishes something, the stored letters and answers are about to be outdated.
-        add_customer_notices(round, &work, outlook, cases, view, decision);
-    }
-    let audience = guests.as_ref().and_then(find_owners).and_then(|found| found.if_known("the letters stay due"));
-    write_due_letters(&work, &maintenance.latest, audience.as_ref(), view, decision)
+    maintenance
 }
 
 /// Work that waits for its date publishes nothing in observe mode. Nor does it while the time is unknown, unless an

@@ -8,7 +8,7 @@ use pitlane_model::helper_job::HelperJob;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::time::age_at;
+use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{AlarmWait, DrainWait, InterruptedWork, RoundWait, Wait, WorkWait};
 
 use crate::features::case_context::CaseContext;
@@ -31,9 +31,9 @@ pub(super) fn poll_node_software_until_overdue<'a>(
 ) -> Result<Option<&'a NodeSoftware>, Wait> {
     let view = context.view;
     let node = &context.case.node;
-    let member = view.cluster()?.nodes.get(node).filter(|row| row.online);
-    let over_ssh = match view.node_software(node) {
-        Ok(software) if member.is_some() => {
+    let online_member = view.cluster()?.nodes.get(node).filter(|row| row.online);
+    let answers_over_ssh = match view.node_software(node) {
+        Ok(software) if online_member.is_some() => {
             work.silent_since = None;
             return Ok(Some(software));
         }
@@ -41,44 +41,86 @@ pub(super) fn poll_node_software_until_overdue<'a>(
         Err(wait) if wait.needs_detailed_read() => return Err(wait),
         other => other.is_ok(),
     };
-    let settled = member.is_some_and(|row| row.capacity.is_some_and(|capacity| capacity.uptime > JUST_BOOTED_SECS));
-    let nothing_runs = matches!(work.stage, WorkStage::NotBegun | WorkStage::Installed);
+    let state = match online_member {
+        Some(row) if row.capacity.is_some_and(|capacity| capacity.uptime > JUST_BOOTED_SECS) => SilentNode::Up,
+        Some(_) => SilentNode::Booting,
+        None if answers_over_ssh => SilentNode::OutsideCluster,
+        None => SilentNode::Down,
+    };
+
     // A cancelled case does not wait for the helper of a node that is up, unless a job may still be running normally.
-    if settled && context.case.pending_cancellation().is_some() && (nothing_runs || work.is_stuck()) {
+    let is_idle = matches!(work.stage, WorkStage::NotBegun | WorkStage::Installed);
+    if state == SilentNode::Up && context.case.pending_cancellation().is_some() && (is_idle || work.is_stuck()) {
         work.stage = WorkStage::Over;
         return Ok(None);
     }
+
     let since = record_silence(&mut work.silent_since, view.now);
-    let is_down = member.is_none() && !over_ssh;
-    let is_off = is_down && read_power_state(context) == Some(OnOff::Off);
-    let holds_no_noout = context.case.owed.noout.is_none() || context.case.may_ceph_heal;
-    if let Some(during) = find_interrupted_work(work).filter(|_| is_down && age_at(view.now, since) >= DOWN_AFTER) {
+    if state == SilentNode::Down
+        && age_at(view.now, since) >= DOWN_AFTER
+        && let Some(during) = find_interrupted_work(work)
+    {
+        let is_off = read_power_state(context) == Some(OnOff::Off);
+        let holds_no_noout = holds_no_noout(context);
         let wait = WorkWait::WentDownInWork { node: node.clone(), during, is_off, holds_no_noout };
         return Err(record_work_failure(work, wait.into()));
     }
+
     let is_overdue = is_silence_too_long(since, view.now, &JobLimits::for_node_work(work.back_within.0));
-    // A node that is booting after the operator was paged (`reported`) gets time to answer. Stuck work keeps its wait.
-    if !is_overdue || (member.is_some() && !settled && work.reported) {
-        return context.case.wait.clone().filter(|_| work.is_stuck()).map_or(Ok(None), Err);
+    // A node that is booting after the operator was paged gets time to answer.
+    let gets_more_time = state == SilentNode::Booting && work.reported;
+    if is_overdue && !gets_more_time {
+        let wait = wait_for_overdue_node(context, work, state, since);
+        return Err(record_work_failure(work, wait));
     }
+
+    // Stuck work keeps its wait.
+    match &context.case.wait {
+        Some(wait) if work.is_stuck() => Err(wait.clone()),
+        _ => Ok(None),
+    }
+}
+
+/// What is seen of a node that is not both online and answering.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SilentNode {
+    /// It has been online for a while, but its helper does not answer.
+    Up,
+    /// It is online, and its uptime is short or unknown. Its helper does not answer.
+    Booting,
+    /// Its helper answers, but it is not online in the cluster.
+    OutsideCluster,
+    Down,
+}
+
+fn wait_for_overdue_node(context: &CaseContext, work: &NodeWork, state: SilentNode, since: Time) -> Wait {
+    let node = context.case.node.clone();
     if work.in_place_update.is_some() {
-        let at = "pitlane-work does not answer".to_owned();
-        return Err(record_work_failure(work, WorkWait::WorkHangs { node: node.clone(), at }.into()));
+        return WorkWait::WorkHangs { node, at: "pitlane-work does not answer".to_owned() }.into();
     }
-    let seen = match member {
-        Some(_) => "it is online, but pitlane-work does not answer",
-        None if over_ssh => "it answers over SSH, but is not in the cluster",
-        None => describe_power_state(context),
+
+    let seen = match state {
+        SilentNode::Up | SilentNode::Booting => "it is online, but pitlane-work does not answer",
+        SilentNode::OutsideCluster => "it answers over SSH, but is not in the cluster",
+        SilentNode::Down => describe_power_state(context),
     };
-    let node = node.clone();
-    let old_kernel = work.old_kernel.clone();
     let kernel = match &work.stage {
         WorkStage::Rebooting { kernel: Some(kernel), .. } => kernel.clone(),
-        _ => old_kernel.clone(),
+        _ => work.old_kernel.clone(),
     };
-    let seen = seen.to_owned();
-    let wait = WorkWait::NotBackAfterReboot { node, since, kernel, old_kernel, seen, holds_no_noout, is_off };
-    Err(record_work_failure(work, wait.into()))
+    Wait::Work(WorkWait::NotBackAfterReboot {
+        node,
+        since,
+        kernel,
+        old_kernel: work.old_kernel.clone(),
+        seen: seen.to_owned(),
+        holds_no_noout: holds_no_noout(context),
+        is_off: state == SilentNode::Down && read_power_state(context) == Some(OnOff::Off),
+    })
+}
+
+fn holds_no_noout(context: &CaseContext) -> bool {
+    context.case.owed.noout.is_none() || context.case.may_ceph_heal
 }
 
 /// What a node that is down was doing. `None` if its reboot was ordered, or if it still has its guests, which makes its

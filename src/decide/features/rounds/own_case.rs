@@ -66,55 +66,97 @@ pub(crate) fn continue_or_withdraw_round_case(
 /// Controls a case that has begun. It runs to its end, regardless of the window or a pause.
 fn supervise_started_round_case(context: &mut RoundContext, case: &mut CaseContext) -> Result<(), Wait> {
     record_boot_id(context, &case.case.node);
-    let Some(work) = &mut case.case.work else { return Ok(()) };
-    let not_begun = work.stage == WorkStage::NotBegun;
-    let installed = work.stage == WorkStage::Installed;
-    let is_reboot_part_of_job = work.result.job_done && matches!(work.stage, WorkStage::Rebooting { .. });
-    // A node that keeps its guests has nothing to wait for when its round is stopped.
-    let has_failed_in_place = work.in_place_update.is_some() && matches!(work.stage, WorkStage::Failed { .. });
-    let seen = context
-        .view
-        .node_software(&case.case.node)
-        .if_known("the recorded versions stay")
-        .and_then(NodeSoftware::hypervisor_versions);
-    if let Some((hypervisor, entry)) = seen.zip(context.round.node_mut(&case.case.node)) {
-        work.result.hypervisor = hypervisor.clone();
-        entry.result.hypervisor = hypervisor;
-    }
-    work.nodes_with_new_hypervisor = nodes_with_new_hypervisor(&context.round);
-    let has_no_technician = case.case.owed.work_order.is_none();
-    let goes_on = has_no_technician
-        && case.case.pending_cancellation().is_none()
-        && !matches!(case.case.phase, Phase::GivingBack { .. });
-    let is_undelivered = is_job_undelivered(case);
-    // The round can intervene only between jobs. A job that runs on the node is left to finish.
-    if !goes_on || !(not_begun || installed || is_undelivered || has_failed_in_place) {
+    record_hypervisor_versions(context, case);
+
+    let has_technician = case.case.owed.work_order.is_some();
+    let is_ending = case.case.pending_cancellation().is_some() || matches!(case.case.phase, Phase::GivingBack { .. });
+    if has_technician || is_ending {
         return Ok(());
     }
-    let jobs_held = context.round.status.are_jobs_held();
-    let has_second_failure = matches!(case.case.wait, Some(Wait::Alarm(AlarmWait::SecondFailure { .. })));
-    let cannot_finish = jobs_held || has_failed_in_place || has_second_failure;
-    let is_untouched = not_begun || (is_undelivered && !is_reboot_part_of_job);
-    // A request may still arrive, so no technician gets the node meanwhile.
-    let may_become_repair = !is_undelivered && !case.case.is_updated_in_place();
-    if let Some(stop) = context.round.status.stop_request().cloned().filter(|_| is_untouched || cannot_finish) {
+    // The round can intervene only between jobs. A job that runs on the node is left to finish.
+    let Some(gap) = find_gap_between_jobs(case) else { return Ok(()) };
+
+    if let Some(stop) = context.round.status.stop_request()
+        && does_stop_abort_case(context, case, gap)
+    {
         // The result can be ignored. The abort is refused only if the node has died, and the case has then already
         // alerted an operator.
-        drop(abort_case(case, stop));
-    } else if case.case.active_helper_work().is_some()
-        && !has_failed_in_place
-        && (!may_become_repair || !try_convert_to_alarm_case(context, case))
-    {
-        if jobs_held {
-            ensure_not_halted(&context.round)?;
-        }
-        ensure_no_boot_is_in_doubt(context)?;
-        if not_begun {
-            ensure_software_fits_approved_plan(context, &case.case.node)?;
-            ensure_other_cluster_went_first(context, &case.case.node)?;
-        }
+        drop(abort_case(case, stop.clone()));
+        return Ok(());
+    }
+    if case.case.active_helper_work().is_none() || gap == JobGap::FailedInPlace {
+        return Ok(());
+    }
+
+    // An undelivered request may still arrive, so no technician gets the node meanwhile.
+    let may_become_repair = matches!(gap, JobGap::NotBegun | JobGap::Installed) && !case.case.is_updated_in_place();
+    if may_become_repair && try_convert_to_alarm_case(context, case) {
+        return Ok(());
+    }
+
+    if context.round.status.are_jobs_held() {
+        ensure_not_halted(&context.round)?;
+    }
+    ensure_no_boot_is_in_doubt(context)?;
+    if gap == JobGap::NotBegun {
+        ensure_software_fits_approved_plan(context, &case.case.node)?;
+        ensure_other_cluster_went_first(context, &case.case.node)?;
     }
     Ok(())
+}
+
+/// Where a node's work stands while no job runs on the node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum JobGap {
+    NotBegun,
+    /// A job was requested, and the request has not arrived.
+    JobUndelivered,
+    Installed,
+    /// The job is done, and the request for the reboot that completes it has not arrived.
+    FinalRebootUndelivered,
+    /// The work has failed on a node that keeps its guests.
+    FailedInPlace,
+}
+
+fn find_gap_between_jobs(case: &CaseContext) -> Option<JobGap> {
+    let work = case.case.work.as_ref()?;
+    match work.stage {
+        WorkStage::NotBegun => Some(JobGap::NotBegun),
+        WorkStage::Installed => Some(JobGap::Installed),
+        WorkStage::Failed { .. } if work.in_place_update.is_some() => Some(JobGap::FailedInPlace),
+        WorkStage::Rebooting { .. } if work.result.job_done => {
+            is_job_undelivered(case).then_some(JobGap::FinalRebootUndelivered)
+        }
+        _ => is_job_undelivered(case).then_some(JobGap::JobUndelivered),
+    }
+}
+
+/// Whether stopping the round aborts the case. Otherwise the node's work is finished first.
+fn does_stop_abort_case(context: &RoundContext, case: &CaseContext, gap: JobGap) -> bool {
+    match gap {
+        // The node is untouched.
+        JobGap::NotBegun | JobGap::JobUndelivered => true,
+        // A node that keeps its guests has nothing to wait for.
+        JobGap::FailedInPlace => true,
+        // Work that is half done is aborted only if it cannot be finished.
+        JobGap::Installed | JobGap::FinalRebootUndelivered => {
+            let has_second_failure = matches!(case.case.wait, Some(Wait::Alarm(AlarmWait::SecondFailure { .. })));
+            context.round.status.are_jobs_held() || has_second_failure
+        }
+    }
+}
+
+/// Records the node's hypervisor versions in the case and the round, and tells the case which nodes have new ones.
+fn record_hypervisor_versions(context: &mut RoundContext, case: &mut CaseContext) {
+    let Some(work) = &mut case.case.work else { return };
+    let software = context.view.node_software(&case.case.node).if_known("the recorded versions stay");
+    if let Some(versions) = software.and_then(NodeSoftware::hypervisor_versions)
+        && let Some(entry) = context.round.node_mut(&case.case.node)
+    {
+        work.result.hypervisor = versions.clone();
+        entry.result.hypervisor = versions;
+    }
+    work.nodes_with_new_hypervisor = nodes_with_new_hypervisor(&context.round);
 }
 
 /// Turns the case into a repair if a confirmed fault would drain the node, and returns whether it did. The node is

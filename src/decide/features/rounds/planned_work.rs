@@ -3,8 +3,8 @@
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::{Round, RoundNode, RoundPlan};
-use pitlane_model::time::format_timestamp;
+use pitlane_model::rounds::{NodeSlot, Round, RoundNode, RoundPlan};
+use pitlane_model::time::{Time, format_timestamp};
 use pitlane_model::wait::{ApprovalWait, CustomerWait, RoundWait, Wait};
 
 use super::round_turn::RoundContext;
@@ -90,37 +90,35 @@ pub(super) fn add_planned_work_warnings(
 ) {
     let calendar = view.rules.rounds.calendar_for(&round.file).for_display().flatten();
     let timeline = round.expected_timeline(calendar, &view.state.cases, view.now).unwrap_or_default();
-    let start = round.earliest_start(view.now);
-    let has_work = |entry: &&RoundNode| entry.plan.as_ref().is_some_and(|plan| !plan.idle);
+    let round_begins = round.earliest_start(view.now);
+
     for case in view.state.cases.iter().filter(|case| !case.belongs_to_round()) {
-        let Some(date) = case.schedule.pending_date().filter(|date| date.ends > start || case.has_missed_date()) else {
-            continue;
-        };
-        let Some(entry) = round.remaining_nodes().filter(has_work).find(|entry| entry.node == case.node) else {
-            continue;
-        };
         let id = case.id;
         let node = &case.node;
+        let Some(date) = case.schedule.pending_date() else { continue };
+        let is_over_before_round = date.ends <= round_begins && !case.has_missed_date();
+        if is_over_before_round {
+            continue;
+        }
+        let Some(entry) = find_remaining_node_with_work(round, node) else { continue };
+
+        let update_begins = timeline.iter().find(|slot| &slot.node == node).map_or(round_begins, |slot| slot.begins);
+        let is_updated_first = round.may_overtake_case(entry, case, update_begins);
         let planned = format_timestamp(date.begins);
-        let begins = timeline.iter().find(|slot| &slot.node == node).map_or(start, |slot| slot.begins);
-        let comes_before = round.may_overtake_case(entry, case, begins);
-        let is_passed = timeline.iter().all(|slot| &slot.node == node || slot.begins < begins);
-        let text = match (case.has_missed_date(), comes_before) {
+        let text = match (case.has_missed_date(), is_updated_first) {
             (true, true) => "has missed its date; the node is updated all the same".to_owned(),
             (true, false) => "has missed its date; the node is not updated until that case is closed".to_owned(),
             (false, true) => format!("is planned for {planned}; the node is updated before that date"),
             (false, false) => format!(
                 "is planned for {planned}; the node is updated after that maintenance{}. To end sooner, move the \
                  date, or write except: [{node}]",
-                match (timeline.is_empty(), is_passed) {
-                    (true, _) => "",
-                    (false, true) => ", and the other nodes go first",
-                    (false, false) => ", and so are the nodes that follow it",
-                }
+                describe_order_of_other_nodes(node, update_begins, &timeline)
             ),
         };
         plan.warnings.push(format!("{node}: case {id} {text}"));
-        if !comes_before && is_new_proxmox_release && timeline.first().is_none_or(|slot| slot.begins < date.begins) {
+
+        let may_begin_before_date = timeline.first().is_none_or(|slot| slot.begins < date.begins);
+        if is_new_proxmox_release && may_begin_before_date && !is_updated_first {
             plan.warnings.push(format!(
                 "{node}: VMs that leave it for case {id} cannot return from the newer Proxmox while they run; update \
                  the cluster after that maintenance, or move them back later"
@@ -128,6 +126,19 @@ pub(super) fn add_planned_work_warnings(
             plan.needs_person.insert(format!("a new Proxmox release around the maintenance of {node}"));
         }
     }
+}
+
+fn find_remaining_node_with_work<'r>(round: &'r Round, node: &NodeName) -> Option<&'r RoundNode> {
+    round.remaining_nodes().find(|entry| &entry.node == node && entry.plan.as_ref().is_some_and(|plan| !plan.idle))
+}
+
+/// Ends the sentence about a node that is updated after its maintenance.
+fn describe_order_of_other_nodes(node: &NodeName, update_begins: Time, timeline: &[NodeSlot]) -> &'static str {
+    if timeline.is_empty() {
+        return "";
+    }
+    let is_last = timeline.iter().all(|slot| &slot.node == node || slot.begins < update_begins);
+    if is_last { ", and the other nodes go first" } else { ", and so are the nodes that follow it" }
 }
 
 #[cfg(test)]

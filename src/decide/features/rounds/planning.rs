@@ -6,8 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::case::rounds::WorkResult;
 use pitlane_model::ids::{GuestId, NodeName, Person};
 use pitlane_model::observation::Observed;
+use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::observed::software::{NodeSoftware, PROXMOX_PACKAGE};
-use pitlane_model::plan::PlanEffect;
+use pitlane_model::plan::{Plan, PlanEffect};
 use pitlane_model::rounds::{
     PlannedDowntime, Round, RoundEnding, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundPlanState,
     RoundStatus,
@@ -248,31 +249,30 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
     // Wait until the node is read, so that missing data does not become an obstacle in its plan.
     view.node_detail(node)?;
     view.node_survey(node)?;
+
     let (verdict, planned) = verdict_and_plan(node, None, policy, view);
     let planned = planned?;
     let plan = planned.plan;
     let cluster = view.cluster()?;
-    let own = find_guest_running_pitlane(node, view)?;
-    // A round moves pitlane's own guest if it can, and has its own window.
-    // Disarmed HA is reported once for all nodes.
-    let counts = |reason: &Wait| match reason {
-        Wait::Cluster(ClusterWait::PitlaneOnNode { .. }) => {
-            !own.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan))
-        }
-        Wait::Budget(BudgetWait::OutsideWindow { .. }) | Wait::Ha(HaWait::HaDisarmed) => false,
-        _ => true,
-    };
-    let mut reasons: Vec<Wait> = verdict.blocking_reasons().into_iter().filter(counts).collect();
+    let own_guest = find_guest_running_pitlane(node, view)?;
+    let can_move_own_guest = own_guest.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan));
+
+    let mut reasons: Vec<Wait> = verdict.blocking_reasons();
+    reasons.retain(|reason| is_obstacle_in_round(reason, can_move_own_guest));
     if file.reboot_mode() != RebootMode::Never {
         reasons.extend(find_staged_network_changes(node, view));
     }
-    let found = DrainObstacles::from_reasons(node, &reasons, !planned.guests_to_read.is_empty(), view);
-    // The plan's downtime already names these guests.
-    let warnings = plan.warnings.iter().filter(|wait| !reasons.contains(wait) && !wait.is_planned_downtime());
-    let starts = |id: &GuestId| {
-        cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template)
-            && view.guest_detail(*id).is_known_and("the plan waits for a guest that is unread", |detail| detail.onboot)
-    };
+    let obstacles = DrainObstacles::from_reasons(node, &reasons, !planned.guests_to_read.is_empty(), view);
+
+    let mut warnings = obstacles.warnings;
+    for warning in &plan.warnings {
+        // The obstacles and the plan's downtime already say these.
+        if reasons.contains(warning) || warning.is_planned_downtime() {
+            continue;
+        }
+        warnings.push(describe_drain_warning(warning, file));
+    }
+
     Ok(RoundNodePlan {
         guests: plan.moves.len() + plan.ha.len(),
         has_blocked_guests: !planned.stuck.is_empty() || !planned.unplaced.is_empty(),
@@ -280,19 +280,34 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
         downtime: PlannedDowntime::from_plan(&plan, Some(cluster)),
         effect: Some(PlanEffect::from_plan(&plan, Some(cluster))),
         restart_pauses: super::obstacles::restart_pauses(&plan, view),
-        runs_pitlane: own.is_some(),
+        runs_pitlane: own_guest.is_some(),
         needs_announcement: super::obstacles::needs_announcement(&plan, view),
-        start_at_boot: plan.stays.keys().copied().filter(starts).collect(),
-        warnings: found
-            .warnings
-            .into_iter()
-            .chain(warnings.map(|warning| describe_drain_warning(warning, file)))
-            .collect(),
-        refusals: found.refusals,
-        missing_targets: found.missing_targets,
-        goes_last: found.goes_last,
+        start_at_boot: staying_guests_that_start_at_boot(&plan, cluster, view),
+        warnings,
+        refusals: obstacles.refusals,
+        missing_targets: obstacles.missing_targets,
+        goes_last: obstacles.goes_last,
         ..RoundNodePlan::default()
     })
+}
+
+/// Whether a reason against a single drain also counts against the node in a round.
+fn is_obstacle_in_round(reason: &Wait, can_move_own_guest: bool) -> bool {
+    match reason {
+        // A round moves pitlane's own guest if it can.
+        Wait::Cluster(ClusterWait::PitlaneOnNode { .. }) => !can_move_own_guest,
+        // A round has its own window, and reports disarmed HA once for all nodes.
+        Wait::Budget(BudgetWait::OutsideWindow { .. }) | Wait::Ha(HaWait::HaDisarmed) => false,
+        _ => true,
+    }
+}
+
+fn staying_guests_that_start_at_boot(plan: &Plan, cluster: &ClusterSnapshot, view: &DecisionView) -> Vec<GuestId> {
+    let staying = plan.stays.keys().copied();
+    staying
+        .filter(|id| cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template))
+        .filter(|id| view.guest_detail(*id).is_known_and("the plan waits for a guest that is unread", |it| it.onboot))
+        .collect()
 }
 
 /// Plans the work that all nodes share. `software_by_node` is in the order of the work; the first node's packages and
