@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, Handover, Phase};
-use pitlane_model::ids::OsdId;
+use pitlane_model::ids::{NodeName, OsdId};
 use pitlane_model::message::{Message, message};
-use pitlane_model::observed::Osd;
+use pitlane_model::observed::{ClusterSnapshot, Osd};
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
 use pitlane_model::wait::{AlarmWait, FailedNodes, ReadingSource, Wait};
 
@@ -77,49 +77,78 @@ fn has_died_unforeseen(other: &Case, case: &Case) -> bool {
 /// The cluster or Ceph is not observed.
 pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Option<Wait>, Wait> {
     let cluster = view.cluster()?;
+
     // A node that another case holds is no failure; the budget allowed it.
-    let mut held_nodes = view.nodes_held_by_other_cases(&case.node);
+    let mut excused_nodes = view.nodes_held_by_other_cases(&case.node);
     for dead in view.state.cases.iter().filter(|other| has_died_unforeseen(other, case)) {
-        held_nodes.remove(&dead.node);
+        excused_nodes.remove(&dead.node);
     }
-    let offline: Vec<_> = cluster
-        .nodes
-        .iter()
-        .filter(|(name, row)| !row.online && **name != case.node && !held_nodes.contains(name))
-        .map(|(name, _)| name)
-        .filter(|name| !is_off_on_purpose(name, cluster, view))
-        .collect();
-    if !offline.is_empty() {
-        return Ok(Some(Wait::Alarm(AlarmWait::SecondFailure {
-            what: format!("{} {} offline", format_list(&offline), if offline.len() == 1 { "is" } else { "are" }),
-            of: Some(FailedNodes { nodes: offline.into_iter().cloned().collect(), offline: true }),
-        })));
+    excused_nodes.insert(&case.node);
+
+    if let Some(failure) = find_failed_nodes(&excused_nodes, cluster, view) {
+        return Ok(Some(failure));
     }
-    if view.has_ceph() {
-        let ceph = view.ceph_status()?;
-        let host = ceph.hosts.get(&case.node);
-        let worked_on: BTreeSet<_> =
-            held_nodes.iter().copied().chain([&case.node]).flat_map(|node| ceph.crush_buckets_of_node(node)).collect();
-        // In a service in place only the serviced disks may be down; the rest of the host keeps running.
-        let served = case.in_place.as_ref().filter(|_| is_in_place_repair_under_way(case)).map(|parts| &parts.osds);
-        let expected = |id: &OsdId, osd: &Osd| match served {
-            Some(osds) if Some(&osd.host) == host => osds.contains(id),
-            _ => worked_on.contains(&osd.host),
-        };
-        // Ignore an OSD that was already out before the node left.
-        let old = |id: &OsdId, osd: &Osd| !osd.r#in && case.parts.osds_out_before_drain.contains(id);
-        let down: Vec<_> =
-            ceph.osds.iter().filter(|(id, osd)| !osd.up && !expected(id, osd) && !old(id, osd)).collect();
-        if !down.is_empty() {
-            let hosts: BTreeSet<_> = down.iter().map(|(_, osd)| &osd.host).collect();
-            let osds: Vec<_> = down.iter().map(|(id, _)| *id).collect();
-            let theirs = ceph.nodes_with_crush_buckets().filter(|(_, host)| hosts.contains(host));
-            let nodes = theirs.map(|(node, _)| node.clone()).collect();
-            return Ok(Some(Wait::Alarm(AlarmWait::SecondFailure {
-                what: format!("{} down on {}", format_osds_with_is_or_are(&osds), format_list(&hosts)),
-                of: Some(FailedNodes { nodes, offline: false }),
-            })));
+    find_failed_osds(case, &excused_nodes, view)
+}
+
+fn find_failed_nodes(
+    excused_nodes: &BTreeSet<&NodeName>,
+    cluster: &ClusterSnapshot,
+    view: &DecisionView,
+) -> Option<Wait> {
+    let mut offline = Vec::new();
+    for (name, row) in &cluster.nodes {
+        if row.online || excused_nodes.contains(&name) || is_off_on_purpose(name, cluster, view) {
+            continue;
         }
+        offline.push(name);
     }
-    Ok(None)
+    if offline.is_empty() {
+        return None;
+    }
+
+    Some(Wait::Alarm(AlarmWait::SecondFailure {
+        what: format!("{} {} offline", format_list(&offline), if offline.len() == 1 { "is" } else { "are" }),
+        of: Some(FailedNodes { nodes: offline.into_iter().cloned().collect(), offline: true }),
+    }))
+}
+
+fn find_failed_osds(
+    case: &Case,
+    excused_nodes: &BTreeSet<&NodeName>,
+    view: &DecisionView,
+) -> Result<Option<Wait>, Wait> {
+    if !view.has_ceph() {
+        return Ok(None);
+    }
+    let ceph = view.ceph_status()?;
+    let own_host = ceph.hosts.get(&case.node);
+    let excused_hosts: BTreeSet<_> =
+        excused_nodes.iter().copied().flat_map(|node| ceph.crush_buckets_of_node(node)).collect();
+
+    let mut down: Vec<(&OsdId, &Osd)> = Vec::new();
+    for (id, osd) in ceph.osds.iter().filter(|(_, osd)| !osd.up) {
+        let is_excused = match &case.in_place {
+            // In a service in place only the serviced disks may be down; the rest of the host keeps running.
+            Some(parts) if Some(&osd.host) == own_host && is_in_place_repair_under_way(case) => parts.osds.contains(id),
+            _ => excused_hosts.contains(&osd.host),
+        };
+        let was_out_before_drain = !osd.r#in && case.parts.osds_out_before_drain.contains(id);
+        if is_excused || was_out_before_drain {
+            continue;
+        }
+        down.push((id, osd));
+    }
+    if down.is_empty() {
+        return Ok(None);
+    }
+
+    let hosts: BTreeSet<_> = down.iter().map(|(_, osd)| &osd.host).collect();
+    let osds: Vec<_> = down.iter().map(|(id, _)| *id).collect();
+    let affected = ceph.nodes_with_crush_buckets().filter(|(_, host)| hosts.contains(host));
+    let nodes = affected.map(|(node, _)| node.clone()).collect();
+    Ok(Some(Wait::Alarm(AlarmWait::SecondFailure {
+        what: format!("{} down on {}", format_osds_with_is_or_are(&osds), format_list(&hosts)),
+        of: Some(FailedNodes { nodes, offline: false }),
+    })))
 }

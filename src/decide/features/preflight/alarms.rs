@@ -147,31 +147,45 @@ fn first_confirmation(answers: impl Iterator<Item = SourceAnswer>) -> SourceAnsw
 
 /// Looks for the fresh, bad reading behind a firing alert of the monitor.
 fn ask_monitor(fault: &Fault, episode: &AlertEpisode, view: &DecisionView) -> SourceAnswer {
-    let label = |name| episode.labels.get(name).unwrap_or_default();
-    let sources = view.seen.hardware.get(&fault.key.node).into_iter().flat_map(|hardware| &hardware.sources);
-    let is_alerts_name = |name: &String| is_same_part_name(&sanitize_name(name), &sanitize_name(label("component")));
+    let alarm_class = episode.labels.get("alarm_class").unwrap_or_default();
+    let component = episode.labels.get("component").unwrap_or_default();
     // A disk that the BMC or Ceph reports alerts under Proxmox's name for it, which is found by serial number or OSD.
     let listed_disks = last_monitor_readings(view.seen, &fault.key.node, MonitorSource::DiskList);
-    let disk = listed_disks.iter().find(|disk| is_alerts_name(&disk.name));
-    let is_meant = |part: &&PartReading| {
-        part.class.alarm_class() == label("alarm_class")
-            && ([Some(&part.name), part.serial.as_ref()].into_iter().flatten().any(is_alerts_name)
-                || disk.is_some_and(|disk| !disk.osds.is_disjoint(&part.osds)))
-    };
+    let listed_disk = listed_disks.iter().find(|disk| is_name_of_component(&disk.name, component));
+
+    let sources = view.seen.hardware.get(&fault.key.node).into_iter().flat_map(|hardware| &hardware.sources);
     let mut answers = Vec::new();
     for (source, status) in sources {
         // The alert about a BMC that does not answer has no reading. The failing read is its evidence.
-        if label("alarm_class") == PartClass::System.alarm_class() && source.is_from_bmc() && status.failure.is_some() {
+        if alarm_class == PartClass::System.alarm_class() && source.is_from_bmc() && status.failure.is_some() {
             return Ok(Some(view.now));
         }
-        answers.extend(status.readings.parts.iter().filter(is_meant).filter_map(|part| match part.health {
-            PartHealth::Unknown => None,
-            health => Some(ensure_fresh(status, view.now).map(|at| (health != PartHealth::Good).then_some(at))),
-        }));
+        for part in &status.readings.parts {
+            if part.class.alarm_class() != alarm_class || !is_part_of_alert(part, component, listed_disk) {
+                continue;
+            }
+            match part.health {
+                PartHealth::Unknown => {}
+                PartHealth::Good => answers.push(ensure_fresh(status, view.now).map(|_| None)),
+                _ => answers.push(ensure_fresh(status, view.now).map(Some)),
+            }
+        }
     }
+
     if answers.is_empty() {
         let why = PortError::NotFound(format!("the monitor has no current reading of {}", fault.key));
         return Err(cannot_see_monitor(UnseenReason::Unknown(why)));
     }
     first_confirmation(answers.into_iter())
+}
+
+/// Whether the alert's `component` means this part. `listed_disk` is the disk that Proxmox lists under that name.
+fn is_part_of_alert(part: &PartReading, component: &str, listed_disk: Option<&PartReading>) -> bool {
+    is_name_of_component(&part.name, component)
+        || part.serial.as_ref().is_some_and(|serial| is_name_of_component(serial, component))
+        || listed_disk.is_some_and(|disk| !disk.osds.is_disjoint(&part.osds))
+}
+
+fn is_name_of_component(name: &str, component: &str) -> bool {
+    is_same_part_name(&sanitize_name(name), &sanitize_name(component))
 }

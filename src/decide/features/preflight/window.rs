@@ -135,7 +135,7 @@ pub(crate) fn find_open_window(
             Some(_) => {}
         }
     }
-    // `soonest` is always set here, because a policy without a calendar has returned above.
+    // A policy without a calendar has returned above, so there is always a closed window to report.
     Err(soonest.map_or(unsure, |(_, closed)| closed))
 }
 
