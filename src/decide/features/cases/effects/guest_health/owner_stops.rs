@@ -42,8 +42,17 @@ pub(crate) fn record_owner_stop(
         return Ok(());
     }
     context.view.node_detail(&guest.node)?;
-    match was_stopped_by_person(context, id, &guest.node) {
-        Some(true) => keep_guest_stopped(context, id, debt, &guest.node),
+    keep_stopped_if_person_stopped_it(context, id, debt, &guest.node)
+}
+
+fn keep_stopped_if_person_stopped_it(
+    context: &mut CaseContext,
+    id: GuestId,
+    debt: &GuestDebt,
+    node: &NodeName,
+) -> Result<(), Wait> {
+    match was_stopped_by_person(context, id, node) {
+        Some(true) => keep_guest_stopped(context, id, debt, node),
         Some(false) => {}
         // It is not clear yet whether the whole node is shutting down.
         None => return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into()),
@@ -64,38 +73,46 @@ pub(crate) fn record_owner_stop_on_previous_node(
     let GuestLocation::Away { node: previous } = &debt.at else { return Ok(()) };
     let view = context.view;
     // Only the return reads the previous node.
-    let is_returning = matches!(context.case.phase, Phase::GivingBack { .. });
-    if !is_returning || (debt.ha && guest.ha) || *previous == guest.node || !view.cluster()?.is_online(previous) {
+    if !matches!(context.case.phase, Phase::GivingBack { .. }) {
         return Ok(());
     }
-    let current = view.guest_detail(id).if_known("the cluster's list has the power state too");
-    let power = current.map_or(guest.power, |detail| detail.current_power(guest.power));
+    let is_managed_by_ha = debt.ha && guest.ha;
+    if is_managed_by_ha || *previous == guest.node || !view.cluster()?.is_online(previous) {
+        return Ok(());
+    }
+
+    let guest_detail = view.guest_detail(id).if_known("the cluster's list has the power state too");
+    let power = guest_detail.map_or(guest.power, |detail| detail.current_power(guest.power));
     let would_be_started = debt.power_to_restore == PowerState::Running && power == PowerState::Stopped;
-    let is_unread = view.node_detail(previous).is_err_and(|wait| wait.needs_detailed_read());
-    if !would_be_started && !is_unread {
+    if !would_be_started {
+        // There is no stop to judge. The node is still asked for its tasks, but a read that fails holds nothing up.
+        return match view.node_detail(previous) {
+            Err(wait) if wait.needs_detailed_read() => Err(wait),
+            _ => Ok(()),
+        };
+    }
+
+    let previous_detail = view.node_detail(previous)?;
+    let Some(last) = last_start_or_stop(context, previous_detail, id) else { return Ok(()) };
+    // The migration of a running container stops it with a task of its own.
+    if guest.kind == GuestKind::Lxc && was_migrating_when_task_began(id, last, previous_detail) {
         return Ok(());
     }
-    let detail = view.node_detail(previous)?;
-    let Some(last) = last_start_or_stop(context, detail, id) else { return Ok(()) };
-    // The migration of a running container stops it with a task of its own.
-    let is_part_of_move = detail.tasks.iter().any(|task| {
-        guest.kind == GuestKind::Lxc
-            && task.is_migration_of(id)
-            && task.started <= last.started
-            && task.ended.as_ref().is_none_or(|end| end.at >= last.started)
-    });
     let was_started_later = view.node_detail(&guest.node).is_known_and("a guest that is off stays off", |here| {
         last_start_or_stop(context, here, id).is_some_and(|task| is_start_task(task) && task.started >= last.started)
     });
-    if !would_be_started || is_part_of_move || was_started_later {
+    if was_started_later {
         return Ok(());
     }
-    match was_stopped_by_person(context, id, previous) {
-        Some(true) => keep_guest_stopped(context, id, debt, previous),
-        Some(false) => {}
-        None => return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into()),
-    }
-    Ok(())
+
+    keep_stopped_if_person_stopped_it(context, id, debt, previous)
+}
+
+fn was_migrating_when_task_began(id: GuestId, task: &PveTask, detail: &NodeDetail) -> bool {
+    let mut migrations = detail.tasks.iter().filter(|other| other.is_migration_of(id));
+    migrations.any(|migration| {
+        migration.started <= task.started && migration.ended.as_ref().is_none_or(|end| end.at >= task.started)
+    })
 }
 
 /// Whether the shutdown requested at that time has finished on the case's node, and the guest was started after it.

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::ReturnEvent;
-use pitlane_model::observed::{Guest, HA_WORKER_SERVICE, HaNodeState, PowerState};
+use pitlane_model::observed::{Guest, HA_WORKER_SERVICE, HaNodeState, HaRules, HaView, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation, NodeRecheck};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::step_key::StepKey;
@@ -97,34 +97,32 @@ pub(super) fn return_ha_guest(
         give_up_return(context, id, debt, &guest.node, MANUAL_MAINTENANCE);
         return Ok(());
     }
+
     // HA has recovered the stopped guest on another node, or a person has moved it there.
     if debt.power_to_restore == PowerState::Running && is_stopped_in_ha_by_case(context, id, guest)? {
         return start_guest_through_ha(context, id, guest, debt);
     }
     // HA reports a frozen guest as started, and would leave it frozen.
     resume_if_frozen(context, id, guest)?;
-    let service = ha.services.get(&id);
-    let moving_now = service.is_some_and(|s| s.target.is_some() || s.command || s.state != "started");
+
+    let is_ha_busy = ha.services.get(&id).is_some_and(|it| it.target.is_some() || it.command || it.state != "started");
+    let is_at_rest = !is_ha_busy && is_unlocked(guest);
     let refusal = why_ha_refuses_to_move_guest(context, id, guest)?;
     if refusal.is_none() {
         ensure_no_lock_is_left_behind(context, id, guest)?;
-    }
-    if refusal.is_none() && is_failback_disabled(id, context.view.ha_rules()?) {
-        if !moving_now && is_unlocked(guest) {
-            leave_guest_on_node(context, id, debt, &guest.node, NO_FAILBACK);
+        if is_failback_disabled(id, context.view.ha_rules()?) {
+            if is_at_rest {
+                leave_guest_on_node(context, id, debt, &guest.node, NO_FAILBACK);
+            }
+            return Ok(());
         }
-        return Ok(());
     }
-    // HA keeps the home node in `maintenance_node` until it starts the move, and then in `target`.
-    let rules = context.view.ha_rules()?;
-    let brings = service.is_some_and(|service| {
-        let remembers_home = service.maintenance_node.as_ref() == Some(&debt.home);
-        service.target.as_ref() == Some(&debt.home)
-            || (remembers_home && would_ha_return_guest_to(id, &debt.home, ha, rules))
-    });
+
     // The first turn only starts the clock, because HA gets the chance to move the guest itself.
+    let rules = context.view.ha_rules()?;
+    let is_brought_by_ha = will_ha_bring_guest_home(id, &debt.home, ha, rules);
     let GuestLocation::Returning { since, .. } = debt.at else {
-        if brings {
+        if is_brought_by_ha {
             context.record_event(ReturnEvent::HaBringsHome { guest: id, name: debt.name.clone() });
         }
         set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since: now });
@@ -134,22 +132,53 @@ pub(super) fn return_ha_guest(
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
+
+    let waited = age_at(now, since);
     let within = context.view.rules.limits.ha_return_within.0;
-    if age_at(now, since) >= within {
+    if waited >= within {
         ensure_ha_worker_runs(context, &guest.node)?;
     }
-    let online = ha.nodes.get(&debt.home).is_some_and(|node| node.state == HaNodeState::Online);
+
     let partners = find_partners_holding_guest(id, &debt.home, ha, rules);
-    let patience = if !partners.is_empty() {
-        if online { Duration::ZERO } else { within }
-    } else if brings || will_ha_move_guest_back(context, id, &guest.node)? {
+    let time_for_ha = if !partners.is_empty() {
+        // HA never moves such guests back, so there is only the home node to wait for.
+        if is_online_in_ha(&debt.home, ha) { Duration::ZERO } else { within }
+    } else if is_brought_by_ha || will_ha_move_guest_back(context, id, &guest.node)? {
         within
     } else {
         TWO_HA_CYCLES
     };
-    if moving_now || !is_unlocked(guest) || age_at(now, since) < patience || is_home_being_rechecked(context, debt) {
+    if !is_at_rest || waited < time_for_ha || is_home_being_rechecked(context, debt) {
         return Ok(());
     }
+
+    request_return(context, id, guest, debt, &partners, waited, progress)
+}
+
+/// HA keeps the home node in `maintenance_node` until it starts the move, and then in `target`.
+fn will_ha_bring_guest_home(id: GuestId, home: &NodeName, ha: &HaView, rules: &HaRules) -> bool {
+    let Some(service) = ha.services.get(&id) else { return false };
+    if service.target.as_ref() == Some(home) {
+        return true;
+    }
+    service.maintenance_node.as_ref() == Some(home) && would_ha_return_guest_to(id, home, ha, rules)
+}
+
+fn is_online_in_ha(node: &NodeName, ha: &HaView) -> bool {
+    ha.nodes.get(node).is_some_and(|node| node.state == HaNodeState::Online)
+}
+
+/// Asks HA to migrate a guest that it has not brought home by itself, or gives the return up. `waited` is the time
+/// since the guest's return began.
+fn request_return(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+    partners: &[GuestId],
+    waited: Duration,
+    progress: &FailbackProgress,
+) -> Result<(), Wait> {
     if let Some(why) = why_guests_are_left(context) {
         leave_guest_on_node(context, id, debt, &guest.node, &why);
         return Ok(());
@@ -158,6 +187,7 @@ pub(super) fn return_ha_guest(
     if partners.iter().any(|partner| is_return_requested(context, *partner)) {
         return Ok(());
     }
+
     if let Some(why) = why_requests_keep_failing(context, id) {
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
@@ -168,10 +198,12 @@ pub(super) fn return_ha_guest(
         give_up_return(context, id, debt, &guest.node, "HA does not move it back");
         return Ok(());
     }
+
     ensure_no_arrival_failed(context, &debt.home)?;
     if must_wait_for_first_vm(context, debt, progress) || must_wait_for_first_of_kind(context, id, debt) {
         return Ok(());
     }
+
     let how = match find_return_method(context, id, guest, debt)? {
         Ok(how) => how,
         Err(why) => {
@@ -179,18 +211,23 @@ pub(super) fn return_ha_guest(
             return Ok(());
         }
     };
-    if let Some(why) = why_partner_cannot_come_along(context, &partners, &debt.home)? {
+    if let Some(why) = why_partner_cannot_come_along(context, partners, &debt.home)? {
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
-    if online && !ha_lets_guest_stay(id, &debt.home, context.view.cluster()?, ha, rules) {
+
+    let ha = context.view.ha_status()?;
+    let rules = context.view.ha_rules()?;
+    let within = context.view.rules.limits.ha_return_within.0;
+    if is_online_in_ha(&debt.home, ha) && !ha_lets_guest_stay(id, &debt.home, context.view.cluster()?, ha, rules) {
         // HA's rules do not allow the guest on its home node at the moment. The cause may be another guest that is
         // about to leave that node, so wait before giving up.
-        if age_at(now, since) >= within {
+        if waited >= within {
             give_up_return(context, id, debt, &guest.node, "HA's rules want it elsewhere");
         }
         return Ok(());
     }
+
     try_start_return_migration(context, id, guest, debt, how, within);
     context.ensure_not_refused(&key)
 }

@@ -20,7 +20,7 @@ use ha_failback::is_home_being_rechecked;
 use home_storages::wait_for_storages;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{DrainEvent, ReturnEvent};
-use pitlane_model::observed::{Guest, GuestKind, PowerState};
+use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, is_within_last};
@@ -55,82 +55,112 @@ const SHUTDOWN_MAX: Duration = Duration::from_secs(200);
 /// journal says why not.
 pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
     give_up_replaced_guests(context);
-    let mut owed: Vec<(GuestId, GuestDebt)> =
-        context.case.owed.guests_to_return().map(|(id, debt)| (id, debt.clone())).collect();
+    let owed = owed_guests(context);
     if owed.is_empty() {
         return Ok(());
     }
     let cluster = context.view.cluster()?;
     context.view.ensure_guests_visible()?;
     track_offline_nodes(context, &owed);
-    let mut first_wait: Option<Wait> = None;
+
     // Handle the guests that are back first, so that their migration slots are reused in the same turn.
+    let mut first_wait: Option<Wait> = None;
     for (id, debt) in &owed {
-        let here =
-            cluster.guests.get(id).filter(|guest| guest.node == debt.home && !is_node_lost(context, &guest.node));
-        if let Some(guest) = here {
-            first_wait = first_wait.or(complete_return(context, *id, guest, debt).err());
+        let Some(guest) = cluster.guests.get(id) else { continue };
+        if guest.node == debt.home && !is_node_lost(context, &guest.node) {
+            let result = complete_return(context, *id, guest, debt);
+            first_wait = first_wait.or(result.err());
         }
     }
+
     let mut progress = FailbackProgress::from_turn(context)?;
     // Collect the owed guests again, because the new plan may leave some where they are. Those must not be journaled a
     // second time.
-    owed = context.case.owed.guests_to_return().map(|(id, debt)| (id, debt.clone())).collect();
+    let mut owed = owed_guests(context);
     owed.sort_by_cached_key(|(id, debt)| {
         (starts::would_be_first_restart_at_home(context, debt), progress.position_in_plan(*id), *id)
     });
+
+    // A guest that cannot be observed does not hold up the others.
     for (id, debt) in owed {
         let Some(guest) = cluster.guests.get(&id) else {
-            first_wait = first_wait.or(track_missing_guest(context, id).err());
+            let result = track_missing_guest(context, id);
+            first_wait = first_wait.or(result.err());
             continue;
         };
         reset_missing_count(context, id);
         cpu_compatibility::record_return_conditions(context, id);
-        let gone = [&debt.home, &guest.node].into_iter().find(|node| is_node_lost(context, node));
-        let done =
-            if guest.node != debt.home && !is_node_lost(context, &guest.node) && starts::is_taken_back(context, id) {
-                starts::start_guest_that_was_taken_back(context, id, guest, &debt)
-            } else if let Some(gone) = gone.filter(|_| !debt.ha) {
-                let why = format!("{gone} is not a cluster node that answers");
-                give_up_return(context, id, &debt, &guest.node, &why);
-                Ok(())
-            } else if guest.node == debt.home {
-                Ok(())
-            } else if !debt.ha && context.case.owed.unreachable_nodes.contains_key(&debt.home) {
-                Err(ClusterWait::NodeOffline { node: debt.home.clone() }.into())
-            } else if let Some(case) = other_case_returning_guest(context, id, &debt) {
-                leave_guest_on_node(context, id, &debt, &guest.node, &format!("case {case} moves it back"));
-                Ok(())
-            } else if !is_guest_recorded_away_on(&debt, &guest.node) {
-                record_new_node(context, id, guest, &debt)
-            } else if debt.ha && guest.ha {
-                ha_failback::return_ha_guest(context, id, guest, &debt, &progress)
-            } else {
-                record_owner_stop(context, id, guest, &debt)
-                    .and_then(|()| return_non_ha_guest(context, id, guest, &debt, &mut progress))
-            };
-        if done.is_err() {
+        if let Err(wait) = advance_return(context, id, guest, &debt, &mut progress) {
             progress.not_ready.insert(id);
+            first_wait = first_wait.or(Some(wait));
         }
-        // A guest that cannot be observed does not hold up the others.
-        first_wait = first_wait.or(done.err());
     }
-    if let Some((id, other)) = deadlocks::find_deadlocked_guest_and_blocker(&progress.blocked)
-        && let (Some(debt), Some(guest)) = (context.case.owed.guests.get(&id).cloned(), cluster.guests.get(&id))
-    {
-        let why = format!(
-            "{} has room for it only when guest {other} has left, which waits in turn for another to make room; move one of \
-             them to a third node",
-            debt.home
-        );
-        give_up_return(context, id, &debt, &guest.node, &why);
-    }
+    give_up_deadlocked_return(context, cluster, &progress);
+
     let away: Vec<GuestId> = context.case.owed.guests_to_return().map(|(id, _)| id).collect();
     match first_wait {
         Some(wait) => Err(wait),
         None if away.is_empty() => Ok(()),
         None => Err(DrainWait::GuestsNotHome { guests: away }.into()),
     }
+}
+
+fn owed_guests(context: &CaseContext) -> Vec<(GuestId, GuestDebt)> {
+    context.case.owed.guests_to_return().map(|(id, debt)| (id, debt.clone())).collect()
+}
+
+/// Takes the next step for one guest that the cluster lists.
+fn advance_return(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+    progress: &mut FailbackProgress,
+) -> Result<(), Wait> {
+    let is_at_home = guest.node == debt.home;
+    if !is_at_home && !is_node_lost(context, &guest.node) && starts::is_taken_back(context, id) {
+        return starts::start_guest_that_was_taken_back(context, id, guest, debt);
+    }
+    let lost_node = [&debt.home, &guest.node].into_iter().find(|node| is_node_lost(context, node));
+    if !debt.ha
+        && let Some(lost) = lost_node
+    {
+        give_up_return(context, id, debt, &guest.node, &format!("{lost} is not a cluster node that answers"));
+        return Ok(());
+    }
+    if is_at_home {
+        return Ok(());
+    }
+
+    if !debt.ha && context.case.owed.unreachable_nodes.contains_key(&debt.home) {
+        return Err(ClusterWait::NodeOffline { node: debt.home.clone() }.into());
+    }
+    if let Some(case) = other_case_returning_guest(context, id, debt) {
+        leave_guest_on_node(context, id, debt, &guest.node, &format!("case {case} moves it back"));
+        return Ok(());
+    }
+    if !is_guest_recorded_away_on(debt, &guest.node) {
+        return record_new_node(context, id, guest, debt);
+    }
+
+    if debt.ha && guest.ha {
+        return ha_failback::return_ha_guest(context, id, guest, debt, progress);
+    }
+    record_owner_stop(context, id, guest, debt)?;
+    return_non_ha_guest(context, id, guest, debt, progress)
+}
+
+/// If guests wait for each other to make room, gives up the return of one of them.
+fn give_up_deadlocked_return(context: &mut CaseContext, cluster: &ClusterSnapshot, progress: &FailbackProgress) {
+    let Some((id, other)) = deadlocks::find_deadlocked_guest_and_blocker(&progress.blocked) else { return };
+    let Some(debt) = context.case.owed.guests.get(&id).cloned() else { return };
+    let Some(guest) = cluster.guests.get(&id) else { return };
+    let why = format!(
+        "{} has room for it only when guest {other} has left, which waits in turn for another to make room; move one of \
+         them to a third node",
+        debt.home
+    );
+    give_up_return(context, id, &debt, &guest.node, &why);
 }
 
 /// Records where somebody else has moved the guest, which makes the next turn read that node in detail. The previous
@@ -201,35 +231,27 @@ pub(super) fn complete_return_if_guest_ready(context: &mut CaseContext, id: Gues
 fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
     // Another case brought the guest here, but HA still intends to move it to this case's node.
     if debt.ha && guest.ha && ha_failback::will_ha_move_guest_back(context, id, &guest.node)? {
-        let within = context.view.rules.limits.ha_return_within.0;
-        let GuestLocation::Returning { since, .. } = &debt.at else {
-            set_guest_location(
-                context,
-                id,
-                GuestLocation::Returning { from: guest.node.clone(), since: context.view.now },
-            );
+        let now = context.view.now;
+        let GuestLocation::Returning { since, .. } = debt.at else {
+            set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since: now });
             return Ok(());
         };
-        if age_at(context.view.now, *since) < within {
+        if age_at(now, since) < context.view.rules.limits.ha_return_within.0 {
             return Ok(());
         }
     }
-    let coming = match &debt.at {
-        GuestLocation::Returning { from, .. } if *from != guest.node => {
-            let tasks = migration_tasks(id, from, context.case.phase.since(), context.view)?;
-            // The guests are listed before the tasks, so the lock may be that of a migration that has just ended.
-            tasks.running.is_some() || (guest.lock.is_some() && tasks.has_just_succeeded(context.view.now))
-        }
-        _ => false,
-    };
-    if coming || may_guest_still_leave_home(context, id, &debt.home)? {
+
+    if is_still_arriving(context, id, guest, debt)? || may_guest_still_leave_home(context, id, &debt.home)? {
         // An outgoing migration that never ends would hold up the whole return.
         let moves_away = migration_tasks(id, &debt.home, context.case.phase.since(), context.view)?;
-        if let Some(task) = moves_away.running.filter(|_| !debt.ha) {
+        if !debt.ha
+            && let Some(task) = moves_away.running
+        {
             cancel_migration_if_overdue(context, id, guest, task);
         }
         return Ok(());
     }
+
     resume_if_frozen(context, id, guest)?;
     // The guest is locked although nothing moves it, so a person has to investigate.
     if let Some(lock) = &guest.lock {
@@ -237,34 +259,52 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
     }
     let detail = context.view.guest_detail(id)?;
     ensure_guest_is_not_hung(context, id, guest)?;
-    if debt.power_to_restore == PowerState::Running && starts::is_stopped_in_ha_by_case(context, id, guest)? {
+
+    let should_run = debt.power_to_restore == PowerState::Running;
+    if should_run && starts::is_stopped_in_ha_by_case(context, id, guest)? {
         return starts::start_guest_through_ha(context, id, guest, debt);
     }
-    let power = detail.live.as_ref().map_or(guest.power, |live| live.power);
-    if power == PowerState::Running && may_be_shutting_down(context, id) {
+    let is_running = detail.live.as_ref().map_or(guest.power, |live| live.power) == PowerState::Running;
+    if is_running && may_be_shutting_down(context, id) {
         return Ok(());
     }
-    if debt.power_to_restore == PowerState::Running && power != PowerState::Running {
-        match (debt.ha && guest.ha, ha_failback::why_ha_refuses_to_move_guest(context, id, guest)?) {
-            // The guest is on its home node, and HA will not start it until a person intervenes.
-            (true, Some(why)) => {
-                record_arrival_in_ha_error(context, id, guest, debt)?;
-                context.record_event(ReturnEvent::StaysDown { guest: id, name: debt.name.clone(), why });
-                set_guest_location(context, id, GuestLocation::Home);
-            }
-            // HA starts its own guests.
-            (true, None) => {}
-            (false, _) => {
-                record_owner_stop_on_previous_node(context, id, guest, debt)?;
-                if context.case.owed.guests.get(&id).is_some_and(|owed| owed.power_to_restore == PowerState::Running) {
-                    starts::start_returned_guest(context, id, guest, debt)?;
-                }
-            }
+    if should_run && !is_running {
+        return bring_up_guest_at_home(context, id, guest, debt);
+    }
+
+    journal_return(context, id, debt);
+    set_guest_location(context, id, GuestLocation::Home);
+    Ok(())
+}
+
+/// Whether the migration that brings the guest home has yet to end.
+fn is_still_arriving(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<bool, Wait> {
+    let GuestLocation::Returning { from, .. } = &debt.at else { return Ok(false) };
+    if *from == guest.node {
+        return Ok(false);
+    }
+    let tasks = migration_tasks(id, from, context.case.phase.since(), context.view)?;
+    // The guests are listed before the tasks, so the lock may be that of a migration that has just ended.
+    Ok(tasks.running.is_some() || (guest.lock.is_some() && tasks.has_just_succeeded(context.view.now)))
+}
+
+/// Starts a guest that is down on its home node and should run, unless that is up to HA or its owner has stopped it.
+fn bring_up_guest_at_home(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
+    let ha_refusal = ha_failback::why_ha_refuses_to_move_guest(context, id, guest)?;
+    if debt.ha && guest.ha {
+        // HA starts its own guests. If it refuses, the guest stays down until a person intervenes.
+        if let Some(why) = ha_refusal {
+            record_arrival_in_ha_error(context, id, guest, debt)?;
+            context.record_event(ReturnEvent::StaysDown { guest: id, name: debt.name.clone(), why });
+            set_guest_location(context, id, GuestLocation::Home);
         }
         return Ok(());
     }
-    journal_return(context, id, debt);
-    set_guest_location(context, id, GuestLocation::Home);
+
+    record_owner_stop_on_previous_node(context, id, guest, debt)?;
+    if context.case.owed.guests.get(&id).is_some_and(|owed| owed.power_to_restore == PowerState::Running) {
+        starts::start_returned_guest(context, id, guest, debt)?;
+    }
     Ok(())
 }
 
