@@ -1,7 +1,8 @@
 //! Checks that every storage that was active before the work is active after it. A driver may be missing for the new
 //! kernel, or a cable may not have been reconnected, and the node could not run the guests on that storage.
 
-use pitlane_model::observed::PowerState;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::wait::Wait;
 
 use crate::features::case_context::CaseContext;
@@ -27,29 +28,33 @@ pub(crate) fn record_active_storages(context: &mut CaseContext) -> Result<(), Wa
 pub(crate) fn lost_storages<'t>(context: &'t CaseContext) -> Result<Vec<&'t String>, Wait> {
     let cluster = context.view.cluster()?;
     let node = &context.case.node;
-    let Some(own) = cluster.nodes.get(node) else { return Ok(Vec::new()) };
-    let has_failed_everywhere = |name: &String| {
-        let others = cluster.nodes.iter().filter(|(other, row)| *other != node && is_node_reporting(row));
-        let mut listed = others.filter_map(|(_, row)| row.storages.get(name)).filter(|one| one.shared).peekable();
-        listed.peek().is_some() && listed.all(|one| one.inactive)
-    };
-    let is_inactive = |name: &String| {
-        own.storages.get(name).is_some_and(|one| one.inactive || node_reports_storage_down(context, name))
-    };
-    // The case starts such a guest only after the health checks.
-    let awaits_its_server = |name: &String| {
-        context.case.parts.comparison.storage_servers.get(name).is_some_and(|id| {
-            context.case.owed.guests.get(id).is_some_and(|debt| !debt.is_settled())
-                && cluster.guests.get(id).is_some_and(|guest| guest.power != PowerState::Running)
-        })
-    };
-    Ok(context
-        .case
-        .parts
-        .storages
-        .iter()
-        .filter(|name| is_inactive(name) && !awaits_its_server(name) && !has_failed_everywhere(name))
-        .collect())
+    let Some(row) = cluster.nodes.get(node) else { return Ok(Vec::new()) };
+
+    let mut lost = Vec::new();
+    for name in &context.case.parts.storages {
+        // A storage that was removed or disabled is not listed.
+        let Some(storage) = row.storages.get(name) else { continue };
+        let is_down = storage.inactive || node_reports_storage_down(context, name);
+        if !is_down || is_server_yet_to_start(context, name, cluster) || is_down_on_other_nodes(name, node, cluster) {
+            continue;
+        }
+        lost.push(name);
+    }
+    Ok(lost)
+}
+
+/// Whether a guest serves the storage that the case starts only after the health checks.
+fn is_server_yet_to_start(context: &CaseContext, storage: &str, cluster: &ClusterSnapshot) -> bool {
+    let Some(server) = context.case.parts.comparison.storage_servers.get(storage) else { return false };
+    let is_owed = context.case.owed.guests.get(server).is_some_and(|debt| !debt.is_settled());
+    is_owed && cluster.guests.get(server).is_some_and(|guest| guest.power != PowerState::Running)
+}
+
+/// Whether other nodes share the storage, and it is inactive on all of them.
+fn is_down_on_other_nodes(storage: &str, node: &NodeName, cluster: &ClusterSnapshot) -> bool {
+    let others = cluster.nodes.iter().filter(|(other, row)| *other != node && is_node_reporting(row));
+    let shared: Vec<_> = others.filter_map(|(_, row)| row.storages.get(storage)).filter(|it| it.shared).collect();
+    !shared.is_empty() && shared.iter().all(|it| it.inactive)
 }
 
 /// Whether the node itself reports the storage as down. The cluster's list is not used, because after a quick reboot it

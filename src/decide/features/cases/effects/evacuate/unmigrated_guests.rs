@@ -10,7 +10,7 @@ use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
-use pitlane_model::time::age_at;
+use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{DrainWait, GuestWait, HaWait, Wait, retry_command_with_case_placeholder};
 
 use super::most_important_wait;
@@ -25,10 +25,11 @@ use crate::view::Reading;
 pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, home: &NodeName) -> Option<Wait> {
     let ha = context.view.ha_status().if_known("the drain still waits for the guest")?;
     let service = ha.services.get(&id)?;
-    let now = context.view.now;
     let debt = context.case.owed.guests.get(&id)?.clone();
-    let on_its_way = service.target.is_some() || matches!(service.state.as_str(), "migrate" | "relocate");
-    if on_its_way && debt.at == GuestLocation::OnNode {
+
+    let is_on_its_way = service.target.is_some() || matches!(service.state.as_str(), "migrate" | "relocate");
+    if is_on_its_way && debt.at == GuestLocation::OnNode {
+        let now = context.view.now;
         context.record_event(DrainEvent::HaMoves { guest: id, name: debt.name, to: service.target.clone() });
         set_guest_location(context, id, GuestLocation::Leaving { to: service.target.clone(), since: now });
         return None;
@@ -36,32 +37,46 @@ pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, hom
     if matches!(service.state.as_str(), "error" | "fence") {
         return Some(HaWait::HaGuestInError { guest: id, state: service.state.clone() }.into());
     }
-    let since = match debt.at {
-        GuestLocation::Leaving { since, .. } => since,
+
+    let is_ha_trying = is_on_its_way || service.command;
+    let has_timed_out = has_ha_move_timed_out(context, id, &debt.at, is_ha_trying);
+
+    // Failed tasks show a stuck guest sooner than the time-out does, and give the reason.
+    let since = no_earlier_than_resume(context, id, context.case.phase.since());
+    let tasks = migration_tasks(id, home, since, context.view).if_known("the time-out still finds a stuck guest");
+    if let Some(tasks) = tasks
+        && let Some((_, error)) = tasks.last_failure
+    {
+        let is_stuck = has_timed_out || tasks.failed >= context.view.rules.limits.migration_tries_max;
+        let tries = if tasks.failed == 1 { "one try".to_owned() } else { format!("{} tries", tasks.failed) };
+        let why = format!("{tries} failed, the last one with: {error}");
+        return is_stuck.then_some(HaWait::HaStuck { guest: id, why: Some(why) }.into());
+    }
+    has_timed_out.then_some(HaWait::HaStuck { guest: id, why: None }.into())
+}
+
+fn has_ha_move_timed_out(context: &CaseContext, id: GuestId, location: &GuestLocation, is_ha_trying: bool) -> bool {
+    // HA retries a stuck guest again and again, so another try does not end the wait.
+    let was_stuck = matches!(&context.case.wait, Some(Wait::Ha(HaWait::HaStuck { guest, .. })) if *guest == id);
+    if is_ha_trying && !was_stuck {
+        return false;
+    }
+
+    let since = match location {
+        GuestLocation::Leaving { since, .. } => *since,
         // Start HA's time-out no earlier than this phase. HA maintenance may have been set long before, while the guest
         // has only just come back to the node.
         _ => {
-            let since = context.case.phase.since();
-            context.case.owed.maintenance.as_ref().map_or(since, |debt| debt.since.max(since))
+            let phase_began = context.case.phase.since();
+            context.case.owed.maintenance.as_ref().map_or(phase_began, |debt| debt.since.max(phase_began))
         }
     };
-    // A frozen guest cannot be moved, so HA's time-out starts again when the guest is resumed.
-    let woken = context.last_attempt(&StepKey::Resume(id)).map(|attempt| attempt.at);
-    let since = woken.map_or(since, |at| at.max(since));
-    // HA retries a stuck guest again and again, so another try does not end the wait.
-    let known = matches!(&context.case.wait, Some(Wait::Ha(HaWait::HaStuck { guest, .. })) if *guest == id);
-    let still = !on_its_way && !service.command;
-    // Failed tasks show a stuck guest sooner than the time-out does, and give the reason.
-    let begun = woken.map_or(context.case.phase.since(), |at| at.max(context.case.phase.since()));
-    let moving = migration_tasks(id, home, begun, context.view).if_known("the time-out still finds a stuck guest");
-    let failed = moving.as_ref().and_then(|moving| Some((moving.failed, moving.last_failure?.1)));
-    let often = failed.is_some_and(|(times, _)| times >= context.view.rules.limits.migration_tries_max);
-    let stuck = often || (still || known) && age_at(now, since) > context.view.rules.limits.ha_stuck_after.0;
-    let why = failed.map(|(times, error)| {
-        let tries = if times == 1 { "one try".to_owned() } else { format!("{times} tries") };
-        format!("{tries} failed, the last one with: {error}")
-    });
-    stuck.then_some(HaWait::HaStuck { guest: id, why }.into())
+    age_at(context.view.now, no_earlier_than_resume(context, id, since)) > context.view.rules.limits.ha_stuck_after.0
+}
+
+/// A frozen guest cannot be moved, so HA's time and tries count from when the guest was resumed.
+fn no_earlier_than_resume(context: &CaseContext, id: GuestId, since: Time) -> Time {
+    context.last_attempt(&StepKey::Resume(id)).map_or(since, |attempt| attempt.at.max(since))
 }
 
 /// Shuts down the HA guests that the plan allows to stop. This comes before HA maintenance, in which HA would move them.

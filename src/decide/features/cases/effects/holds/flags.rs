@@ -10,6 +10,7 @@ use std::time::Duration;
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::ids::HostName;
 use pitlane_model::journal::{DrainEvent, HoldEvent, JournalEvent};
+use pitlane_model::observed::HaView;
 use pitlane_model::observed::maintenance_api::MaintenanceCallObstacle;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::owed::Debt;
@@ -273,7 +274,9 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
     let Some(debt) = context.case.owed.maintenance.clone() else { return Ok(()) };
     let node = context.case.node.clone();
     let ha = context.view.ha_status()?;
-    if ha.is_maintenance_requested(&node) && !may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE) {
+    let is_requested = ha.is_maintenance_requested(&node);
+
+    if is_requested && !may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE) {
         context.case.owed.maintenance = None;
         context.record_event(HoldEvent::MaintenanceSetByOthers { node });
         return Ok(());
@@ -282,33 +285,43 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
     if ha.armed && is_request_queued(context.view, &node) {
         return Err(MaintenanceWait::MaintenanceStillOn.into());
     }
+
     // An offline node cannot show that maintenance is over, so it is enough that the request is gone.
-    let in_effect = ha.is_in_maintenance(&node) && context.view.cluster()?.is_online(&node);
-    if !ha.is_maintenance_requested(&node) && !in_effect {
-        if may_step_still_take_effect(context, &debt, &SET_MAINTENANCE) {
-            return Err(MaintenanceWait::MaintenanceStillOn.into());
-        }
-        // The request stays in HA's queue until the next manager takes over.
-        let may_be_queued = !debt.seen && may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE);
-        let is_manager_dead = ha.crm_at.is_some_and(|at| age_at(context.view.now, at).as_secs() > DEAD_AFTER_SECS);
-        if may_be_queued && is_manager_dead && ha.armed && ha.is_in_use() {
-            return Err(HaWait::HaDead { who: "HA's manager (CRM)".to_owned() }.into());
-        }
+    let is_in_effect = ha.is_in_maintenance(&node) && context.view.cluster()?.is_online(&node);
+    if !is_requested && !is_in_effect {
+        ensure_maintenance_cannot_begin_late(context, &debt, ha)?;
         context.case.owed.maintenance = None;
         context.record_event(HoldEvent::MaintenanceGone { node });
         return Ok(());
     }
+
     // A disarmed HA manager processes no commands, so send the step once, and again when HA is armed.
-    if ha.is_maintenance_requested(&node) && (ha.armed || !context.was_tried_in_phase(&END_MAINTENANCE)) {
+    if is_requested && (ha.armed || !context.was_tried_in_phase(&END_MAINTENANCE)) {
         let step = maintenance_step(context.view, &node, OnOff::Off)?;
         let planned = context.plan_step_if_due(&END_MAINTENANCE, step, HA_SETTLE_TIME);
         if planned && !context.was_tried_in_phase(&END_MAINTENANCE) {
             context.record_event(HoldEvent::MaintenanceReturned { node });
         }
     }
-    let still =
+
+    let wait =
         if ha.armed { Wait::Maintenance(MaintenanceWait::MaintenanceStillOn) } else { Wait::Ha(HaWait::HaDisarmed) };
-    Err(context.step_failure(&END_MAINTENANCE).unwrap_or(still))
+    Err(context.step_failure(&END_MAINTENANCE).unwrap_or(wait))
+}
+
+/// Checks that pitlane's request to begin maintenance cannot take effect after the debt is dropped.
+fn ensure_maintenance_cannot_begin_late(context: &CaseContext, debt: &Debt, ha: &HaView) -> Result<(), Wait> {
+    if may_step_still_take_effect(context, debt, &SET_MAINTENANCE) {
+        return Err(MaintenanceWait::MaintenanceStillOn.into());
+    }
+
+    // The request stays in HA's queue until the next manager takes over.
+    let may_be_queued = !debt.seen && may_flag_be_set_by_pitlane(context, debt, &SET_MAINTENANCE);
+    let is_manager_dead = ha.crm_at.is_some_and(|at| age_at(context.view.now, at).as_secs() > DEAD_AFTER_SECS);
+    if may_be_queued && is_manager_dead && ha.armed && ha.is_in_use() {
+        return Err(HaWait::HaDead { who: "HA's manager (CRM)".to_owned() }.into());
+    }
+    Ok(())
 }
 
 /// Takes what the case holds over for new work, whose time limit counts from now.

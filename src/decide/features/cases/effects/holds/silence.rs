@@ -215,14 +215,27 @@ pub(crate) fn leaked_silences(view: &DecisionView, contexts: &[CaseContext]) -> 
     if view.seen.silences.observed_at().is_none_or(|at| age_at(view.now, at) > LEAK_READING_AGE_MAX) {
         return BTreeSet::new();
     }
-    let cases = || view.state.cases.iter().chain(contexts.iter().map(|context| &context.case));
-    let has_case = |silence: &ListedSilence| {
-        let debts = cases().filter_map(|case| case.owed.silence.as_ref());
-        debts.filter(|owed| owed.silence.mark == silence.mark).any(|owed| {
-            let active = |id: &String| seen.find_by_id(id).is_some_and(|known| known.active);
-            owed.id.as_ref().filter(|id| active(id)).is_none_or(|id| *id == silence.id)
-        })
-    };
-    let ours = seen.silences.iter().filter(|s| s.active && !s.edited && s.mark.cluster == rules.cluster);
-    ours.filter(|silence| !has_case(silence)).map(|silence| silence.id.clone()).collect()
+
+    let cases = view.state.cases.iter().chain(contexts.iter().map(|context| &context.case));
+    let debts: Vec<&SilenceDebt> = cases.filter_map(|case| case.owed.silence.as_ref()).collect();
+
+    let mut leaked = BTreeSet::new();
+    for silence in &seen.silences {
+        let is_ours = silence.active && !silence.edited && silence.mark.cluster == rules.cluster;
+        if is_ours && !debts.iter().any(|owed| is_silence_of_debt(silence, owed, seen)) {
+            leaked.insert(silence.id.clone());
+        }
+    }
+    leaked
+}
+
+fn is_silence_of_debt(silence: &ListedSilence, owed: &SilenceDebt, seen: &SilencesView) -> bool {
+    if owed.silence.mark != silence.mark {
+        return false;
+    }
+    match &owed.id {
+        // While the recorded silence is active, any other with the same mark is a duplicate.
+        Some(id) if seen.find_by_id(id).is_some_and(|recorded| recorded.active) => *id == silence.id,
+        _ => true,
+    }
 }
