@@ -50,28 +50,17 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     if in_place {
         add_newly_failed_disks(context);
     }
-    let drained = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
-    // A node that died may be switched on for a test. No guest may move to it then, and Ceph must not rebalance when it
-    // is switched off again.
-    let on_again = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. })
-        && context
-            .view
-            .cluster()
-            .is_known_and("no flag is set for a node that may be off", |cluster| cluster.is_online(&context.case.node));
+
     // If the node has left the cluster, no flag can be set for it and it is unknown whether it is empty.
     let membership = check_still_member(context);
-    // If a person has brought the guests back and cleared all flags, none is set again. `is_undone` says that this is
-    // so now, `was_undone_by_hand` that it has been so at any time.
     let is_undone = record_if_undone_by_hand(context);
-    let flags_held = if membership.is_err() {
-        membership
-    } else if is_undone.is_err() || context.case.owed.was_undone_by_hand {
-        is_undone.clone().map(drop)
-    } else if drained || in_place || halfway || on_again {
-        keep_flags_set_after_handover(context)
-    } else {
-        Ok(())
+    let flags_held = match (membership, &is_undone) {
+        (Err(wait), _) => Err(wait),
+        (Ok(()), Err(wait)) => Err(wait.clone()),
+        (Ok(()), Ok(_)) if needs_flags(context) => keep_flags_set_after_handover(context),
+        (Ok(()), Ok(_)) => Ok(()),
     };
+
     // A work order error is reported later: `pitlane done` must work even while the ticket system is down.
     let work_order_result = if halfway {
         // The work is cancelled, so the work order is not reopened.
@@ -80,41 +69,30 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
         open_work_order(context).and_then(|()| note_cancellation_on_work_order(context))
     };
     let led_result = light_locate_leds(context);
+
     // Only a drained node is silenced. Alerts of a node that died or keeps running must reach people.
+    let drained = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
     if drained && !context.case.owed.was_undone_by_hand {
         hold_silence(context);
     } else {
         // The work does not wait for the silence to end. It stays owed, and the next turn tries again.
         drop(release_silence(context));
     }
+
     let claim = match read_technician_done_report(context) {
+        Ok(claim) => claim,
         // Report dangers only until the technician says "done". After that, a second failure must not keep the repaired
         // node from returning.
         Err(wait) => {
             // A danger takes priority over a failure to set a flag, because a technician is at the machine.
-            let danger = match find_second_failure(&context.case, context.view) {
-                Ok(None) if !(in_place || halfway) => match obstacle_to_power_off(&context.case.node, context.view) {
-                    Ok(None) if is_undone == Ok(true) => {
-                        Ok(Some(DrainWait::UndoneByHand { node: context.case.node.clone() }.into()))
-                    }
-                    Ok(None) => unexpected_guests_wait(context),
-                    alone => alone,
-                },
-                second => second,
-            };
-            let danger = danger.map(|found| found.map(|wait| excuse_start_at_boot(wait, context)));
-            let earlier_warning = context.case.owed.work_order.as_ref().and_then(|order| order.warning.clone());
-            // If unknown, the warning on the work order stays as it is.
+            let danger = find_danger(context, in_place || halfway, is_undone == Ok(true));
+            // If unknown, the warning on the work order stays as it is, and the wait is returned after that of the flags.
             if let Ok(danger) = &danger {
-                warn_on_work_order(context, danger.as_ref());
-            }
-            // If unknown, the wait is returned below.
-            if let Ok(Some(danger)) = danger {
-                let was_reported = earlier_warning == Some(danger.to_string());
-                return Err(if was_reported { explain_why_guests_stay(danger, context) } else { danger });
+                report_danger(context, danger.clone())?;
             }
             flags_held?;
             danger?;
+
             // An error of the ticket system is reported only after the dangers. It may last for days, and would
             // otherwise hide them. Nor does reopening the work order hide a technician's report or an operator's stop.
             let is_held = context.case.conversation.hold().is_some();
@@ -128,8 +106,8 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
                 (_, wait) => choose_wait_or_led_error(wait, led_result),
             });
         }
-        Ok(claim) => claim,
     };
+
     let node = context.case.node.clone();
     check_node_back_after_work(context, &claim)?;
     // Unreachable: nothing above has changed the phase.
@@ -142,6 +120,57 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
         context.record_event(RepairEvent::NodeBack { node });
     }
     Ok(Phase::Proving { since: context.view.now, handover, claim, soaking_since: None, cancelled })
+}
+
+fn needs_flags(context: &CaseContext) -> bool {
+    // Once a person has brought the guests back and cleared all flags, none is set again.
+    if context.case.owed.was_undone_by_hand {
+        return false;
+    }
+    let Phase::HandedOver { handover, .. } = &context.case.phase else { return false };
+    match handover {
+        Handover::Drained { .. } | Handover::InPlace { .. } | Handover::Halfway => true,
+        // A node that died may be switched on for a test. No guest may move to it then, and Ceph must not rebalance
+        // when it is switched off again.
+        Handover::Died { .. } => {
+            let cluster = context.view.cluster();
+            cluster.is_known_and("no flag is set for a node that may be off", |it| it.is_online(&context.case.node))
+        }
+        _ => false,
+    }
+}
+
+/// What makes the technician's work dangerous at the moment. `keeps_guests` means that the node was not emptied.
+fn find_danger(context: &CaseContext, keeps_guests: bool, is_undone: bool) -> Result<Option<Wait>, Wait> {
+    if let Some(failure) = find_second_failure(&context.case, context.view)? {
+        return Ok(Some(failure));
+    }
+    // Such a node is not to be switched off anyway.
+    if keeps_guests {
+        return Ok(None);
+    }
+
+    if let Some(obstacle) = obstacle_to_power_off(&context.case.node, context.view)? {
+        return Ok(Some(obstacle));
+    }
+    if is_undone {
+        return Ok(Some(DrainWait::UndoneByHand { node: context.case.node.clone() }.into()));
+    }
+    unexpected_guests_wait(context)
+}
+
+/// Puts the danger on the work order, or takes the warning back if there is none.
+///
+/// # Errors
+/// There is a danger.
+fn report_danger(context: &mut CaseContext, danger: Option<Wait>) -> Result<(), Wait> {
+    let danger = danger.map(|wait| excuse_start_at_boot(wait, context));
+    let earlier_warning = context.case.owed.work_order.as_ref().and_then(|order| order.warning.clone());
+    warn_on_work_order(context, danger.as_ref());
+
+    let Some(danger) = danger else { return Ok(()) };
+    let was_reported = earlier_warning == Some(danger.to_string());
+    Err(if was_reported { explain_why_guests_stay(danger, context) } else { danger })
 }
 
 /// Adds the node's newly failed disks to the service in progress, since the technician is already there. Ceph is then

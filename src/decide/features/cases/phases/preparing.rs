@@ -54,61 +54,50 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     {
         return Ok(died);
     }
+
     escalate_faults_and_ensure_date_holds(context)?;
     // The operator's own check runs when nothing else is in the way, so its wait comes last.
-    let reason_not_to_start = context.reason_not_to_start.clone().filter(|wait| wait.own_check_progress().is_none());
+    let obstacle_to_start = match &context.reason_not_to_start {
+        Some(wait) if wait.own_check_progress().is_none() => Some(wait.clone()),
+        _ => None,
+    };
     // A case with a scheduled date is planned even while it may not start, because its letters need the plan.
-    reason_not_to_start.clone().filter(|_| context.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
+    if context.case.schedule.date.is_none()
+        && let Some(wait) = &obstacle_to_start
+    {
+        return Err(wait.clone());
+    }
+
     restart_guests_on_home_node(context)?;
     record_parts_baseline(context);
     check_not_in_storm(&context.case, context.view)?;
     ensure_not_held_in_queue(context)?;
+
     let policy = context.view.case_policy(&context.case)?;
     let (verdict, plan) = match context.case.in_place {
         Some(_) => prepare_in_place_disk_repair(context)?,
-        None => {
-            let (verdict, mut planned) =
-                verdict_and_plan(&context.case.node, Some(&context.case), policy, context.view);
-            let plan = planned.as_ref().if_known("the wait is returned below").map(|planned| planned.plan.clone());
-            context.verdict_with_plan = Some((verdict.clone(), plan));
-            request_details_of_displaceable_guests(context, &planned)?;
-            // If unknown, the wait is returned below.
-            if let Ok(planned) = &mut planned {
-                compare_plan_with_approval(context, &mut planned.plan);
-            }
-            if !verdict.is_clear() && !may_approve_early(context, policy, &verdict) {
-                tolerate_refusal_before_scheduled_date(
-                    Wait::Check(CheckWait::Verdict { reasons: verdict.blocking_reasons() }),
-                    &planned,
-                    context,
-                )?;
-            }
-            (verdict, planned?.plan)
-        }
+        None => prepare_drain(context, policy)?,
     };
     ensure_time_box_fits(&context.case, &plan, context.view)?;
+
     carry_over_approval(context, &plan);
     let approval = resolve_approval(context, &plan);
     journal_new_plan(context, &plan);
-
-    let mode = context.view.rules.effective_mode(policy);
-    let is_automatic = mode == AutomationMode::Act && matches!(context.case.origin, CaseOrigin::Alarm { .. });
-    // The configuration does not allow act mode together with the requirement that a second person approves. Check it
-    // here as well, so that a plan that needs two approvals can never start without them.
-    let needs_no_approval =
-        is_automatic && !policy.respond.second_person && !needs_approval(&context.case, context.view);
-    if mode == AutomationMode::Observe {
+    if context.view.rules.effective_mode(policy) == AutomationMode::Observe {
         return Err(ApprovalWait::ObserveOnly.into());
     }
-    if !needs_no_approval {
+    if !may_start_without_approval(context, policy) {
         ensure_fully_approved(context, approval.as_ref(), &plan)?;
     }
     context.approved = true;
     store_approved_effects(context, &plan, approval.as_ref());
+
     check_customer_consent(context, &plan)?;
     ensure_date_reached(&context.case, context.view)?;
-    reason_not_to_start.map_or(Ok(()), Err)?;
-    // A refusal was tolerated above only so that the plan could be approved ahead of its date or window.
+    if let Some(wait) = obstacle_to_start {
+        return Err(wait);
+    }
+    // A refusal was tolerated so far only so that the plan could be approved ahead of its date or window.
     if !verdict.is_clear() {
         let reasons = verdict.blocking_reasons();
         return Err(match context.case.in_place {
@@ -116,8 +105,37 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
             None => CheckWait::Verdict { reasons }.into(),
         });
     }
-    context.reason_not_to_start.clone().map_or(Ok(()), Err)?;
+    if let Some(own_check) = &context.reason_not_to_start {
+        return Err(own_check.clone());
+    }
+
     begin_drain(context, &verdict, plan, approval)
+}
+
+/// The verdict and the plan of a drain. The verdict may be a refusal, if the plan can be approved all the same.
+fn prepare_drain(context: &mut CaseContext, policy: &Policy) -> Result<(Verdict, Plan), Wait> {
+    let (verdict, mut planned) = verdict_and_plan(&context.case.node, Some(&context.case), policy, context.view);
+    let plan = planned.as_ref().if_known("the wait is returned below").map(|planned| planned.plan.clone());
+    context.verdict_with_plan = Some((verdict.clone(), plan));
+    request_details_of_displaceable_guests(context, &planned)?;
+
+    // If unknown, there is no plan to compare. Its wait is returned below, unless the verdict's refusal comes first.
+    if let Ok(planned) = &mut planned {
+        compare_plan_with_approval(context, &mut planned.plan);
+    }
+    if !verdict.is_clear() && !may_approve_early(context, policy, &verdict) {
+        let refusal = Wait::Check(CheckWait::Verdict { reasons: verdict.blocking_reasons() });
+        tolerate_refusal_before_scheduled_date(refusal, &planned, context)?;
+    }
+    Ok((verdict, planned?.plan))
+}
+
+fn may_start_without_approval(context: &CaseContext, policy: &Policy) -> bool {
+    let is_automatic = context.view.rules.effective_mode(policy) == AutomationMode::Act
+        && matches!(context.case.origin, CaseOrigin::Alarm { .. });
+    // The configuration does not allow act mode together with the requirement that a second person approves. Check it
+    // here as well, so that a plan that needs two approvals can never start without them.
+    is_automatic && !policy.respond.second_person && !needs_approval(&context.case, context.view)
 }
 
 /// Keeps a case from starting while its fault is part of an alarm storm (the same fault on many nodes at once). A case
