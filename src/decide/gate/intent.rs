@@ -139,6 +139,7 @@ impl<'a> Intent<'a> {
     ) -> Result<Self, Wait> {
         use ActionKind::*;
         let is_undoing = matches!(case.phase, Phase::GivingBack { .. });
+
         let intent = match action {
             StepAction::Migrate { guest, to, how, .. } if matches!(key, StepKey::MoveBack(_)) => {
                 Self::of_migration(MoveBack, *guest, to, *how)
@@ -170,6 +171,7 @@ impl<'a> Intent<'a> {
             | StepAction::Comment { .. }
             | StepAction::CloseWorkOrder { .. } => Self::new(Release),
         };
+
         Ok(intent.in_case(case))
     }
 
@@ -216,6 +218,7 @@ fn guests_that_ha_moves_away(case: &Case, view: &DecisionView) -> Result<Vec<(Gu
     if leaving.is_empty() {
         return Ok(Vec::new());
     }
+
     let mut guests = Vec::new();
     let status = view.ha_status()?;
     let rules = view.ha_rules()?;

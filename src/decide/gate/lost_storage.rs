@@ -54,6 +54,7 @@ fn ensure_job_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Resu
     let ActionDetail::Script(job, purpose) = intent.detail else { return Ok(()) };
     // A job that neither brings nor starts a guest uses no storage on a target.
     let Some((guest, target)) = intent.guests.first() else { return Ok(()) };
+
     let mut used: BTreeSet<String> = BTreeSet::new();
     for step in &job.steps {
         if let RestoreStep::Restore { storage } | RestoreStep::RestoreCopy { storage } = step {
@@ -65,6 +66,7 @@ fn ensure_job_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Resu
     {
         used.extend(storages_used_after_recovery(restore));
     }
+
     for storage in &used {
         let listed = view.cluster()?.nodes.get(target).and_then(|row| row.storages.get(storage));
         // A storage that the target does not list counts as shared, so that a loss on any node refuses the job.

@@ -43,6 +43,7 @@ fn find_obstacle(
     let detail = view.guest_detail(id)?;
     // The survey of all nodes is stored under the node for which it was read: the case's, or else the target.
     let surveyed = intent.case.map_or(node, |case| &case.node);
+
     // A container is stopped before its start can fail, and Proxmox compares no versions before a live migration.
     if detail.current_power(guest.power) != PowerState::Stopped {
         view.node_capabilities(node, surveyed)?;
@@ -50,6 +51,7 @@ fn find_obstacle(
             view.node_capabilities(&guest.node, surveyed)?;
         }
     }
+
     if intent.kind == ActionKind::Return {
         return Ok(MigrationTargets::for_failback(id, guest, detail, Some(surveyed), view)?.why_node_is_unfit(node));
     }

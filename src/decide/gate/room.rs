@@ -109,9 +109,11 @@ fn find_shortage_for_ha_guests(node: &NodeName, intent: &Intent, view: &Decision
             needed = needed.saturating_add(guest.memory_used);
         }
     }
+
     if needed == 0 && from_pool.huge_pages == 0 {
         return Ok(None);
     }
+
     let ledger = CapacityLedger::for_node(node, RoomUser::Case, None, view)?;
     Ok(match ledger.room_of(node) {
         Some(room) if room.memory.missing_huge_page_bytes(from_pool).is_some() => {

@@ -36,6 +36,7 @@ fn ensure_targets_in_service(intent: &Intent, view: &DecisionView) -> Result<(),
         } else {
             cases_taking_node_out(node, view).next().is_some()
         };
+
         let why = if !is_own_node && is_taken_out {
             Some("in maintenance")
         } else if is_own_node && is_first_vm_home(intent) && view.cluster()?.is_online(node) {
@@ -44,6 +45,7 @@ fn ensure_targets_in_service(intent: &Intent, view: &DecisionView) -> Result<(),
             why_node_is_out_of_service(node, view)?
         };
         refuse_target(*guest, node, why.map(|why| MigrationObstacle::new(why, "")))?;
+
         // A plan may do without the tasks, but an action may not.
         view.fresh_value_or_wait(ReadingSource::Cluster, &view.seen.running_tasks)?;
     }

@@ -99,12 +99,14 @@ impl<'a> ClusterTurn<'a> {
                 }
             }
         }
+
         // An alias is another name under which a second source reports the same fault.
         for (alias, fault) in &view.derived.aliases {
             if let Some(context) = self.cases.iter_mut().find(|context| context.case.faults.contains(fault)) {
                 context.case.parts.aliases.insert(alias.clone(), fault.clone());
             }
         }
+
         for context in &mut self.cases {
             record_part_places(&mut context.case, view.seen);
         }
@@ -133,6 +135,7 @@ impl<'a> ClusterTurn<'a> {
         let paused_by = self.view.name_of_pausing_person_or_file();
         let mut starting_node = None;
         let mut queue_position = 0;
+
         for context in self.cases.iter_mut().filter(|context| may_advance(&context.case)) {
             observe_guests(context);
             observe_arrivals(context, paused_by.is_some());
@@ -152,11 +155,13 @@ impl<'a> ClusterTurn<'a> {
                     starting_node = Some(context.case.node.clone());
                 }
             }
+
             inform_customers(context, &mut self.decision);
             if let Some(round) = &mut self.rounds.running {
                 update_round_from_case(round, context);
             }
         }
+
         self.actions.end_leaked_silences(leaked_silences(self.view, &self.cases), self.view);
     }
 
@@ -174,6 +179,7 @@ impl<'a> ClusterTurn<'a> {
         for context in cases {
             collect_case_changes(context, view.state, &mut actions, &mut decision);
         }
+
         save_schedule_ledger(&mut rounds, view, &mut decision);
         let round_is_busy = rounds.finish_turn_and_report_if_busy(&mut actions, &mut decision);
         decision.display.lost_quorum = outages.find_lost_quorum();
@@ -182,11 +188,13 @@ impl<'a> ClusterTurn<'a> {
         let guests_are_down = outages.finish_turn_and_report_if_busy(&mut decision);
         let test_pace = if is_service { advance_restore_tests(view, &mut actions, &mut decision) } else { None };
         actions.record_in(&mut decision);
+
         add_fault_notices(view, &mut decision);
         let quorum_pace = add_quorum_notices(view, &mut decision);
         add_self_health_notices(view, &mut decision);
         save_needs(view, &mut decision);
         decision.places = wanted_budget_slots(&decision, view);
+
         decision.pace = test_pace.into_iter().chain(quorum_pace).fold(next_turn_interval(&decision, view), Period::min);
         if round_is_busy || guests_are_down {
             decision.pace = decision.pace.min(view.rules.limits.turn_busy);
@@ -197,6 +205,7 @@ impl<'a> ClusterTurn<'a> {
         if has_failback_advanced {
             decision.pace = Period::secs(0);
         }
+
         DecidedTurn { decision, actions }
     }
 }
@@ -235,6 +244,7 @@ fn advance_case(context: &mut CaseContext) {
     escalate_to_drain_if_required(context);
     abort_if_late(context);
     let healing = release_noout_for_healing(context);
+
     for _ in 0..PHASES_PER_TURN_MAX {
         prepare_phase(context);
         match run_helper_phase(context).unwrap_or_else(|| run_phase(context)) {
@@ -253,6 +263,7 @@ fn advance_case(context: &mut CaseContext) {
             }
         }
     }
+
     report_passed_deadlines(context);
 }
 

@@ -19,16 +19,19 @@ pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, 
         let recorded = contexts.iter().find_map(|context| context.case.parts.places.get(&fault.key));
         fault.place = recorded.cloned().unwrap_or_else(|| find_part_place(&fault.key, None, view.seen));
     }
+
     decision.display.repaired = view.derived.repaired.clone();
     decision.display.unplaced = view.derived.unplaced.first.clone();
     decision.display.unplaced_more = view.derived.unplaced.more.clone();
     decision.display.alerts_unseen = view.alert_visibility_problems();
+
     let mut safe = BTreeMap::new();
     for context in contexts {
         let case = &context.case;
         if let Some(time_box) = compute_time_box(case, view).filter(|_| case.is_open()) {
             decision.display.time_boxes.insert(case.id, time_box);
         }
+
         if matches!(case.phase, Phase::HandedOver { .. }) {
             let busy = case.active_helper_work().filter(|work| !work.is_stuck());
             let judged = match busy {
@@ -43,6 +46,7 @@ pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, 
                 decision.display.safe_to_pull.insert(case.id, pull.map_err(|wait| wait.to_string()));
             }
         }
+
         if matches!(case.phase, Phase::Proving { .. }) {
             decision.display.proofs.insert(case.id, proof_check_results(context));
         }
@@ -54,5 +58,6 @@ pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, 
             decision.display.plans.extend(plan.map(|plan| (case.node.clone(), plan)));
         }
     }
+
     decision.display.safe_to_power_off = safe;
 }

@@ -12,6 +12,7 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
     let id = context.case.id;
     // If the alarms cannot be observed, the case keeps all its faults.
     let _ = detach_unconfirmed_faults(context);
+
     // Aborting scheduled work or a round's work does not dismiss the node's faults. They are removed from this case and
     // get a case of their own.
     let is_planned_work = match context.case.worker() {
@@ -21,6 +22,7 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
     if is_planned_work {
         context.case.faults.clear();
     }
+
     let ending = CaseEnding::Aborted { by: cancellation.by.clone(), reason: cancellation.reason.clone() };
     let order_is_out = context.case.owed.work_order.is_some();
     let by_helper = context.case.active_helper_work().is_some();
@@ -30,6 +32,7 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
     let is_node_back = !matches!(context.case.wait, Some(Wait::Drain(DrainWait::StorageLost { .. })))
         && context.view.cluster().is_known_and("the abort is refused", |cluster| cluster.is_online(&context.case.node));
     let may_abort = context.case.may_be_aborted(is_node_back);
+
     match &mut context.case.phase {
         Phase::Stranded { cancelled, .. } if may_abort => {
             *cancelled = Some(cancellation.clone());

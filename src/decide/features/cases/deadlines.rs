@@ -40,11 +40,13 @@ pub(crate) fn abort_if_late(context: &mut CaseContext) {
     if !before || context.case.owed.work_order.is_some() || overrun_policy(context) != Some(OnOverrun::BackOut) {
         return;
     }
+
     let Some(time_box) =
         compute_time_box(&context.case, context.view).filter(|time_box| time_box.is_past_safe_abort(context.view.now))
     else {
         return;
     };
+
     // Abort only if the node is seen to be online. Otherwise it may be dead, and no guest could return to it. A dead
     // node is detected elsewhere.
     let seen = context
@@ -54,6 +56,7 @@ pub(crate) fn abort_if_late(context: &mut CaseContext) {
     if !seen || !is_clock_trusted(context.view) {
         return;
     }
+
     report_safe_abort_deadline_passed(context, &time_box);
     let reason = format!(
         "returning to service takes {}, and the time limit of {} would be exceeded",

@@ -157,6 +157,7 @@ fn escalate_new_faults(context: &mut CaseContext) {
     if !held_back || matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return;
     }
+
     for key in case.faults.clone() {
         // If unknown, a later turn escalates.
         let Ok(fault) = view.find_fault(&key) else { continue };
@@ -166,11 +167,13 @@ fn escalate_new_faults(context: &mut CaseContext) {
             context.case.schedule.undecided_faults.remove(&key);
             continue;
         };
+
         // An alert storm sends its own notice and drains no node.
         let in_a_storm = view.storms.iter().any(|storm| storm.faults.contains(&key));
         if in_a_storm || !context.case.schedule.known_faults.insert(key.clone()) {
             continue;
         }
+
         let emergency = policy.respond.action == FaultResponse::Drain
             && view.rules.effective_mode(policy) == AutomationMode::Act
             && fault.is_some_and(|fault| is_confirmed_ignoring_unknown_domain_alerts(fault, view));

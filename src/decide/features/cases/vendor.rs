@@ -55,9 +55,11 @@ pub(crate) fn add_vendor_notices(entry: &VendorEntry, context: &CaseContext, dec
     if is_time_unknown(context.view) {
         return;
     }
+
     let urgency = if context.has_outage_with_guests_down() { Page(PageCause::VendorLate) } else { Tell };
     let number = entry.number.as_deref().unwrap_or_default();
     let next = entry.next.as_deref().unwrap_or("the vendor");
+
     for (subject, at, title) in [
         ("late", entry.promised_by, format!("the vendor is late with case {number}")),
         ("ask", entry.next_at, format!("time to ask {next} about case {number}")),
@@ -65,6 +67,7 @@ pub(crate) fn add_vendor_notices(entry: &VendorEntry, context: &CaseContext, dec
         let Some(at) = at.filter(|at| *at <= context.view.now && !entry.delivered && context.case.is_open()) else {
             continue;
         };
+
         let todo = format!("ask {next}, and note the answer with pitlane vendor {}", context.case.id);
         let subject = format!("vendor/{subject}/{}", format_timestamp(at));
         let text = notice_text(

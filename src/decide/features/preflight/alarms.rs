@@ -115,6 +115,7 @@ fn ask_sources_of_fault(fault: &Fault, view: &DecisionView) -> SourceAnswer {
             episodes: episodes.cloned().collect(),
             place: Default::default(),
         };
+
         match origin {
             _ if fault.episodes.is_empty() => Ok(None),
             AlertOrigin::Alertmanager if view.rules.alarms != AlarmsSetup::Delivered => {

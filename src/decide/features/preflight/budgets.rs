@@ -47,6 +47,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
         format_count(today as usize, "drain"),
         format_count(alarming.len(), "node")
     ));
+
     if u32::try_from(out.len()).or_fallback(u32::MAX) >= budgets.nodes_out_max {
         result.add_blocker(nodes_out_wait(out.iter().cloned().collect(), budgets.nodes_out_max, view));
     }
@@ -59,6 +60,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     for full in exhausted_budgets(node, &out, view)? {
         result.add_blocker(full);
     }
+
     if today >= budgets.drains_per_day_max && case.is_some_and(Case::counts_against_daily_limit) {
         result.add_blocker(BudgetWait::DailyDrainLimit { count: today, max: budgets.drains_per_day_max });
     }
@@ -70,9 +72,11 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
         let within = bound.within;
         result.add_blocker(BudgetWait::NodeDrainLimit { node, count, max, within });
     }
+
     if u32::try_from(alarming.len()).or_fallback(u32::MAX) > budgets.nodes_alarming_max {
         result.add_blocker(AlarmWait::TooManyAlarms { nodes: alarming, max: budgets.nodes_alarming_max });
     }
+
     Ok(result)
 }
 

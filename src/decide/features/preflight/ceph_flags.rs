@@ -30,6 +30,7 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
     let flags = format_count(ceph.flags.len(), "flag");
     let hosts = format_count(ceph.host_flags.len(), "host");
     let mut result = CheckResult::new(format!("{flags} of the cluster, {hosts} flagged"));
+
     for flag in &ceph.flags {
         if BLOCKING_FLAGS.contains(&flag.as_str()) {
             result.add_blocker(FlagWait::ForeignFlag { flag: flag.clone() });
@@ -37,6 +38,7 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
             result.add_warning(FlagWait::ForeignFlag { flag: flag.clone() });
         }
     }
+
     // Warn about a noout on a rack, a device class or a single OSD. It is not the flag of any member's host, but a
     // person has set it.
     let members: BTreeSet<_> = ceph.nodes_with_crush_buckets().map(|(_, host)| host).collect();
@@ -46,6 +48,7 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
             result.add_warning(FlagWait::ForeignNoout { host: place.clone() });
         }
     }
+
     // Flags on a rack or a class always count, without checking whether it contains OSDs of this node.
     for (place, flags) in &ceph.host_flags {
         if Some(place) == own || !members.contains(place) {
@@ -54,6 +57,7 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
             }
         }
     }
+
     for (node, host) in ceph.nodes_with_crush_buckets().filter(|(node, _)| *node != context.node) {
         match context.view.host_flag_owner(node, host)? {
             Some(HostFlagOwner::Forgotten) => {
@@ -67,11 +71,13 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
             _ => {}
         }
     }
+
     if let Some(host) = own {
         let ours = context.debts_for_node().any(|owed| owed.noout.is_some());
         if ceph.has_noout(host) && !ours {
             result.add_warning(FlagWait::ForeignNoout { host: host.clone() });
         }
     }
+
     Ok(result)
 }

@@ -33,6 +33,7 @@ pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Res
         ceph.osds.len(),
         ceph.checks.len()
     ));
+
     add_ceph_health_code_findings(context, ceph, &[], &mut result);
     if let Err(unclean) = context.view.ensure_pgs_clean() {
         result.add_blocker(unclean);
@@ -40,6 +41,7 @@ pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Res
     if let count @ 1.. = ceph.count_misplaced_pgs() {
         result.add_warning(CephWait::PgsMisplaced { count });
     }
+
     // Include the node's own OSDs: if its host is already down, every other Ceph check would pass.
     let missing = ceph.missing_osds();
     let dead = ceph.harmless_down_osds();
@@ -49,6 +51,7 @@ pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Res
     if !dead.is_empty() {
         result.add_warning(CephWait::OsdsDead { osds: dead });
     }
+
     Ok(result)
 }
 

@@ -25,6 +25,7 @@ fn evaluate_migrations_started_by_others(context: &CheckContext) -> Result<Check
     let cluster = context.view.cluster()?;
     let ha = context.view.ha_status()?;
     let ours = |guest: &GuestId| context.view.state.cases.iter().any(|case| case.owed.guests.contains_key(guest));
+
     let mut elsewhere = Vec::new();
     let mut here = Vec::new();
     for (id, guest) in &cluster.guests {
@@ -38,6 +39,7 @@ fn evaluate_migrations_started_by_others(context: &CheckContext) -> Result<Check
             elsewhere.push(*id);
         }
     }
+
     let mut result = CheckResult::new(format!("{} on the way elsewhere", format_count(elsewhere.len(), "guest")));
     // If the case has debts, HA is bringing guests here because the case had begun to give the node back. Those moves
     // do not block the drain.
@@ -45,12 +47,14 @@ fn evaluate_migrations_started_by_others(context: &CheckContext) -> Result<Check
     for guest in here.into_iter().filter(|_| !ours_to_come) {
         result.add_blocker(GuestWait::MovedHere { guest, node: context.node.clone() });
     }
+
     // This includes a recovery whose job is sent in the same turn.
     for arrival in expected_arrivals(RoomUser::Case, context.view) {
         if &arrival.to == context.node && matches!(arrival.cause, ArrivalCause::RunningRecovery) {
             result.add_blocker(GuestWait::MovedHere { guest: arrival.guest, node: arrival.to });
         }
     }
+
     if ha.is_in_use() && context.view.ha_rules()?.auto_rebalance {
         // Maintenance keeps HA's balancer off this node, but it keeps moving guests among the others.
         result.add_warning(HaWait::AutoRebalance);
@@ -58,5 +62,6 @@ fn evaluate_migrations_started_by_others(context: &CheckContext) -> Result<Check
     if !elsewhere.is_empty() {
         result.add_warning(GuestWait::ForeignMoves { guests: elsewhere });
     }
+
     Ok(result)
 }

@@ -21,11 +21,13 @@ fn evaluate_guest_migratability(context: &CheckContext) -> Result<CheckResult, W
         plan.stops.len(),
         plan.stays.len()
     ));
+
     for stuck in &planned.stuck {
         if matches!(stuck, Wait::Guest(GuestWait::Unmovable { .. })) {
             result.add_blocker(stuck.clone());
         }
     }
+
     for warning in &planned.warnings {
         if warning.is_planned_downtime() {
             result.add_note(warning.clone());
@@ -36,5 +38,6 @@ fn evaluate_guest_migratability(context: &CheckContext) -> Result<CheckResult, W
     for warning in old_cloudinit_warnings(plan, context.view) {
         result.add_warning(warning);
     }
+
     Ok(result)
 }

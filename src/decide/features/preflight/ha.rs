@@ -33,6 +33,7 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
     if !ha.armed {
         result.add_blocker(HaWait::HaDisarmed);
     }
+
     let dead = |at: Option<pitlane_model::time::Time>| {
         at.is_none_or(|at| age_at(context.view.now, at).as_secs() > DEAD_AFTER_SECS)
     };
@@ -45,6 +46,7 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
             result.add_blocker(HaWait::HaDead { who: format!("HA's worker (LRM) of {node}") });
         }
     }
+
     check_ha_services(context, &mut result)?;
     match context.view.rules.helper {
         HelperSetup::Absent if context.view.rules.maintenance_api => {
@@ -81,6 +83,7 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
             }
         }
     }
+
     let ours = context.debts_for_node().any(|owed| owed.maintenance.is_some());
     if ha.is_maintenance_requested(context.node) && !ours {
         result.add_warning(MaintenanceWait::ForeignMaintenance { node: context.node.clone() });
@@ -88,6 +91,7 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
     for (rule, text) in &context.view.ha_rules()?.broken {
         result.add_warning(HaWait::HaRuleBroken { rule: rule.clone(), text: text.clone() });
     }
+
     Ok(result)
 }
 
@@ -127,6 +131,7 @@ fn list_stopped_ha_services(leaving: &NodeName, view: &DecisionView) -> Result<S
         ha.nodes.iter().filter(|(node, member)| member.state != HaNodeState::Maintenance && is_node_up(node, view));
     let online = members.map(|(node, _)| node);
     let staying: BTreeSet<&NodeName> = online.clone().filter(|node| *node != leaving).collect();
+
     let mut stopped = StoppedHaServices::default();
     for node in online {
         let machine = view.node_capabilities(node, leaving);
@@ -135,6 +140,7 @@ fn list_stopped_ha_services(leaving: &NodeName, view: &DecisionView) -> Result<S
         if services.is_empty() {
             continue;
         }
+
         let may_go_there = |guest: &GuestId| {
             let allowed = nodes_allowed_by_node_affinity(*guest, &staying, rules);
             allowed.is_known_and("HA has no node for the guest", |nodes| nodes.contains(node))
@@ -148,6 +154,7 @@ fn list_stopped_ha_services(leaving: &NodeName, view: &DecisionView) -> Result<S
                 is_here_or_arriving && may_go_there(guest)
             })
         };
+
         let reason = HaWait::HaServicesStopped { node: node.clone(), services };
         if is_needed {
             stopped.blockers.push(reason);
@@ -191,6 +198,7 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
             result.add_blocker(stuck.clone());
         }
     }
+
     let ha = context.view.ha_status()?;
     let rules = context.view.ha_rules()?;
     let here = || ha.services.iter().filter(|(_, service)| &service.node == context.node).map(|(id, _)| *id);
@@ -204,6 +212,7 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
             _ => {}
         }
     }
+
     report_rules_in_doubt(here(), rules, &mut result);
     let away: Vec<GuestId> = planned.plan.ha.keys().copied().filter(|id| is_failback_disabled(*id, rules)).collect();
     if !away.is_empty() {
@@ -213,6 +222,7 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
     if !bound.is_empty() {
         result.add_warning(HaWait::HaLocalDisks { guests: bound });
     }
+
     Ok(result)
 }
 

@@ -39,6 +39,7 @@ pub(crate) fn verdict_for_disk_service(
     let context = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
     let disks = find_disks_to_service(case, view);
     let osds = disks.as_ref().map(|disks| &disks.osds).map_err(Wait::clone);
+
     let mut checks = vec![
         context.finish_check(CheckName::Disks, &view.seen.ceph, evaluate_disks(&disks)),
         context.finish_check(CheckName::Quorum, &view.seen.pve.first, evaluate_membership(&context)),
@@ -60,6 +61,7 @@ pub(crate) fn verdict_for_disk_service(
         context.finish_check(CheckName::Redundancy, &view.seen.ceph, evaluate_remaining_copies(&context, &osds)),
         evaluate_work_window_check(&context, view.case_policy(case)),
     ];
+
     if !view.has_ceph() && disks.is_err() {
         // The check of the disks says what is to be done. These would only add that Ceph is not configured.
         let asks_ceph = [CheckName::CephHealth, CheckName::OkToStop, CheckName::Redundancy];
@@ -67,6 +69,7 @@ pub(crate) fn verdict_for_disk_service(
             *check = context.not_applicable_check(check.name, "configured: no Ceph on the nodes");
         }
     }
+
     let verdict = Verdict { node: case.node.clone(), at: view.now, checks, cards: Vec::new() };
     let plan = disks.and_then(|disks| Ok((in_place_plan(case, &disks, &verdict, view)?, disks)));
     (verdict, plan)
@@ -117,6 +120,7 @@ pub(super) fn evaluate_foreign_maintenance(context: &CheckContext) -> Result<Che
     if context.view.node_detail(context.node)?.maintained != ShutdownState::No {
         result.add_blocker(MaintenanceWait::ForeignMaintenance { node: context.node.clone() });
     }
+
     if let Some(host) = context.view.crush_host(context.node)? {
         let ours = context.case.is_some_and(|case| case.owed.noout.is_some());
         if context.view.ceph_status()?.has_noout(host) && !ours {
@@ -127,6 +131,7 @@ pub(super) fn evaluate_foreign_maintenance(context: &CheckContext) -> Result<Che
             }
         }
     }
+
     Ok(result)
 }
 
@@ -144,6 +149,7 @@ fn evaluate_ceph_health_for_disk_repair(
         ceph.monitors.len(),
         ceph.checks.len()
     ));
+
     // OSDs that have been out for long only cause a warning, because Ceph has healed without them.
     let others: Vec<OsdId> = ceph.missing_osds().into_iter().filter(|id| !serviced_osds.contains(id)).collect();
     let dead: Vec<OsdId> = ceph.harmless_down_osds().into_iter().filter(|id| !serviced_osds.contains(id)).collect();
@@ -151,6 +157,7 @@ fn evaluate_ceph_health_for_disk_repair(
     if others.is_empty() {
         expected.push("OSD_DOWN");
     }
+
     add_ceph_health_code_findings(context, ceph, &expected, &mut result);
     if let Err(unclean) = context.view.ensure_pgs_clean() {
         result.add_blocker(unclean);
@@ -161,6 +168,7 @@ fn evaluate_ceph_health_for_disk_repair(
     if !dead.is_empty() {
         result.add_warning(CephWait::OsdsDead { osds: dead });
     }
+
     Ok(result)
 }
 

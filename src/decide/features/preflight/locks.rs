@@ -30,6 +30,7 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
     let running = detail.tasks.iter().filter(|task| task.is_running());
     let mut result = CheckResult::new(format!("{} tasks running", running.clone().count()));
     let ours = |guest: GuestId| context.case.is_some_and(|case| case.owed.guests.contains_key(&guest));
+
     for (id, guest) in cluster.guests_on(context.node) {
         match &guest.lock {
             Some(lock) if lock == "migrate" && ours(*id) => {}
@@ -39,6 +40,7 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
             None => {}
         }
     }
+
     for task in running {
         match task.guest {
             _ if task.is_running_backup() => {
@@ -50,6 +52,7 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
             _ => {}
         }
     }
+
     Ok(result)
 }
 

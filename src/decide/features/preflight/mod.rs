@@ -82,6 +82,7 @@ pub(crate) fn verdict_and_plan(
         neighbours::check_other_nodes_faults(&question),
         own_host::check_pitlane_location(&question, policy),
     ];
+
     checks.extend(storage::check_served_storage(&question));
     checks.extend(network::check_network(&question, policy));
     checks.extend(channel::check_channels(&question));
@@ -89,6 +90,7 @@ pub(crate) fn verdict_and_plan(
     checks.push(recoverability);
     checks.push(window::evaluate_work_window_check(&question, Ok(policy)));
     let verdict = Verdict { node: node.clone(), at: view.now, checks, cards };
+
     let planned = question.planned.map(|mut planned| {
         planned.plan.timing_changes = case.map(|case| case.schedule.timing_changes).unwrap_or_default();
         planned.plan.design_limits = verdict.design_limits().cloned().collect();

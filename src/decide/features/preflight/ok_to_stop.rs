@@ -35,11 +35,13 @@ fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait>
     };
     let stop = context.view.host_ok_to_stop(host)?;
     let osds: BTreeSet<OsdId> = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
+
     let mut result = CheckResult::new(format!(
         "{} OSDs together, {} placement groups examined",
         stop.asked.len(),
         stop.ok_pgs + stop.bad_pgs
     ));
+
     // The query may also include the OSDs that other cases have taken out.
     if !osds.is_subset(&stop.asked) {
         // The CRUSH tree changed between the two queries, so Ceph's answer is about other OSDs.
@@ -53,6 +55,7 @@ fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait>
     } else {
         add_blocker_for_joint_stop(ceph, &osds, stop, &mut result);
     }
+
     Ok(result)
 }
 

@@ -37,6 +37,7 @@ pub fn verdict_and_plan_for_node(
     let view = DecisionView::new(state, observed, rules);
     let case = state.cases.iter().find(|case| &case.node == node);
     let manual = verdict_and_plan_for_manual_drain(node, case, shut_down, &view)?;
+
     // Further shutdowns replace whatever plan the case has.
     let Some(case) = case.filter(|case| shut_down.is_subset(&case.guest_choices.shut_down)) else { return Ok(manual) };
     Ok(match &case.phase {

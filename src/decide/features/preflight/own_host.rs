@@ -24,6 +24,7 @@ fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<
     let cluster = context.view.cluster()?;
     let mode = context.view.rules.effective_mode(policy);
     let declared = &context.view.rules.own.declared;
+
     if let Some((id, guest)) = find_guest_running_pitlane(context.node, context.view)? {
         let mut result = CheckResult::new(format!("pitlane is guest {id}"));
         let moves_itself = match context.case.map(Case::worker) {
@@ -37,6 +38,7 @@ fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<
         result.add_blocker(ClusterWait::PitlaneOnNode { node: context.node.clone(), command });
         return Ok(result);
     }
+
     Ok(match declared {
         DeclaredLocation::Node(node) if node == context.node => {
             let mut result = CheckResult::new("configured: pitlane runs on this node");

@@ -24,6 +24,7 @@ fn evaluate_privileges(context: &CheckContext) -> Result<CheckResult, Wait> {
     if context.plan_result().is_known_and("the verdict refuses without a plan", |p| !p.plan.stops.is_empty()) {
         needed.push(("VM.PowerMgmt", "/vms"));
     }
+
     let mut result = CheckResult::new(format!("{} of the token's privileges checked", needed.len()));
     for (privilege, path) in needed {
         if !privileges.has_privilege(privilege, path) {
@@ -36,13 +37,16 @@ fn evaluate_privileges(context: &CheckContext) -> Result<CheckResult, Wait> {
             result.add_blocker(AccessWait::MissingPrivilege { privilege: privilege.to_owned(), path: place.clone() });
         }
     }
+
     for (privilege, path, _) in rights::missing_optional_privileges_with_path_and_effect(privileges) {
         result.add_warning(AccessWait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() });
     }
+
     // If unknown, other checks report it, and the missing privilege is the useful reason.
     if let Ok(Some(guests)) = ha_guests_missing_from_guest_list(context) {
         result.add_blocker(HaWait::HiddenGuests { guests });
     }
+
     Ok(result)
 }
 

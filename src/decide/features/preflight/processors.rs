@@ -34,6 +34,7 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
         .filter(|seen| seen.last_for_display().is_some())
         .count();
     let mut result = CheckResult::new(format!("{} compared", format_count(compared, "processor")));
+
     for (guest, nodes) in &plan.ha {
         let Some(row) = cluster.guests.get(guest) else { continue };
         let targets =
@@ -47,6 +48,7 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
             }
         }
     }
+
     // Warn if the target has all features but another processor model than the guest was started with.
     let mut others: Vec<GuestId> = Vec::new();
     for step in &plan.moves {
@@ -63,10 +65,12 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
         others.sort_unstable();
         result.add_warning(TargetWait::TargetCpuDiffers { guests: others });
     }
+
     let stranded = guests_unable_to_return(context, plan);
     if !stranded.is_empty() {
         result.add_warning(TargetWait::FailbackCpuMismatch { guests: stranded.into_iter().collect() });
     }
+
     // A rolling update upgrades the node before its guests return.
     let upgraded_meanwhile = match context.case.map(Case::worker) {
         Some(Worker::Helper(_)) => true,
@@ -76,6 +80,7 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
     if !upgraded_meanwhile && !on_newer.is_empty() {
         result.add_warning(TargetWait::HomeIsOlder { node: context.node.clone(), guests: on_newer });
     }
+
     Ok(result)
 }
 

@@ -33,6 +33,7 @@ fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard])
         "{good} of {} with a good backup elsewhere, {replicated} replicated",
         format_count(cards.len(), "guest")
     ));
+
     let mut lacking: BTreeMap<BackupProblem, Vec<GuestId>> = BTreeMap::new();
     let mut ill: BTreeMap<ReplicationProblem, Vec<GuestId>> = BTreeMap::new();
     let mut unseen = None;
@@ -51,9 +52,11 @@ fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard])
                 None
             }
         };
+
         if let Some(lack) = lack {
             lacking.entry(lack).or_default().push(card.guest);
         }
+
         replicas_unseen = replicas_unseen.or(card.replicas_unseen.as_ref());
         let problem = card.replicas.iter().find_map(|replica| match replica.state {
             ReplicaState::Current | ReplicaState::Interrupted => None,
@@ -65,6 +68,7 @@ fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard])
             ill.entry(problem).or_default().push(card.guest);
         }
     }
+
     let required = context.view.rules.limits.recovery.required == BackupRequired::Yes;
     let mut report = |wait: Wait| if required { result.add_blocker(wait) } else { result.add_warning(wait) };
     if let Some((why, unanswered)) = unseen {
@@ -73,6 +77,7 @@ fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard])
     for (lack, guests) in lacking {
         report(Wait::Backup(BackupWait::NoGoodBackup { guests, lack }));
     }
+
     // A replica does not count as a backup, because it copies every mistake. So problems with replication are only
     // warnings, and never block a drain.
     if let Some(why) = replicas_unseen {
@@ -81,5 +86,6 @@ fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard])
     for (ill, guests) in ill {
         result.add_warning(BackupWait::ReplicationUnhealthy { guests, ill });
     }
+
     result
 }

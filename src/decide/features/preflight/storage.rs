@@ -25,6 +25,7 @@ fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) ->
     let Some(layout) = storage_layout(context.node, context.view)? else { return Ok(None) };
     let served = storages_served_by_node_or_guests(context.node, context.view)?;
     let rules = &context.view.rules.recovery;
+
     let mut obstacles = Vec::new();
     let mut warnings = missing_storage_server_warnings(rules, cluster);
     let stopping =
@@ -38,12 +39,14 @@ fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) ->
             })),
         }
     }
+
     let replicated = layout.stores.iter().filter(|(name, store)| {
         may_store_data_on_members(name, store, rules) && served.iter().all(|one| one.name != *name)
     });
     warnings.extend(replicated.map(|(name, store)| {
         Wait::Storage(StorageWait::StorageCopiesUnknown { storage: name.clone(), kind: store.kind.clone() })
     }));
+
     if context.view.seen.pve.privileges.last_known("the check of privileges reports it").is_some_and(|privileges| {
         !["Datastore.Audit", "Datastore.AllocateSpace"].iter().any(|one| privileges.has_privilege(one, "/storage"))
     }) {
@@ -51,6 +54,7 @@ fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) ->
     } else {
         warnings.extend(missing_storage_warnings(rules, layout));
     }
+
     if served.is_empty() && warnings.is_empty() {
         return Ok(None);
     }

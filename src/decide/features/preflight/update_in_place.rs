@@ -40,6 +40,7 @@ fn evaluate_whole_cluster(case: &Case, view: &DecisionView) -> Result<CheckResul
     if !cluster.nodes.contains_key(&case.node) {
         result.add_blocker(ClusterWait::NotAMember { node: case.node.clone() });
     }
+
     let ha = view.ha_status()?;
     for (node, row) in cluster.nodes.iter().filter(|(node, _)| !is_off_on_purpose(node, cluster, view)) {
         if !row.online || ha.nodes.get(node).is_some_and(|in_ha| in_ha.state == HaNodeState::Fence) {
@@ -48,11 +49,13 @@ fn evaluate_whole_cluster(case: &Case, view: &DecisionView) -> Result<CheckResul
             result.add_blocker(MaintenanceWait::ForeignMaintenance { node: node.clone() });
         }
     }
+
     // Of the budgets, only the limit on nodes with alerts is about the cluster's health.
     for reason in blocking_budgets(case, view)? {
         if matches!(reason, Wait::Alarm(AlarmWait::TooManyAlarms { .. })) {
             result.add_blocker(reason);
         }
     }
+
     Ok(result)
 }

@@ -33,12 +33,14 @@ pub(super) fn evaluate_work_window_check(context: &CheckContext, own_policy: Res
     if context.case.is_some_and(|case| !matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. })) {
         return context.not_applicable_check(CheckName::Window, "the work has begun");
     }
+
     let forecast = context
         .planned
         .as_ref()
         .if_known("the verdict refuses without a plan")
         .and_then(|planned| planned.plan.forecast);
     let work_duration = Duration::from_secs(forecast.map_or(0, |forecast| forecast.secs));
+
     match find_open_window(context.case, own_policy, work_duration, context.view) {
         Ok(WindowOpen { calendar: None, policy }) => {
             let reading = format!("the policy {policy} lets work begin at any hour");
@@ -119,10 +121,12 @@ pub(crate) fn find_open_window(
     if let Some(policy) = applicable.iter().find(|policy| policy.respond.when.is_none()) {
         return Ok(WindowOpen { policy: policy.name.clone(), calendar: None });
     }
+
     let unsure = WindowClosed { wait: Box::new(BudgetWait::ClocksDisagree.into()), calendar: None };
     if !is_clock_trusted(view) {
         return Err(unsure);
     }
+
     let mut soonest: Option<(Time, WindowClosed)> = None;
     for policy in applicable {
         let Some(calendar) = &policy.respond.when else { continue };
@@ -135,6 +139,7 @@ pub(crate) fn find_open_window(
             Some(_) => {}
         }
     }
+
     // A policy without a calendar has returned above, so there is always a closed window to report.
     Err(soonest.map_or(unsure, |(_, closed)| closed))
 }

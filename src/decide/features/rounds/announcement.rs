@@ -43,16 +43,19 @@ pub(crate) fn announce_round(
         adopt_effect_of_case(&mut context.round, case);
     }
     let hints = update_owner_hints(&context.round, view, decision);
+
     // Without a status page, nothing is announced.
     if !view.rules.public {
         return;
     }
+
     let round = &mut context.round;
     let drains_nodes = round.latest_plan().is_some() && round.nodes_to_drain().next().is_some();
     if round.announcement.is_none() && drains_nodes && !round.status.has_ended() {
         round.announcement = Some(RoundAnnouncement::new(CaseId(*next_case_id)));
         *next_case_id += 1;
     }
+
     let Some(mut announcement) = round.announcement.clone() else { return };
     let open: Vec<Case> = cases.iter().filter(|one| one.case.is_open()).map(|one| one.case.clone()).collect();
     let events = publish_progress(&context.round, &mut announcement, hints.as_ref(), &open, view, decision);
@@ -158,6 +161,7 @@ fn adopt_effect_of_case(round: &mut Round, context: &CaseContext) {
     let Some((_, Some(plan))) = context.verdict_with_plan.as_ref().filter(|_| context.approved) else { return };
     let entry = round.nodes.iter_mut().find(|entry| entry.cases.contains(&case.id));
     let Some(node_plan) = entry.and_then(|entry| entry.plan.as_mut()) else { return };
+
     let mut effect =
         PlanEffect::from_plan(plan, view.cluster().if_known("a plan is only made in a turn that sees the cluster"));
     let mut pauses = restart_pauses(plan, view);
@@ -171,6 +175,7 @@ fn adopt_effect_of_case(round: &mut Round, context: &CaseContext) {
         }
         pauses.extend(&node_plan.restart_pauses);
     }
+
     // The memory figures change in every turn, and are no reason to store the round again.
     if node_plan.effect.as_ref().is_none_or(|known| known.guests != effect.guests) {
         node_plan.effect = Some(effect);
@@ -187,6 +192,7 @@ fn update_owner_hints(round: &Round, view: &DecisionView, decision: &mut TurnDec
         decision.records.extend(stored.map(RoundOwnerHints::to_removal));
         return None;
     };
+
     let mut hints =
         stored.cloned().unwrap_or_else(|| RoundOwnerHints { round: round.key(), guests: Default::default() });
     let being_planned = round.preparation.pass.iter().flat_map(|pass| &pass.nodes);
@@ -198,6 +204,7 @@ fn update_owner_hints(round: &Round, view: &DecisionView, decision: &mut TurnDec
             hints.guests.insert(id, OwnerHint::from_detail(detail, rules));
         }
     }
+
     if stored != Some(&hints) {
         decision.records.push(hints.to_write());
     }
@@ -244,6 +251,7 @@ pub(crate) fn waive_missing_answers(
     if reason.trim().is_empty() {
         return Err(message!("a reason is needed: [pitlane proceed {name} --reason TEXT]"));
     }
+
     let has_asked = context.round.date.is_some() && context.round.plan.was_approved();
     if context.view.rules.customers.is_none() {
         return Err(message!("rolling update {name} waits for no answer; see [pitlane update show {name}]"));
@@ -251,6 +259,7 @@ pub(crate) fn waive_missing_answers(
     let announcement = context.round.announcement.as_mut().filter(|_| has_asked).ok_or_else(|| {
         message!("rolling update {name} waits for no answer: customers are asked when it has a date and is approved")
     })?;
+
     announcement.waived_at = Some(context.view.now);
     announcement.waived_guests.extend(&announcement.unowned);
     context.record_event(CustomerEvent::AnswersWaived { by: operator.clone(), reason: reason.to_owned() });

@@ -32,6 +32,7 @@ pub(super) fn add_customer_notices<'a>(
             NoticeText { facts: describe_round(round, None), ..text }.linking_to(ConsolePage::Round(round.key()));
         add_notice(NoticeDraft::new(text, view), false, view, decision);
     };
+
     let outlook = match outlook {
         Ok(outlook) => outlook,
         Err(wait @ Wait::Access(AccessWait::CannotSee { source: ReadingSource::Customers, .. }))
@@ -42,16 +43,19 @@ pub(super) fn add_customer_notices<'a>(
         // If unknown, a later turn sends the notices.
         Err(_) => return,
     };
+
     let guests = work.unowned_guests_holding_work(&outlook.unowned, rules);
     if !guests.is_empty() {
         let wait = Wait::Customer(CustomerWait::OwnerUnknown { guests });
         tell(wait.name(), &wait.to_string(), wait.remedy_for_case(work.number).into());
     }
+
     let told = work.current_correspondences(view);
     let is_silent = |id| told.get(id).is_some_and(|one| one.current_answer().is_none() && one.newest.delivery.ended);
     for (topic, title) in work.reasons_to_call_customers(outlook.awaited.iter().any(is_silent), view) {
         tell(&topic, title, format!("pitlane customers calls {name} lists them; record their answers"));
     }
+
     // A case with a date of its own was announced separately.
     if let Some(case) = round.current_case(cases).filter(|case| case.schedule.date.is_none())
         && let Some(wait @ Wait::Customer(CustomerWait::CustomersSilent { .. } | CustomerWait::CustomersObject { .. })) =

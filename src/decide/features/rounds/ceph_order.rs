@@ -85,6 +85,7 @@ pub(super) fn ceph_order_warnings(
 ) -> Result<Vec<String>, Wait> {
     let Some(first) = changing.first() else { return Ok(Vec::new()) };
     let mut warnings = Vec::new();
+
     let entries: Vec<_> = round.nodes.iter().filter(|entry| changing.contains(&&entry.node)).collect();
     if let Some([early, late]) = entries.windows(2).find(|pair| pair[0].ceph_rank() > pair[1].ceph_rank()) {
         let daemon = if late.ceph_rank() == CephRank::Monitor { "monitor" } else { "manager" };
@@ -94,6 +95,7 @@ pub(super) fn ceph_order_warnings(
             early.node, late.node, early.node
         ));
     }
+
     let mut left_out = Vec::new();
     for node in view.cluster()?.nodes.keys().filter(|node| round.remaining_nodes().all(|entry| entry.node != **node)) {
         if ceph_rank_of_node(node, view)? == CephRank::Monitor {
@@ -106,6 +108,7 @@ pub(super) fn ceph_order_warnings(
             format_list(left_out)
         ));
     }
+
     for monitor in &view.ceph_status()?.monitors {
         if view.would_daemon_stop_with_node(&format!("mon.{monitor}"), first)?.is_none() {
             warnings.push(format!(
@@ -113,6 +116,7 @@ pub(super) fn ceph_order_warnings(
             ));
         }
     }
+
     Ok(warnings)
 }
 

@@ -28,12 +28,14 @@ pub(super) fn advance_upcoming_round(context: &mut RoundContext, running_round: 
     if !context.round.is_upcoming() {
         return Ok(());
     }
+
     keep_plan_current(context)?;
     if context.round.has_nothing_to_do() {
         ensure_date_has_come(context)?;
         finish_without_work(context);
         return Ok(());
     }
+
     let beyond_standing_approval = approve_if_covered(context);
     context.ensure_no_plan_awaits_approval(beyond_standing_approval.unwrap_or_default())?;
     ensure_not_halted(&context.round)?;
@@ -41,6 +43,7 @@ pub(super) fn advance_upcoming_round(context: &mut RoundContext, running_round: 
     if let Some(name) = running_round {
         return Err(context.waiting_for(RoundWaitReason::OtherRound { name: name.to_owned() }));
     }
+
     // The approval may be a week old. A fault that came since then has its own case, and is no new alarm of this round.
     context.round.known_faults = context.confirmed_firing_faults().map(|fault| fault.key.clone()).collect();
     if let Some(date) = &mut context.round.date {

@@ -119,25 +119,30 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     let Some(approved) = context.round.plan.approved_plan().map(|approved| &approved.plan) else {
         return Ok(software);
     };
+
     let mut refusals = reasons_to_refuse_work(&context.round.file, software);
     refusals.extend(describe_script_mismatch(&context.round.file, approved, software));
     refusals.extend(why_running_versions_forbid_work(&context.round, approved, node, software, view)?);
+
     let other = adjusted_plan_and_package_differences(&context.round.file, approved, software);
     let other = add_needed_drains_to_offer(&context.round, node, software, other, view);
     let other = add_unapproved_reboot_to_offer(&context.round, software, other, view);
     let (mut offer, differences) = other.filter(|_| refusals.is_empty()).unzip();
     let adds_drains = offer.as_ref().is_some_and(|offer| !offer.nodes_newly_drained(approved).is_empty());
+
     let mut ceph_news = Vec::new();
     if refusals.is_empty() && changes_ceph_version(&context.round.file, software, view) {
         let mut plan = offer.as_ref().unwrap_or(approved).clone();
         ceph_news = add_multi_mds_filesystems(&mut plan, view)?;
         offer = if ceph_news.is_empty() { offer } else { Some(plan) };
     }
+
     match offer {
         Some(plan) => context.round.plan.offer_plan_for_approval(plan),
         None => context.round.plan.withdraw_changed_plan(),
     }
     align_node_plans(&mut context.round, node, software, view);
+
     if !refusals.is_empty() {
         return Err(node_unfit_wait(&context.round, node, refusals.join(". Also: ")));
     }
@@ -149,6 +154,7 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     let Some(differences) = differences else {
         return Ok(software);
     };
+
     // A schedule cannot approve more than its standing approval names, whatever `stop_on` says.
     let takes_any_packages =
         !context.round.file.stop_on.contains(&StopOn::OtherPackages) && !is_approved_by_schedule(&context.round);
@@ -157,6 +163,7 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
         context
             .record_event(UpdateEvent::RoundTakesPackages { round: context.round_name(), news: differences.clone() });
     }
+
     let differences = match approve_if_covered(context) {
         Some(beyond) => format!("{differences}; {beyond}"),
         None => differences,

@@ -89,6 +89,7 @@ fn open_next_case<'a>(
     if context.round.status.has_ended() {
         return Ok(());
     }
+
     dates::postpone_if_date_lies_ahead(context);
     if context.round.latest_plan().is_none() && !context.round.is_upcoming() {
         // A plan with refusals ends the round.
@@ -97,12 +98,14 @@ fn open_next_case<'a>(
     if context.round.status.has_ended() {
         return Ok(());
     }
+
     if !context.round.plan.was_approved() {
         context.ensure_no_plan_awaits_approval(String::new())?;
         return dates::ensure_date_has_come(context);
     }
     dates::ensure_date_has_come(context)?;
     gate::ensure_not_halted(&context.round)?;
+
     loop {
         own_check::ensure_check_passed_after_work(context, cases)?;
         planned_work::choose_next_node(context, cases);
@@ -111,12 +114,14 @@ fn open_next_case<'a>(
             context.end_round(RoundEnding::Finished);
             return Ok(());
         };
+
         gate::ensure_no_other_case_has_priority(context, &node, cases)?;
         let software = gate::ensure_software_fits_approved_plan(context, &node)?;
         // If the order has changed, another node may be next.
         if ceph_order::sort_nodes_for_unplanned_ceph_version(&mut context.round, software, context.view)? {
             continue;
         }
+
         if !software_checks::has_work_on_node(&context.round.file, software, &done, context.view) {
             let has_kept_back = kept_back::kept_back_packages(&context.round.file, software).is_some();
             let earlier = done.job_done || done.rebooted_at.is_some();
@@ -131,9 +136,11 @@ fn open_next_case<'a>(
             );
             continue;
         }
+
         planned_work::ensure_own_maintenance_leaves_time(context, &node, cases)?;
         gate::ensure_node_may_begin_now(context, &node, None)?;
         restarts::ensure_no_boot_is_in_doubt(context)?;
+
         let work = new_node_work(&context.round, &node, software, done, context.view.now);
         cases.push(open_round_case(context, &node, work, CaseId(*next_case_id)));
         *next_case_id += 1;

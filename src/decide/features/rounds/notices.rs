@@ -81,6 +81,7 @@ fn notice_for_round_event(event: &JournalEvent) -> Option<NoticeText> {
         }
         _ => return None,
     };
+
     let title = event.to_string().trim_end_matches('.').to_owned();
     let subject = notification_subject(event)?;
     let urgency = if matches!(event, JournalEvent::Update(UpdateEvent::NodeDownAgain { .. })) {
@@ -140,6 +141,7 @@ pub(crate) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<S
     let nodes = format_count(round.nodes.len(), "node");
     let mut lines =
         vec![format_line("Reason", &format!("{} on {nodes}, asked by {}", round.file.describe_work(), round.by))];
+
     let is_shown = round.is_upcoming() || (round.plan.pending_offer().is_some() && !round.status.has_ended());
     if let Some(plan) = round.latest_plan().filter(|_| is_shown) {
         let date = match (round.date, &round.file.when) {
@@ -155,6 +157,7 @@ pub(crate) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<S
         lines.push(format_line("Effect", &plan.downtime.describe_downtime()));
         lines.extend(format_warnings(&plan.warnings));
     }
+
     if round.status.has_ended() && round.plan.was_approved() {
         lines.extend(round.summarize_result().iter().map(|line| format_line(&line.label, &line.text)));
     }

@@ -76,6 +76,7 @@ fn short_notice_warning(round: &Round, view: &DecisionView) -> Option<String> {
     round.nodes_to_drain().for_each(|entry| add_worse_effects(&mut guests, guest_effects_of_node(entry, view)));
     let audience =
         AffectedCustomers::from_guests(&guests, view.state.owner_hints_of(round), &work, view)?.for_display()?;
+
     let told = work.current_correspondences(view);
     let interrupted = audience.recipients().filter(|owner| worst_harm(&owner.guests) > GuestHarm::Nothing);
     let promises = interrupted
@@ -83,6 +84,7 @@ fn short_notice_warning(round: &Round, view: &DecisionView) -> Option<String> {
         .filter_map(|owner| owner.customer.promised_notice_period);
     let broken: Vec<Period> = promises.filter(|notice| notice.0 > work.time_until_start(view.now)).collect();
     let longest = format_in_days(*broken.iter().max()?);
+
     let remedy = match &round.schedule {
         Some(schedule) => format!("give schedule {} a plan_ahead of more than {longest}", schedule.name),
         None => "choose a later date".to_owned(),

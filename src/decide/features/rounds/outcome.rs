@@ -95,6 +95,7 @@ pub(crate) fn update_round_from_case(context: &mut RoundContext, case: &mut Case
     halt_if_case_became_repair(context, case);
     let (Some(work), node) = (&case.case.work, &case.case.node) else { return };
     let Some(entry) = context.round.node_mut(node) else { return };
+
     // A node stays `Waiting` until its case closes, unless an operator skips it.
     let skipped = entry.state != RoundNodeState::Waiting;
     entry.result.clone_from(&work.result);
@@ -105,6 +106,7 @@ pub(crate) fn update_round_from_case(context: &mut RoundContext, case: &mut Case
         // The installation was postponed, so the node's time has not begun.
         entry.work_began_at = None;
     }
+
     // Failed health checks of an update in place are followed by its failure, which halts the round.
     let is_repeated = |event: &JournalEvent| {
         work.in_place_update.is_some() && matches!(event, JournalEvent::Repair(RepairEvent::ProofBroken { .. }))
@@ -119,6 +121,7 @@ pub(crate) fn update_round_from_case(context: &mut RoundContext, case: &mut Case
     {
         context.halt_round(why, Some(node.clone()));
     }
+
     if let Phase::Closed { ending, .. } = &case.case.phase {
         record_closed_case(context, case, work, ending);
     }
@@ -189,6 +192,7 @@ fn record_closed_case(context: &mut RoundContext, case: &CaseContext, work: &Nod
     let round = context.round_name();
     let node = case.case.node.clone();
     let Some(entry) = context.round.node_mut(&node) else { return };
+
     match ending {
         // The node was skipped while its case was open.
         _ if entry.state != RoundNodeState::Waiting => {}

@@ -37,6 +37,7 @@ pub(crate) fn continue_or_withdraw_round_case(
     if !matches!(case.phase, Phase::Preparing { .. }) || !case.owed.is_settled() {
         return supervise_started_round_case(context, &mut cases[round_case_index]);
     }
+
     let faulty = !case.faults.is_empty() && case.schedule.date.is_none();
     if faulty || context.round.status.is_stopping() {
         withdraw_case(
@@ -53,6 +54,7 @@ pub(crate) fn continue_or_withdraw_round_case(
         withdraw_case(&mut cases[round_case_index], "the node's planned maintenance goes first");
         return Ok(());
     }
+
     ensure_not_halted(&context.round)?;
     ensure_no_other_case_has_priority(context, &case.node, cases)?;
     ensure_software_fits_approved_plan(context, &case.node)?;
@@ -173,11 +175,13 @@ fn try_convert_to_alarm_case(context: &mut RoundContext, case: &mut CaseContext)
         policy.respond.action == FaultResponse::Drain && view.rules.effective_mode(policy) != AutomationMode::Observe
     });
     let Some((fault, policy)) = drains.next() else { return false };
+
     let node = case.case.node.clone();
     case.case.origin = CaseOrigin::Alarm { fault: fault.clone() };
     case.case.policy = policy.name.clone();
     case.case.work = None;
     case.record_event(RepairEvent::HandedOver { node: node.clone() });
+
     if let Some(entry) = context.round.node_mut(&node) {
         entry.work_began_at = None;
     }

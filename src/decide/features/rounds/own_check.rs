@@ -201,10 +201,12 @@ impl<'a> CheckRunner<'_, 'a> {
             self.state.failure = None;
             self.state.has_passed = false;
         }
+
         // If the clock was set back, no reading would count as newer than the request.
         if let Some(CheckRun::Requested { sent_at, .. }) = &mut self.state.newest_run {
             *sent_at = now.min(*sent_at);
         }
+
         if self.has_script_changed() {
             self.state.newest_run = None;
             let check = self.check;
@@ -214,11 +216,13 @@ impl<'a> CheckRunner<'_, 'a> {
                  stop the rolling update and start it again with the new one"
             ));
         }
+
         self.read_result();
         if has_just_passed(&self.state, now) {
             self.record_pass();
             return None;
         }
+
         let since = *self.state.awaited_since.get_or_insert(now);
         let halts_at = time_after(since, self.context.round.file.check_time_limit().0);
         if now >= halts_at {
@@ -228,11 +232,13 @@ impl<'a> CheckRunner<'_, 'a> {
             let since = format_timestamp(since);
             return self.halt_round(format!("the check {check} has not passed on {node} since {since}: {why}"));
         }
+
         match self.state.newest_run {
             Some(CheckRun::Requested { .. }) => {}
             Some(CheckRun::Failed { seen_at }) if is_within_last(now, seen_at, REPEAT_AFTER) => {}
             _ => self.request_run(),
         }
+
         let failure = self.state.failure.clone().map(Box::new);
         Some(failure.map_or(CheckProgress::Running, |failure| CheckProgress::Failing { failure, halts_at }))
     }
@@ -263,6 +269,7 @@ impl<'a> CheckRunner<'_, 'a> {
             (None, Err(wait)) if !wait.needs_detailed_read() => (Err(wait), now),
             (None, _) => return,
         };
+
         let history = JobHistory::Sent { at: sent_at, failed_calls: 0 };
         let (how, lines) = match follow_job(listed, read_at, history, &JobLimits::OWN_CHECK) {
             JobProgress::Unread(wait) => (wait.to_string(), Vec::new()),
@@ -291,6 +298,7 @@ impl<'a> CheckRunner<'_, 'a> {
                 }
             },
         };
+
         self.state.newest_run = Some(CheckRun::Requested { job_id, sent_at, unfinished_at });
         // The output of a run that has failed tells more than the state of its repetition.
         let has_output = self.state.failure.as_ref().is_some_and(|failure| !failure.lines.is_empty());

@@ -60,6 +60,7 @@ pub fn draft_round(
 ) -> Result<Round, String> {
     let view = DecisionView::new(state, observed, rules);
     let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster answers"))?;
+
     let mut wrong: Vec<String> =
         file.invalid_keys_with_remedies().into_iter().map(|(key, text)| format!("{key}: {text}")).collect();
     if !rules.rounds.allowed {
@@ -71,6 +72,7 @@ pub fn draft_round(
     wrong.extend(rules.rounds.calendar_for(file).err());
     wrong.extend(rules.rounds.find_precedent_mistake(file).map(|remedy| format!("after: {remedy}")));
     wrong.extend(file.describe_unknown_nodes(cluster.nodes.keys()));
+
     let is_left_out = |node: &NodeName| file.listed_nodes().is_empty() && is_off_on_purpose(node, cluster, &view);
     let nodes: Vec<&NodeName> =
         cluster.nodes.keys().filter(|node| file.includes_node(node) && !is_left_out(node)).collect();
@@ -84,9 +86,11 @@ pub fn draft_round(
     if nodes.is_empty() {
         wrong.push("no node takes part; look at nodes and except".to_owned());
     }
+
     if !wrong.is_empty() {
         return Err(wrong.join(". Also: "));
     }
+
     let entry = |node: &NodeName| RoundNode {
         node: node.clone(),
         state: RoundNodeState::Waiting,
@@ -330,6 +334,7 @@ fn plan_work_common_to_all_nodes(
             plan.removals.extend(upgrade.removals.clone());
         }
     }
+
     plan.refusals.extend(refusal_if_three_ceph_versions_coexist(
         file,
         software_by_node.iter().map(|(node, software)| (node, *software)),
@@ -340,9 +345,11 @@ fn plan_work_common_to_all_nodes(
     if software_by_node.iter().any(needs_drain) && view.ha_status()?.is_in_use() && !view.ha_status()?.armed {
         plan.refusals.push(format!("{}; {}", Wait::Ha(HaWait::HaDisarmed), Wait::Ha(HaWait::HaDisarmed).remedy()));
     }
+
     if let Some(new) = find_new_proxmox_release(&plan, software_by_node) {
         plan.warnings.push(format!("running VMs cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));
     }
+
     Ok(plan)
 }
 

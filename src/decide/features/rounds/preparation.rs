@@ -98,12 +98,14 @@ fn plan_nodes_of_pass(context: &mut RoundContext) -> Result<(), Wait> {
     let Some(draft) = context.round.draft_being_planned() else { return Ok(()) };
     let mut draft = RoundContext::new(context.view, draft);
     let Some(pass) = &mut context.round.preparation.pass else { return Ok(()) };
+
     let mut refusals = describe_refresh_failures(&pass.refresh_failures);
     if refusals.is_empty() {
         let result = plan_round(&mut draft);
         pass.nodes.clone_from(&draft.round.nodes);
         result?;
     }
+
     let mut plan = draft.round.latest_plan().cloned().unwrap_or_default();
     refusals.append(&mut plan.refusals);
     plan.timing_changes = context.round.latest_plan().map(|earlier| earlier.timing_changes).unwrap_or_default();
@@ -115,6 +117,7 @@ fn plan_nodes_of_pass(context: &mut RoundContext) -> Result<(), Wait> {
     {
         plan.timing_changes.count_first_date(date.begins);
     }
+
     context.round.preparation.pass = None;
     context.round.preparation.planned_at = Some(context.view.now);
     // A round that waits for its date is planned again every hour instead, since the cause may be fixed by then.
@@ -123,6 +126,7 @@ fn plan_nodes_of_pass(context: &mut RoundContext) -> Result<(), Wait> {
         context.end_round(RoundEnding::Refused);
         return Ok(());
     }
+
     context.round.preparation.refusals = refusals;
     if context.round.preparation.refusals.is_empty() {
         context.round.nodes = draft.round.nodes;
@@ -136,12 +140,14 @@ fn offer_unless_approved(context: &mut RoundContext, plan: RoundPlan, was_planne
     let is_covered = round.plan.approved_plan().is_some_and(|approved| approved.plan.covers_plan(&plan, &round.file));
     let was_offered = round.plan.pending_offer().map(|offer| offer.plan.approval_hash(&round.file));
     let is_reminder = was_offered == Some(plan.approval_hash(&round.file));
+
     // A first of two approvals stays valid as long as the hash does, even if a warning has changed.
     let first_approver = round.plan.pending_offer().and_then(|offer| offer.first_approver.clone());
     round.plan.offer_plan_for_approval(plan);
     if let Some(approver) = first_approver.filter(|_| is_reminder) {
         round.plan.record_first_approver(approver);
     }
+
     let begins = round.date.map(|date| date.begins);
     if is_covered {
         round.plan.adopt_changed_plan();

@@ -150,6 +150,7 @@ impl<'r> RoundOutline<'r> {
         // A halted round may still repeat a node.
         let has_drained_all = self.nodes.is_empty() && !round.status.is_halted();
         let next_slot = self.slots.iter().flatten().next();
+
         match last_stage {
             _ if round.status.has_ended() && is_under_way => MaintenanceStage::Done,
             _ if round.status.has_ended() => MaintenanceStage::Cancelled,
@@ -179,6 +180,7 @@ impl<'r> RoundOutline<'r> {
             let end = self.expected_end().or_else(|| Some(time_after(start?.max(now), self.working_time())))?;
             Some(self.add_margin(end))
         });
+
         MaintenanceUpdate {
             at: now,
             change: MaintenanceChange::Stage,

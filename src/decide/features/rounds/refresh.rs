@@ -31,10 +31,12 @@ pub(super) fn refresh_package_lists(context: &mut RoundContext) -> Result<(), Wa
         abandon_pass(&mut context.round);
         return Err(wait);
     }
+
     if is_silence_too_long(pass.progress_at, view.now, &JobLimits::REFRESH) {
         pass.stalled_at.get_or_insert(view.now);
     }
     let is_stalled = pass.stalled_at.is_some_and(|since| age_at(view.now, since) >= LAST_CHANCE);
+
     let job_id = format!("refresh-{}", pass.since.as_second());
     for node in nodes {
         let failure = match follow_refresh_job(context, &node, &job_id) {
@@ -48,6 +50,7 @@ pub(super) fn refresh_package_lists(context: &mut RoundContext) -> Result<(), Wa
         pass.progress_at = view.now;
         pass.stalled_at = None;
     }
+
     context.round.preparation.pass = Some(pass);
     // Even if all nodes are done, the plan needs the readings of another turn.
     Err(context.waiting_for(RoundWaitReason::PackageLists))
@@ -66,6 +69,7 @@ fn follow_refresh_job(context: &mut RoundContext, node: &NodeName, job_id: &str)
     // If unknown, no job is sent.
     let is_unsupported = matches!(software, Ok(software) if !software.supports_job(&HelperJob::Refresh));
     let listed = software.map(|software| software.jobs.get(job_id));
+
     match follow_job(listed, context.view.now, JobHistory::Stored, &JobLimits::REFRESH) {
         JobProgress::Unread(wait) => RefreshProgress::Pending(wait.to_string()),
         JobProgress::Running(_) => RefreshProgress::Pending("apt-get update does not end".to_owned()),

@@ -21,6 +21,7 @@ pub(super) fn channel_refusals(nodes: &[(NodeName, &NodeSoftware)]) -> Vec<(Node
     let channels: Vec<(&NodeName, ChannelsByProduct)> =
         nodes.iter().map(|(node, software)| (node, channels_by_product(software, are_reported))).collect();
     let products: BTreeSet<&String> = channels.iter().flat_map(|(_, own)| own.keys()).collect();
+
     let mut refusals = Vec::new();
     for product in products {
         let compared: Vec<_> = channels

@@ -91,6 +91,7 @@ pub(crate) fn apply_round_request<'a>(
             plan_again_for_changed_nodes(&mut context.round);
         }
     }
+
     if let Some(name) = name_of_decided_round(kind) {
         record_decision(rounds.find_by_name(name)?, operator);
     }
@@ -146,6 +147,7 @@ fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a Decisio
     }) {
         return Err(message!("rolling update {name} is not over; wait for it, or [pitlane cancel {name}]"));
     }
+
     if view
         .rules
         .find_policy(&MANUAL_POLICY.into())
@@ -154,6 +156,7 @@ fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a Decisio
         let wait = Wait::Approval(ApprovalWait::ObserveOnly);
         return Err(message!("{wait}; {}", wait.remedy()));
     }
+
     let round = draft_round(file, by.clone(), view.state, view.seen, view.rules)?;
     let started = JournalEvent::Update(UpdateEvent::RoundStarted {
         round: file.round.clone(),
@@ -162,6 +165,7 @@ fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a Decisio
         nodes: round.nodes.len(),
         begins: date.map(|date| date.begins),
     });
+
     let mut context = RoundContext::new(view, Round { is_approved_in_advance: yes, date, schedule, ..round });
     context.record_event(started);
     match date {
@@ -210,6 +214,7 @@ fn skip_node(
         context.round.status.lift_halt_of_node(node);
         return Ok(());
     }
+
     let differences = match case.as_ref().map(|case| (&case.case.phase, &case.case.wait)) {
         Some((Phase::Proving { .. }, Some(Wait::Repair(RepairWait::NodeDiffers { differences, .. })))) => {
             differences.clone()
@@ -226,6 +231,7 @@ fn skip_node(
             context.round_name()
         ));
     }
+
     let why = format!("{} says so{}", cancellation.by, format_reason_as_suffix(&cancellation.reason));
     if let Some(case) = case {
         let CaseCancellation { by, at, reason } = cancellation.clone();
@@ -238,6 +244,7 @@ fn skip_node(
             try_accept_difference(case, &difference.name, &accepted);
         }
     }
+
     context.mark_node_skipped(node, why);
     context.round.status.lift_halt_of_node(node);
     Ok(())
@@ -261,6 +268,7 @@ fn retry_node(
         let work = work.ok_or_else(|| {
             message!("{node} has no failed work to repeat; [pitlane show {id}] tells what it waits for")
         })?;
+
         // A script that succeeded is not run again just because its reboot failed.
         let job_is_done = matches!(work.stage, WorkStage::Rebooting { .. } | WorkStage::Failed { at_reboot: true, .. });
         work.stage = if job_is_done { WorkStage::Installed } else { WorkStage::NotBegun };
@@ -270,6 +278,7 @@ fn retry_node(
         work.result.lines.clear();
         work.since = context.view.now;
     }
+
     if let Some(entry) = context.round.node_mut(node) {
         entry.state = RoundNodeState::Waiting;
         entry.retries += 1;
@@ -279,6 +288,7 @@ fn retry_node(
             entry.result.rebooted_at = None;
         }
     }
+
     context.record_event(UpdateEvent::NodeRetried {
         round: context.round_name(),
         node: node.clone(),

@@ -15,6 +15,7 @@ pub(crate) fn facts_of_round_request(request: &RoundRequest, rounds: &RoundSet) 
         let context = rounds.all().find(|context| context.round.has_name_or_key(name))?;
         Some(context.round.facts().limited_to(topics))
     };
+
     match request {
         // The request names the plan itself.
         RoundRequest::Approve { round, .. } => facts_of_round(round, &[Identity, Timing]),

@@ -66,6 +66,7 @@ impl<'a> RoundContext<'a> {
         let wait = halt.or(wait);
         let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.needs_detailed_read());
         let wait = wait.map(|wait| excuse_first_time_out(wait, self.round.wait.as_ref()));
+
         let identify = |wait: &Wait| (wait.deduplication_key(), is_read_pending(wait));
         if wait.as_ref().map(identify) == self.round.wait.as_ref().map(identify) {
             // The reason is not journaled again, but its details may have changed.
@@ -76,6 +77,7 @@ impl<'a> RoundContext<'a> {
             }
             return;
         }
+
         self.round.wait.clone_from(&wait);
         // A halt has its own entry, and so has the result of a check.
         let has_own_entry = |wait: &Wait| {
@@ -144,6 +146,7 @@ impl<'a> RoundContext<'a> {
         let Some(offer) = self.round.plan.pending_offer() else { return Ok(()) };
         let rule = ApprovalRule::for_round(&self.round, self.view);
         let approvers = rule.approve(offer.first_approver.as_ref(), approver)?;
+
         let hash = offer.plan.approval_hash(&self.round.file);
         let at = self.view.now;
         self.record_event(UpdateEvent::RoundApproved {
@@ -151,6 +154,7 @@ impl<'a> RoundContext<'a> {
             by: approver.clone(),
             hash: hash.clone(),
         });
+
         let approval = match approvers {
             Approvers::FirstOfTwo(first) => {
                 self.round.plan.record_first_approver(first);
@@ -158,6 +162,7 @@ impl<'a> RoundContext<'a> {
             }
             Approvers::Complete { by, second } => PlanApproval { by, at, hash, second },
         };
+
         if !self.round.plan.was_approved() {
             self.round.known_faults = self.confirmed_firing_faults().map(|fault| fault.key.clone()).collect();
         }

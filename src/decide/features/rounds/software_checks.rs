@@ -75,17 +75,20 @@ pub(crate) fn reasons_to_refuse_work(file: &RoundFile, software: &NodeSoftware) 
             abbreviated_list(software.broken.iter().cloned())
         )];
     }
+
     let missing = file.script.iter().filter(|name| !software.scripts.contains_key(*name));
     let mut all: Vec<String> = missing
         .map(|name| {
             format!("it has no script {name} that only root can write (docs/reference/permissions.md#the-keys-for-updates-and-restores)")
         })
         .collect();
+
     let Some(upgrade) = pending_upgrade(file, software) else { return all };
     all.extend(upgrade.refusal.iter().chain(&software.repository_problems).cloned());
     if !file.refresh && software.lists_age.is_none_or(|age| age > MAX_PACKAGE_LIST_AGE) {
         all.push("its lists of packages were not fetched in the last 3 days; run apt-get update".to_owned());
     }
+
     for (product, package) in [("Proxmox", PROXMOX_PACKAGE), ("Ceph", CEPH_PACKAGE)] {
         let major = |version: &String| upstream_version(version).split('.').next().unwrap_or_default().to_owned();
         if let Some((from, to)) =
@@ -97,6 +100,7 @@ pub(crate) fn reasons_to_refuse_work(file: &RoundFile, software: &NodeSoftware) 
             ));
         }
     }
+
     all
 }
 
@@ -110,6 +114,7 @@ pub(crate) fn software_warnings(file: &RoundFile, software: &NodeSoftware, will_
     } else if file.work == RoundWork::Upgrade && !software.held.is_empty() {
         all.push(format!("held packages stay behind: {}", abbreviated_list(software.held.iter().cloned())));
     }
+
     if will_reboot {
         let rules = [
             (software.next_kernel.is_none(), "it is unknown which kernel boots next".to_owned()),
@@ -146,6 +151,7 @@ pub(crate) fn adjusted_plan_and_package_differences(
     if other.is_empty() && removals.is_empty() {
         return None;
     }
+
     let versions = other.iter().map(|(name, version)| match plan.packages.get(name) {
         Some(planned) if upgrade.kept_back_reason(name).is_some() => {
             format!("{name} {version} instead of {planned} (kept back by apt)")
@@ -154,6 +160,7 @@ pub(crate) fn adjusted_plan_and_package_differences(
         None => format!("{name} {version}"),
     });
     let differences = abbreviated_list(removals.iter().map(|name| format!("{name} removed")).chain(versions));
+
     let mut fitting = plan.clone();
     fitting.packages.extend(other);
     fitting.removals.extend(removals);

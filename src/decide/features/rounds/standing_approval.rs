@@ -20,12 +20,14 @@ pub(super) fn approve_if_covered(context: &mut RoundContext) -> Option<String> {
     let round = &context.round;
     let standing = schedule.standing_approval.as_ref()?;
     let plan = &round.plan.pending_offer()?.plan;
+
     // What a person has approved needs no standing approval, and neither does what has been under way.
     let settled = round.plan.approved_plan().filter(|_| !is_approved_by_schedule(round) || round.has_begun());
     let beyond = describe_uncovered(standing, round, plan, settled.map(|approved| &approved.plan));
     if !beyond.is_empty() {
         return Some(format!("the standing approval does not cover {}", format_list(beyond)));
     }
+
     let hash = plan.approval_hash(&round.file);
     if settled.is_some() {
         context.round.plan.adopt_changed_plan();
@@ -60,6 +62,7 @@ pub(super) fn add_unapproved_reboot_to_offer(
 pub(super) fn withdraw_if_narrowed(context: &mut RoundContext, earlier: &StandingApproval) {
     let round = &context.round;
     let Some((schedule, approved)) = round.schedule.as_ref().zip(round.plan.approved_plan()) else { return };
+
     // The schedule may have added to a plan that a person approved.
     let is_as_a_person_approved =
         !is_approved_by_schedule(round) && approved.approval.hash == approved.plan.approval_hash(&round.file);
@@ -70,6 +73,7 @@ pub(super) fn withdraw_if_narrowed(context: &mut RoundContext, earlier: &Standin
     if is_as_a_person_approved || !is_narrowed {
         return;
     }
+
     let name = schedule.name.clone();
     if !round.is_upcoming() {
         return context.halt_round(format!("schedule {name} has withdrawn the standing approval for its plan"), None);

@@ -41,11 +41,13 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     let flags_held = check_still_member(context).and_then(|()| keep_flags_set_after_handover(context));
     let was_stuck = work.is_stuck();
     let progress = advance_work_stage(context, &mut work, flags_held);
+
     // The work has just become stuck, so drop any earlier cancellation. The person who cancelled did not know of this
     // failure.
     if let (false, true, Phase::HandedOver { cancelled, .. }) = (was_stuck, work.is_stuck(), &mut context.case.phase) {
         *cancelled = None;
     }
+
     // A node that keeps its guests is never silenced: its alerts are about production.
     let in_place = work.in_place_update.is_some();
     if work.is_stuck() || in_place {
@@ -54,6 +56,7 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     } else {
         hold_silence(context);
     }
+
     let node = context.case.node.clone();
     let note = work.result.describe_result();
     let busy = Wait::Work(WorkWait::HelperWorking { node: node.clone(), doing: work.describe_activity() });
@@ -67,6 +70,7 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
             .filter(|_| !in_place && (was_stuck || progress.is_ok()));
         return Err(escalate_if_overdue(second.or(progress.err()).unwrap_or(busy), context, &work));
     }
+
     // The `else` is not reached: the helper works only in this phase.
     let Phase::HandedOver { handover, cancelled, .. } = context.case.phase.clone() else { return Err(busy) };
     let claim = DoneClaim { by: "pitlane".into(), at: context.view.now, note, source: ClaimSource::Here };
@@ -88,6 +92,7 @@ fn advance_work_stage(
     let Some(software) = poll_node_software_until_overdue(context, work)? else { return Ok(()) };
     let called_off = context.case.pending_cancellation().is_some();
     let mut node = NodeWorker { context, work, software, flags_held: flags_result };
+
     match node.work.stage.clone() {
         WorkStage::Running { job, installs } => node.watch_job(&job, installs),
         WorkStage::Rebooting { boot_id, kernel } if software.boot_id != boot_id => node.record_reboot(kernel),
@@ -185,6 +190,7 @@ impl NodeWorker<'_, '_> {
         let id = self.job_id(job);
         let key = job_step_key(self.work, job);
         let context = &mut *self.context;
+
         context.ensure_not_observe_only()?;
         self.flags_held.clone()?;
         if matches!(job, HelperJob::InPlace { .. }) {
@@ -197,6 +203,7 @@ impl NodeWorker<'_, '_> {
             confirm_safe_to_power_off_now(&context.case, context.view)?;
         }
         wait_if_proxmox_services_restart(context.view)?;
+
         // A call that the node has accepted is never repeated.
         context.plan_step_if_due(
             &key,
@@ -212,6 +219,7 @@ impl NodeWorker<'_, '_> {
         let Some(Seen::Known { at, .. }) = self.context.view.seen.software.get(&self.context.case.node) else {
             return Ok(());
         };
+
         let limits = JobLimits::for_node_work(self.work.back_within.0);
         let history = self.job_history(job);
         let progress = follow_job(listed, *at, history, &limits);
@@ -219,6 +227,7 @@ impl NodeWorker<'_, '_> {
         if !matches!(history, JobHistory::Accepted { .. }) {
             self.work.was_job_listed |= progress.is_listed();
         }
+
         match progress {
             JobProgress::Running(report) => {
                 if self.work.result.lines.is_empty() && is_work_overdue(self.context, self.work) {
@@ -269,6 +278,7 @@ impl NodeWorker<'_, '_> {
             (JobState::Ended, Some(code)) => format!("ended with code {code}"),
             _ => "was cut off".to_owned(),
         };
+
         self.record_partial_installation(installs);
         self.work.result.lines.clone_from(&report.lines);
         self.fail_job(job, format!("the {} {how}", job.name()))
@@ -295,12 +305,14 @@ impl NodeWorker<'_, '_> {
             let may_arrive = self.job_history(job).may_call_still_arrive(now);
             return if may_arrive { Ok(()) } else { self.enter_stage(WorkStage::Over) };
         }
+
         // Proxmox has fetched new package lists meanwhile, so the upgrade is evaluated again.
         if let (HelperJob::Upgrade { hash } | HelperJob::InPlace { hash }, Some(now)) = (job, &self.software.upgrade)
             && now.hash != *hash
         {
             return self.enter_stage(WorkStage::NotBegun);
         }
+
         self.context.reason_not_to_start.clone().map_or(Ok(()), Err)?;
         match &failing {
             Some(wait) if next == UnlistedJob::GiveUp => {
@@ -308,6 +320,7 @@ impl NodeWorker<'_, '_> {
             }
             _ => self.request_job(job)?,
         }
+
         // Restart the job's time limit with each request, so that it counts from the request that reaches the node.
         self.work.since = now;
         failing.map_or(

@@ -14,9 +14,11 @@ pub(super) fn assess_fault_before_date(case: &Case, now: Time) -> Option<Concern
     let begins = case.schedule.pending_date()?.begins;
     let faults = case.schedule.undecided_faults.intersection(&case.faults);
     let parts = format_list(faults.map(|fault| join_into_one_line(&format!("{} {}", fault.class, fault.component))));
+
     let headline = format!("{} of {node} failed before the planned work", capitalize_first(&parts));
     let detail = message!("The work is planned for {begins}. Until a person decides, the guests stay on {node}.");
     let mut concern = Concern::new(ConcernKind::FaultBeforeDate, headline, detail);
+
     concern.choices.push(ConcernChoice {
         label: "Drain now".to_owned(),
         consequence: message!("The date is given up, and no answer is awaited. Checks and approval still apply."),

@@ -27,6 +27,7 @@ pub fn assess_cluster(turn: &TurnSnapshot) -> ClusterAssessment {
         }
         concerns.push(Concern { since: turn.observed.blind_since, ..concern });
     }
+
     concerns.extend(assess_pause(turn));
     for situation in turn.node_situations() {
         concerns.extend(nodes::assess_node(&situation, turn));
@@ -34,6 +35,7 @@ pub fn assess_cluster(turn: &TurnSnapshot) -> ClusterAssessment {
     concerns.extend(turn.state.outages.iter().filter_map(assess_unreported_outage));
     rounds::add_round_concerns(&turn.state, &mut concerns);
     paged_needs::add_paged_needs(turn, &mut concerns);
+
     ClusterAssessment::from_concerns(concerns, lost_quorum)
 }
 

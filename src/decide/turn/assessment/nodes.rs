@@ -20,10 +20,12 @@ pub(super) fn assess_node(situation: &NodeSituation, turn: &TurnSnapshot) -> Vec
     let case = turn.state.cases.iter().find(|case| Some(case.id) == situation.case);
     let needs = situation.needs.iter().filter_map(|need| assess_need(*need, situation, case, turn));
     let mut concerns: Vec<Concern> = needs.collect();
+
     if let Some(failure) = situation.failure.as_ref().filter(|_| !situation.needs.contains(&OperatorNeed::Recovery)) {
         let actor = if situation.needs_operator() { NextActor::Technician } else { situation.actor };
         concerns.push(Concern { kind: ConcernKind::NodeInRepair, actor, ..assess_failure(failure, situation) });
     }
+
     let is_listed = turn.observed.pve.first.last_for_display().is_some_and(|cluster| cluster.quorate);
     if situation.condition == NodeCondition::NotSeen && is_listed {
         let headline = format!("The state of {} is unknown", situation.node);
@@ -31,9 +33,11 @@ pub(super) fn assess_node(situation: &NodeSituation, turn: &TurnSnapshot) -> Vec
             "Proxmox says that it is offline. pitlane did not drain it. If guests ran on it, they may be down.";
         concerns.push(Concern { actor: NextActor::Nobody, ..Concern::new(ConcernKind::NodeOffline, headline, detail) });
     }
+
     if situation.needs.is_empty() && situation.failure.is_none() {
         concerns.extend(case.map(|case| assess_routine(case, situation.actor)));
     }
+
     for concern in &mut concerns {
         concern.node = Some(situation.node.clone());
         concern.case = situation.case;
@@ -49,6 +53,7 @@ fn assess_need(
 ) -> Option<Concern> {
     let node = &situation.node;
     let sentence = || format!("{}.", capitalize_first(&need.to_string()));
+
     Some(match need {
         // Lost quorum and paged needs get their concerns in the parent module.
         OperatorNeed::Quorum { .. } | OperatorNeed::Paged => return None,

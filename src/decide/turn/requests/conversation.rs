@@ -36,6 +36,7 @@ pub(super) fn apply_conversation_action(
             "case {id} has no work order, so it has no technician and no job sheet; [pitlane note {id} TEXT] adds a note"
         ));
     }
+
     let state = &mut context.case.conversation;
     let entry = match action {
         ConversationAction::Say { text, report, photos } => accept_message(context, text.trim(), *report, photos)?,
@@ -67,6 +68,7 @@ pub(super) fn apply_conversation_action(
             ConversationEntry::LinkReplaced
         }
     };
+
     let is_report = matches!(entry, ConversationEntry::Message { report: Some(_), .. });
     context.record_event(PersonEvent::Conversation { by, entry });
     if is_report || (!was_held && context.case.conversation.hold().is_some()) {
@@ -86,6 +88,7 @@ fn accept_message(
     let sent_photos = format_count(photos.len(), "photo");
     let summary = if text.is_empty() && !photos.is_empty() { sent_photos.as_str() } else { text };
     let open = OpenMessage::new(number, report, summary);
+
     // Operators get no second notice while an earlier one of the same kind is unanswered.
     let notifies = match report {
         Some(_) if state.reports.len() >= OPEN_REPORTS_MAX => {
@@ -104,6 +107,7 @@ fn accept_message(
         None if text.is_empty() && state.stopped_by.is_none() => false,
         None => state.question.replace(open).is_none() && state.reports.is_empty(),
     };
+
     state.newest = number;
     Ok(ConversationEntry::Message { number, text: text.to_owned(), report, photos: photos.to_vec(), notifies })
 }
@@ -134,12 +138,14 @@ fn accept_answer(
             state.newest
         ));
     }
+
     let seen = match (seen, state.reports.get(1)) {
         (Some(seen), _) => seen,
         // A decision that names no message answers only the oldest report.
         (None, Some(further)) if decision.is_some() => further.number.saturating_sub(1),
         (None, _) => state.newest,
     };
+
     if let Some(decision) = decision {
         state.reports.retain(|report| report.number > seen);
         state.stopped_by = (decision == WorkDecision::Stop).then(|| by.clone());

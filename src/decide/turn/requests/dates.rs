@@ -33,16 +33,19 @@ pub(super) fn validate_work_date(
     if let Some(Case { id, node, .. }) = case.filter(|case| !is_work_unstarted(case)) {
         return Err(message!("the work on {node} has begun; [pitlane show {id}] tells how far it is"));
     }
+
     let name = case.map_or_else(|| PolicyName::from(MANUAL_POLICY), |case| policy_of_manual_drain(case, view));
     let policy = view
         .rules
         .find_policy(&name)
         .ok_or_else(|| message!("there is no policy {name}; put policies/{name}.yaml back"))?;
+
     let before = case.and_then(|case| case.schedule.date).map(|date| Period(age_at(date.ends, date.begins)));
     let requested = duration.or(before);
     let duration = requested.unwrap_or(policy.respond.time_box);
     let soak = policy.prove.soak;
     let at = start_time;
+
     let mut wrong = Vec::new();
     if start_time <= view.now {
         wrong.push(message!("{at} has passed; name a later time"));
@@ -68,6 +71,7 @@ pub(super) fn validate_work_date(
             opens.unwrap_or_default()
         ));
     }
+
     if wrong.is_empty() {
         Ok(WorkDate { begins: start_time, ends: time_after(start_time, duration.0) })
     } else {

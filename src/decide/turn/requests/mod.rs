@@ -42,6 +42,7 @@ pub(super) fn apply_request<'a>(
         RequestSubjects { cases: contexts, rounds: round_set, outages, pause: pause_in_force.as_ref(), view };
     let freshness = revisions::ensure_subject_unchanged(request, &subjects);
     let outdated = freshness.is_err();
+
     let reply = match &request.ask {
         _ if let Err(why) = freshness => Err(why),
         _ if let Some(why) = refusal_message_if_expired(request, view.seen) => Err(why),
@@ -100,6 +101,7 @@ pub(super) fn apply_request<'a>(
             None => Err(message!("there is no open case {case}; [pitlane cases] lists them")),
         },
     };
+
     let reply = match reply {
         Ok(case) => {
             if let Some(context) = contexts.iter_mut().find(|context| Some(context.case.id) == case) {
@@ -131,6 +133,7 @@ pub(super) fn apply_request<'a>(
             RequestReply::Refused { why, outdated }
         }
     };
+
     decision.replies.insert(request.id.clone(), reply);
 }
 

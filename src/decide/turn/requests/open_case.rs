@@ -28,6 +28,7 @@ pub(super) fn apply_request_to_case(
     let by = request.by.clone();
     let at = request.at;
     let id = context.case.id;
+
     match &request.ask {
         RequestKind::Approve { hash, .. } => {
             approve_plan(context, PlanApproval { by, at, hash: hash.clone(), second: None })
@@ -91,11 +92,13 @@ pub(super) fn apply_request_to_case(
                     "{node} is online; switch it off if it is to leave for good. How its case stands: [pitlane show {id}]"
                 ));
             }
+
             if *hands_off {
                 context.record_event(RepairEvent::HandsOff { by: by.clone() });
             } else {
                 ensure_no_technician_at_work(&context.case)?;
             }
+
             let why = CaseEnding::Retired { by, reason: reason.clone() };
             context.record_event(ReturnEvent::ReturnBegins { why: why.clone() });
             context.case.phase = context.giving_back_phase(why, None);

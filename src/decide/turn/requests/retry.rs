@@ -24,6 +24,7 @@ pub(super) fn retry_failed_guests(
     {
         return Err(message!("case {id} moves no guest {guest}; [pitlane show {id}] names those that it does"));
     }
+
     let chosen = |other: &GuestId| guest.is_none_or(|guest| guest == *other);
     let mut guests: BTreeSet<GuestId> = failed_guests(context).into_iter().filter(chosen).collect();
     // Naming a guest that only waits lets the others go on, without another try for the one that failed.
@@ -36,12 +37,14 @@ pub(super) fn retry_failed_guests(
         let whose = guest.map_or_else(|| "no move or start".to_owned(), |guest| format!("nothing of guest {guest}"));
         return Err(message!("{whose} has failed in case {id}; [pitlane show {id}] tells what it waits for"));
     }
+
     for (failed, arrival) in &mut context.case.owed.failed_arrivals {
         arrival.retried |= names_waiting_guest || guests.contains(failed);
     }
     for guest in &guests {
         reset_guest_step_failures(context, *guest);
     }
+
     context.record_event(DrainEvent::Retried { by: operator, guests: guests.into_iter().collect() });
     Ok(())
 }
@@ -61,6 +64,7 @@ fn failed_guests(context: &CaseContext) -> BTreeSet<GuestId> {
         matches!(debt.at, GuestLocation::Leaving { to: None, .. })
             && context.attempt_count(&StepKey::Shutdown(**id)) >= max
     });
+
     tried
         .chain(ignoring_shutdown.map(|(id, _)| *id))
         .chain(left.map(|(id, _)| *id))

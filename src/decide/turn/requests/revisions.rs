@@ -39,6 +39,7 @@ fn facts_of_request(kind: &RequestKind, subjects: &RequestSubjects) -> Option<Su
             .find(|context| context.case.id == id)
             .map(|context| context.case.facts().limited_to(topics))
     };
+
     match kind {
         RequestKind::Drain { node, .. } | RequestKind::Schedule { node, .. } => Some(
             Case::facts_of_node(node, find_case_of_node(node, subjects.cases)).limited_to(&[Identity, Phase, Timing]),

@@ -24,6 +24,7 @@ pub(crate) fn compare_plan_with_approval(context: &mut CaseContext, plan: &mut P
     let noted_before = std::mem::take(&mut context.case.schedule.deferred_warnings);
     context.case.schedule.unapproved_changes.clear();
     let Some(approved) = context.case.schedule.approval_for_date.clone() else { return };
+
     let (new_warnings, approved_warnings): (Vec<Wait>, Vec<Wait>) =
         plan.warnings.iter().cloned().partition(|warning| !approved.covers_warning(warning));
     let more_harm = describe_greater_harm(plan, &approved, context.view);
@@ -32,6 +33,7 @@ pub(crate) fn compare_plan_with_approval(context: &mut CaseContext, plan: &mut P
         && more_harm.is_empty()
         && new_warnings.iter().all(may_pass_before_date)
         && !is_exactly_approved(&context.case.phase, plan);
+
     if !may_defer {
         // Planned downtime is already named as harm.
         let warnings = new_warnings.iter().filter(|warning| more_harm.is_empty() || !warning.is_planned_downtime());
@@ -39,6 +41,7 @@ pub(crate) fn compare_plan_with_approval(context: &mut CaseContext, plan: &mut P
         context.case.schedule.unapproved_changes = [more_harm, warnings].concat();
         return;
     }
+
     plan.warnings = approved_warnings;
     let judged_at = time_after(context.view.now, time_left.saturating_sub(VERDICT_LEAD_TIME));
     let deferred: BTreeMap<String, Wait> =

@@ -27,6 +27,7 @@ pub(crate) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval
         return Err(message!("case {id} has no plan to approve yet; [pitlane show {id}] says why"));
     };
     shown.verify_starts_with(&new_approval.hash.0).map_err(|why| message!("case {id}: {why}"))?;
+
     let hash = shown.clone();
     let first = approval.clone().or_else(|| approval_given_in_advance(&context.case, new_approval.at, &hash));
     let rule = ApprovalRule::for_case(&context.case, context.view);
@@ -34,11 +35,13 @@ pub(crate) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval
     if let Some(PlanApproval { second: Some(second), by, .. }) = &first {
         return Err(message!("case {id}: {by} and {second} have approved that plan already"));
     }
+
     let approvers = rule.approve(first.as_ref().map(|first| &first.by), &new_approval.by);
     let (by, second) = match approvers.map_err(|why| message!("case {id}: {why}"))? {
         Approvers::FirstOfTwo(by) => (by, None),
         Approvers::Complete { by, second } => (by, second),
     };
+
     let entry = match second.clone() {
         Some(second) => PlanEvent::SecondApproval { by: second, first: by.clone(), hash: hash.clone() },
         None => PlanEvent::Approved { by: by.clone(), hash: hash.clone() },

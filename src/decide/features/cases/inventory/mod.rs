@@ -55,11 +55,13 @@ pub(super) fn wait_for_first_parts_reading(context: &CaseContext) -> Result<(), 
 pub(crate) fn record_parts_baseline(context: &mut CaseContext) {
     let untouched = context.case.owed.is_settled();
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return };
+
     for source in PartSource::ALL {
         // If unknown, the baseline stays as it is.
         let Ok(now) = seen.for_source(source).fresh_value(context.view.now, max_age_of_parts_list(source)) else {
             continue;
         };
+
         let at = seen.for_source(source).observed_at().unwrap_or(context.view.now);
         let baseline = match context.case.parts.baseline.get(&source) {
             None => InventoryBaseline { at, inventory: now.clone() },
@@ -84,6 +86,7 @@ pub(crate) fn record_parts_baseline(context: &mut CaseContext) {
 fn merge_into_baseline(source: PartSource, recorded: &InventoryBaseline, current: &PartInventory) -> PartInventory {
     let mut parts = recorded.inventory.parts.clone();
     let differences = find_differences(source, recorded, current);
+
     for (key, is) in &current.parts {
         // Do not add a replacement disk to the baseline. A disk is recognised as a replacement only if the baseline
         // does not contain it.
@@ -99,6 +102,7 @@ fn merge_into_baseline(source: PartSource, recorded: &InventoryBaseline, current
             }
         }
     }
+
     let mut unseen = recorded.inventory.unseen.clone();
     unseen.retain(|kind, _| current.unseen.contains_key(kind));
     PartInventory { parts, unseen, ..recorded.inventory.clone() }
@@ -112,6 +116,7 @@ pub(super) fn journal_parts_baseline(context: &mut CaseContext) {
     if context.case.parts.is_baseline_journaled {
         return;
     }
+
     let baseline = &context.case.parts.baseline;
     let sources: Vec<_> = baseline.iter().map(|(source, base)| (*source, base.inventory.parts.len())).collect();
     let partly = baseline
@@ -127,6 +132,7 @@ pub(super) fn journal_parts_baseline(context: &mut CaseContext) {
         })
         .chain(partly)
         .collect();
+
     context.case.parts.is_baseline_journaled = true;
     if !unseen_source.is_empty() || context.case.parts.baseline.contains_key(&PartSource::Bmc) {
         context.record_event(DrainEvent::PartsListed { sources, blind: unseen_source });
@@ -148,6 +154,7 @@ pub(crate) enum PartsMismatch {
 pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> Result<(), PartsMismatch> {
     let mut gone = Vec::new();
     let mut unseen = None;
+
     for (source, base) in &case.parts.baseline {
         if case.parts.excluded_sources.contains_key(source) {
             continue;
@@ -158,6 +165,7 @@ pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> R
             .inventory
             .get(&case.node)
             .map(|seen| format_reading_age_suffix(seen.for_source(*source), view.now));
+
         for (key, difference) in find_differences(*source, base, now) {
             match (difference, now.unseen.get(&key.kind)) {
                 (PartDifference::Replaced(_), _) => {}
@@ -176,6 +184,7 @@ pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> R
             }
         }
     }
+
     match (gone.is_empty(), unseen) {
         (false, _) => Err(PartsMismatch::Differs(format_list(gone))),
         (true, Some(wait)) => Err(PartsMismatch::Unseen(wait)),
@@ -259,6 +268,7 @@ fn find_differences(
     let before = &baseline.inventory.parts;
     let mut new: BTreeSet<&PartKey> = current.parts.keys().filter(|key| !before.contains_key(key)).collect();
     let mut all = BTreeMap::new();
+
     for (key, was) in before {
         let difference = match current.parts.get(key) {
             // A removable medium or a LUN comes and goes without a fault in the machine.
@@ -329,13 +339,16 @@ pub(crate) fn accept_parts_difference(
         }
         return Ok(());
     }
+
     if !context.case.is_in_phase_to_accept_parts() {
         let phase = context.case.phase.name().label();
         return Err(message!("case {id} is {phase}; parts can be accepted once the node was handed over"));
     }
+
     let parts = &mut context.case.parts;
     let by = accepted.by.clone();
     let reason = accepted.reason.clone();
+
     let source = [("bmc", PartSource::Bmc), ("proxmox", PartSource::Proxmox)]
         .into_iter()
         .find(|(word, _)| word.eq_ignore_ascii_case(part_or_source_name));
@@ -344,17 +357,20 @@ pub(crate) fn accept_parts_difference(
         context.record_event(RepairEvent::SourceGivenUp { source, by, reason });
         return Ok(());
     }
+
     if part_or_source_name.eq_ignore_ascii_case("sensor") {
         parts.accepted_without_sensor.extend(context.case.faults.iter().map(|fault| (fault.clone(), accepted.clone())));
         context.record_event(RepairEvent::AcceptedWithoutSensor { by, reason });
         return Ok(());
     }
+
     if part_or_source_name.eq_ignore_ascii_case("osds") && !parts.osds.is_empty() {
         let osds = parts.osds.iter().copied().collect();
         parts.osds_given_up = Some(accepted);
         context.record_event(RepairEvent::OsdsGivenUp { osds, by, reason });
         return Ok(());
     }
+
     let hint = if parts.comparison.open.is_empty() {
         message!("[pitlane show {id}] names the parts")
     } else {

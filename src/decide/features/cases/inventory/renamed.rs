@@ -51,6 +51,7 @@ fn match_renamed_parts(
     let before = list_evidence(recorded, kind);
     let after = list_evidence(&current.parts, kind);
     let mut pairs = PartPairs::from_evidence(&before, &after);
+
     // Pairing by order is a guess, so it needs a complete list of this kind. Proxmox's new disks and ports are
     // not paired here: the comparison with the baseline matches them with the missing ones.
     if source == PartSource::Bmc && !current.unseen.contains_key(&kind) {
@@ -58,9 +59,11 @@ fn match_renamed_parts(
         pairs.pair_in_order(|was, is| was.identity.bay.is_none() && was.label() == is.label());
         pairs.pair_in_order(|was, is| kind == PartKind::PowerSupply && is_renamed_with_bay(was.name, is.name));
     }
+
     let pairs = pairs.recorded_by_current;
     let key = |part: &PartEvidence| PartKey::new(kind, part.name);
     let mut names: Vec<_> = pairs.iter().map(|(is, was)| (key(&before[*was]), key(&after[*is]))).collect();
+
     for part in &before {
         let own = key(part);
         let is_gone = names.iter().all(|(old, _)| *old != own);
@@ -71,6 +74,7 @@ fn match_renamed_parts(
             names.push((own, PartKey::new(kind, name)));
         }
     }
+
     names.retain(|(old, new)| old != new);
     names
 }

@@ -117,11 +117,13 @@ fn compare_capabilities(expected: &NodeCapabilities, current: &NodeCapabilities)
         let text = "virtualization is switched off in the firmware";
         found.push(NodeDifference::new(DifferenceKind::Virtualization, "virtualization", text));
     }
+
     for (service, was_running) in &expected.services {
         if *was_running && is_service_lost(service, current) {
             found.push(NodeDifference::new(DifferenceKind::Service, service, format!("{service} is not running")));
         }
     }
+
     if current.are_directories_unread && !expected.directories.is_empty() {
         let text = "the list of storages cannot be read, so their mounts cannot be checked";
         found.push(NodeDifference::new(DifferenceKind::Unreadable, "storage-mounts", text));
@@ -132,6 +134,7 @@ fn compare_capabilities(expected: &NodeCapabilities, current: &NodeCapabilities)
             found.push(NodeDifference::new(DifferenceKind::Storage, format!("{storage}-mount"), text));
         }
     }
+
     if let (Some(before), Some(after)) = (&expected.migration_network, &current.migration_network)
         && before.address_count == 1
         && after.address_count != 1
@@ -139,6 +142,7 @@ fn compare_capabilities(expected: &NodeCapabilities, current: &NodeCapabilities)
         let text = format!("the node has {} addresses in the migration network {}", after.address_count, after.cidr);
         found.push(NodeDifference::new(DifferenceKind::NetworkSetting, "migration-network", text));
     }
+
     found
 }
 

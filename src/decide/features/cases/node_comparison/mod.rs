@@ -38,6 +38,7 @@ pub(crate) fn find_open_differences(context: &CaseContext) -> Result<Vec<NodeDif
     let case = &context.case;
     let comparison = &case.parts.comparison;
     let current = readings::describe_returned_node(&case.node, context.view)?;
+
     let mut found = Vec::new();
     if let Some(baseline) = &comparison.baseline {
         found.extend(differences::compare_with_baseline(baseline, &current));
@@ -47,10 +48,12 @@ pub(crate) fn find_open_differences(context: &CaseContext) -> Result<Vec<NodeDif
     if comparison.why_peers_are_needed().is_some() {
         found.extend(differences::compare_with_peers(&readings::describe_peers(context.view)?, &current));
     }
+
     if let Some(links) = links_before_work(case) {
         found.extend(network::find_lost_links(&links, &current));
         found.extend(find_unreadable_links(context));
     }
+
     found.extend(guest_links::find_unlinked_bridges(case, &current));
     found.extend(differences::find_full_root(&current));
     found.extend(find_lost_qdevice_vote(context)?);
@@ -59,6 +62,7 @@ pub(crate) fn find_open_differences(context: &CaseContext) -> Result<Vec<NodeDif
         let text = format!("storage {storage} not active on {}", case.node);
         found.push(NodeDifference::new(DifferenceKind::Storage, storage, text));
     }
+
     unused_ports::drop_unused_ports(&mut found, comparison.baseline.as_deref(), &current);
     let mut names = BTreeSet::new();
     found.retain(|difference| !is_accepted(case, &difference.name) && names.insert(difference.name.clone()));
@@ -139,11 +143,13 @@ fn journal_limits_once(context: &mut CaseContext) {
     if std::mem::replace(&mut context.case.parts.comparison.are_limits_journaled, true) {
         return;
     }
+
     let node = context.case.node.clone();
     let why_peers = context.case.parts.comparison.why_peers_are_needed();
     if let Some(why) = why_peers {
         context.record_event(RepairEvent::ComparedWithPeers { node: node.clone(), why: why.to_owned() });
     }
+
     let current = readings::describe_node(&node, context.view);
     let has_unchecked_bond =
         current.is_known_and("only a journal entry is missing", |current| network::has_unchecked_bond(&current));
@@ -154,6 +160,7 @@ fn journal_limits_once(context: &mut CaseContext) {
         None if why_peers.is_some() || links_before_work(&context.case).is_some() => return,
         None => "pitlane-work did not answer before the work".to_owned(),
     };
+
     if links_before_work(&context.case).is_none() || find_unreadable_links(context).is_none() {
         context.record_event(RepairEvent::CablesNotChecked { node, why });
     }

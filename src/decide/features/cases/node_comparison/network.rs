@@ -15,6 +15,7 @@ const VLAN_ID_MAX: u16 = 4094;
 pub(super) fn compare_interfaces(baseline: &NodeDescription, current: &NodeDescription) -> Vec<NodeDifference> {
     let mut found = compare_bridges(baseline, current);
     let (Some(before), Some(after)) = (baseline.network(), current.network()) else { return found };
+
     for (name, interface) in working_interfaces(before) {
         let is_bridge = interface.kind.is_bridge();
         match find_failure(name, after) {
@@ -29,10 +30,12 @@ pub(super) fn compare_interfaces(baseline: &NodeDescription, current: &NodeDescr
             }
             _ => {}
         }
+
         if !baseline.has_hidden_settings() && after.staged_changes.is_none() && before.staged_changes.is_none() {
             found.extend(find_changed_settings(name, interface, after));
             found.extend(find_exchanged_uplink(name, before, after));
         }
+
         found.extend(find_unreadable_vnet(name, interface, after));
         found.extend(find_doubtful_port(name, interface, current));
         found.extend(find_lost_address(name, interface, after));

@@ -25,12 +25,14 @@ pub(crate) fn record_description(context: &mut CaseContext) -> Result<(), Wait> 
     if !is_untouched && context.case.parts.comparison.baseline.is_some() {
         return Ok(());
     }
+
     let mut description = match describe_node(node, view) {
         Ok(description) => description,
         Err(wait) if wait.needs_detailed_read() => return Err(wait),
         // If unknown, the node is compared with the other nodes.
         Err(_) => return Ok(()),
     };
+
     // The verdict's survey of the node has fresher interfaces than the description, but no ZFS pools.
     let surveyed = view.node_capabilities(node, node).if_known("the other reading is a few minutes old at most");
     if let Some(surveyed) = surveyed.filter(|surveyed| surveyed.network.is_some()) {
@@ -38,6 +40,7 @@ pub(crate) fn record_description(context: &mut CaseContext) -> Result<(), Wait> 
         description.capabilities = NodeCapabilities { zfs_pools, ..surveyed.clone() };
     }
     description.capabilities.services.clone_from(&view.node_detail(node)?.services);
+
     // The other processor flags are compared for each guest, with the node on which it then runs.
     description
         .capabilities
@@ -46,10 +49,12 @@ pub(crate) fn record_description(context: &mut CaseContext) -> Result<(), Wait> 
     // The same goes for QEMU's machine versions. The state of the links matters only for a move.
     description.capabilities.revisions.clear();
     description.capabilities.link_reading = None;
+
     let votes = corosync_votes(view).if_known("a client that has failed after the work is still reported");
     description.qdevice_client = votes.and_then(|votes| votes.qdevice_clients.get(node).copied());
     let daemons = list_working_ceph_daemons(node, view).if_known("the verdict waits for the same reading");
     description.ceph_daemons = daemons.unwrap_or_default();
+
     let unlinked = find_bridges_unlinked_everywhere(node, view).if_known("every bridge of a guest then needs a link");
     let comparison = &mut context.case.parts.comparison;
     comparison.bridges_unlinked_everywhere = unlinked.unwrap_or_default();

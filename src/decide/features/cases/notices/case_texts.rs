@@ -216,6 +216,7 @@ fn page_for_unhealthy_guest(wait: &Wait, case: &Case) -> Option<NoticeText> {
         }
         _ => return None,
     };
+
     let title = format!("{}: {wait}", case.node);
     Some(notice_text(Page(cause), &subject, title, does, wait.remedy_for_case(case.id).into()))
 }

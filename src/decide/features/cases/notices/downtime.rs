@@ -28,6 +28,7 @@ pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDeci
     if view.rules.notify.downtimes.is_empty() {
         return;
     }
+
     let start_id = |number: usize| NoticeId(format!("downtime/case-{}/{number}", case.id));
     let end_id = |number: usize| NoticeId(format!("{}/end", start_id(number)));
     // A case may have several downtimes. The current one is the first that has not been ended.
@@ -36,6 +37,7 @@ pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDeci
         number += 1;
     }
     let is_set = view.state.issued_notices.contains(&start_id(number));
+
     let (id, ends, title) = match (is_set, needs_downtime(case)) {
         (false, true) if context.ensure_not_observe_only().is_ok() => {
             (start_id(number), Vec::new(), "is under maintenance")
@@ -43,6 +45,7 @@ pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDeci
         (true, false) => (end_id(number), vec![start_id(number)], "is monitored again"),
         _ => return,
     };
+
     let until = find_time_limit(case, view).unwrap_or(view.now).max(time_after(view.now, DOWNTIME_MIN));
     let title = format!("{} {title} (case {})", case.node, case.id);
     decision.notices.push(Notice {

@@ -75,6 +75,7 @@ fn describe_effect(plan: &Plan, view: &DecisionView) -> String {
     if !plan.in_place.is_empty() {
         return "no guest moves or stops".to_owned();
     }
+
     let effect = PlanEffect::from_plan(plan, view.cluster().for_display());
     let mut off = Vec::new();
     let mut restarts: BTreeMap<RestartPause, Vec<String>> = BTreeMap::new();
@@ -91,6 +92,7 @@ fn describe_effect(plan: &Plan, view: &DecisionView) -> String {
             GuestFate::KeepsRunning | GuestFate::WasOff => {}
         }
     }
+
     let mut parts = Vec::new();
     if !off.is_empty() {
         parts.push(format!("off during the work: {}", format_list(off)));

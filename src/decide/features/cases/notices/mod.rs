@@ -91,6 +91,7 @@ fn find_notice_text(event: &JournalEvent, context: &CaseContext) -> Option<Notic
 fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
     let case = &context.case;
     let mut pages = Vec::new();
+
     for (step, attempt) in attempts_of_case(&context.view.state.ledger, case.id) {
         let StepOutcome::Failed { trouble: error } = &attempt.outcome else { continue };
         if attempt.tries >= PAGE_AFTER_TRIES
@@ -107,6 +108,7 @@ fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
             pages.push(text);
         }
     }
+
     if let (Phase::GivingBack { since, .. }, Some((host, _))) = (&case.phase, &case.owed.noout)
         && age_at(context.view.now, *since) >= NOOUT_HELD_MAX
     {
@@ -119,6 +121,7 @@ fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
         );
         pages.push(text);
     }
+
     pages
 }
 

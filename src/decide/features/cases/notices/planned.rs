@@ -71,10 +71,12 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
     if matches!(case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. }) {
         return dropped_date_notice(case).into_iter().collect();
     }
+
     let open = case.schedule.pending_date().is_some_and(|date| !is_date_missed(date, case, view));
     if !open || is_time_unknown(view) || !matches!(case.phase, Phase::Preparing { .. }) {
         return Vec::new();
     }
+
     let id = case.id;
     let node = &case.node;
     let left = time_until_scheduled_date(case, view.now);
@@ -91,6 +93,7 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
     let is_held_by_silence = matches!(case.wait, Some(Wait::Customer(CustomerWait::CustomersSilent { .. })));
     let reasons = AnnouncedWork::of_case(case, view).reasons_to_call_customers(is_held_by_silence, view);
     let mut all: Vec<NoticeText> = reasons.iter().map(|(topic, title)| to_call(topic, title)).collect();
+
     // The date that customers were promised has come, and the work has not begun. So page even for a wait that normally
     // needs no operator.
     if let Some(wait) =

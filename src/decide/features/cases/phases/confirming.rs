@@ -57,6 +57,7 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
             }
         }
     }
+
     for key in &context.case.faults {
         let policy = context.view.fault_policy(&context.case, key)?;
         // In this phase a case has debts only if it has already replaced a disk on the running node. The new disk has
@@ -74,6 +75,7 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
                 disk => check_osds_up(&disk.map_err(unproved)?, context.view).map_err(unproved)?,
             }
         }
+
         let Some(query) = sensor_query_for_fault(key, &context.case, context.view)? else {
             return Err(AlarmWait::QuietButUnproved { why: format!("policy {} names no sensor", policy.name) }.into());
         };
@@ -83,6 +85,7 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
             Err(wait) => return Err(AlarmWait::QuietButUnproved { why: wait.to_string() }.into()),
         }
     }
+
     // A part that has vanished raises no alarm and the remaining ones read good, so compare the parts too.
     if has_inventory_check(context)? {
         compare_parts_with_baseline(&context.case, context.view).map_err(|mismatch| match mismatch {
@@ -90,6 +93,7 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
             PartsMismatch::Differs(text) => Wait::Alarm(AlarmWait::QuietButUnproved { why: text }),
         })?;
     }
+
     context.record_event(CaseEvent::FalseAlarm { reading: readings.join(", ") });
     Ok(Some(context.giving_back_phase(CaseEnding::FalseAlarm, None)))
 }

@@ -26,11 +26,13 @@ pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wai
     // An operator who let Ceph heal meant the node's earlier absence. The work that begins here needs noout again.
     context.case.may_ceph_heal = false;
     let next = advance_drain(context);
+
     // A guest outside the approved plan needs a new verdict and a new approval. The flags stay set meanwhile.
     if let Err(Wait::Approval(ApprovalWait::OutsideApproval { guest })) = &next {
         context.record_event(DrainEvent::PlanOutdated { guest: *guest });
         return Ok(Phase::new_preparing(context.view.now));
     }
+
     if let (Phase::Draining { empty, .. }, Err(wait)) = (&mut context.case.phase, &next)
         && !matches!(wait, Wait::Drain(DrainWait::EmptyNotConfirmed { .. }))
     {
@@ -38,6 +40,7 @@ pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wai
         // observation.
         *empty = None;
     }
+
     // The silence comes last, so that an unresponsive Alertmanager delays nothing else. A disk repair on the running
     // node gets no silence, because "node down" would then be a real alarm.
     if let (Phase::Draining { clearance, .. }, Err(wait)) = (&context.case.phase, &next)
@@ -49,6 +52,7 @@ pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wai
     {
         hold_silence(context);
     }
+
     next
 }
 
@@ -56,6 +60,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     if let Some(died) = detect_node_death(context)? {
         return Ok(died);
     }
+
     let second = find_second_failure(&context.case, context.view)?;
     warn_on_work_order(context, second.as_ref());
     if let Some(wait) = second {
@@ -67,37 +72,45 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
         }
         return Err(wait);
     }
+
     context.ensure_not_observe_only()?;
     if matches!(&context.case.phase, Phase::Draining { clearance, .. } if !clearance.plan().in_place.is_empty()) {
         return hand_over_disks_without_drain(context);
     }
+
     record_guest_homes(context)?;
     track_migrations(context)?;
     if let Phase::Draining { clearance, .. } = &context.case.phase {
         let stopping = clearance.plan().stops.keys().copied().collect();
         check_drain_keeps_storages(&context.case.node, &stopping, context.view)?;
     }
+
     if has_moves_before_setting_flags(context) {
         start_drain_timer(context);
     }
     migrate_canary_and_make_room(context)?;
     check_ha_guests_still_fit(context)?;
     shut_down_ha_guests(context)?;
+
     fail_over_mgr(context)?;
     keep_node_in_ha_maintenance(context)?;
     hold_noout(context)?;
+
     start_drain_timer(context);
     evacuate_guests(context)?;
+
     if let Some(wait) = obstacle_to_power_off(&context.case.node, context.view)? {
         return Err(wait);
     }
     wait_until_down_guests_reported(context)?;
     ensure_no_ha_guest_is_in_error(context)?;
+
     let second = confirm_node_is_empty(&context.case.node, context.view)?;
     let first = wait_until_node_stays_empty(context, &second)?;
     let emptied = first.at;
     let proof = DrainedProof::from_observations(first, second)
         .ok_or(DrainWait::EmptyNotConfirmed { since: context.view.now })?;
+
     let node = context.case.node.clone();
     context.record_event(DrainEvent::NodeEmpty { node: node.clone() });
     if let Some(timer) = context.case.drain_timer.as_mut() {
@@ -109,6 +122,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
             context.record_event(DrainEvent::DrainTimed { node: node.clone(), took });
         }
     }
+
     context.case.phase = context.handed_over_phase(Handover::Drained { proof }, None);
     if let Some(wait) = find_staged_network_changes(&node, context.view) {
         context.record_event(PlanEvent::Warned { wait });

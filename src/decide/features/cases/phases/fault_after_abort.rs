@@ -27,6 +27,7 @@ pub(super) fn stop_return_for_later_fault(context: &mut CaseContext) -> Result<O
     if faults.is_empty() {
         return Ok(None);
     }
+
     let cluster = view.cluster()?;
     // No guest returns to an offline node, so there is nothing to stop yet.
     if !cluster.is_online(&context.case.node) {
@@ -34,13 +35,16 @@ pub(super) fn stop_return_for_later_fault(context: &mut CaseContext) -> Result<O
     }
     // Without such a guest the case closes, and the fault gets its own.
     let Some(guest) = first_guest_that_would_return(context, cluster) else { return Ok(None) };
+
     // The repair may wait long for its approval.
     start_stopped_guests_at_home(context)?;
+
     let has_rebooted = context.case.work.as_ref().is_some_and(|work| work.result.rebooted_at.is_some());
     // The alerts may stem from the rolling update's reboot. They hold the return, but start no repair yet.
     if has_rebooted && age_at(view.now, context.case.phase.since()) < REBOOT_ALERTS_END_WITHIN {
         return ensure_no_fault_since_abort(guest, &context.case, view).map(|()| None);
     }
+
     let confirmed = faults.into_iter().find_map(|fault| {
         let policy = view.rules.find_policy(&fault.policy)?;
         Some((fault, policy, fault_confirmation(fault, policy, view.now)?))
@@ -48,11 +52,13 @@ pub(super) fn stop_return_for_later_fault(context: &mut CaseContext) -> Result<O
     let Some((fault, policy, confirmation)) = confirmed else {
         return ensure_no_fault_since_abort(guest, &context.case, view).map(|()| None);
     };
+
     let phase = prepare_new_drain(context, &format!("{} fails", fault.key))?;
     if context.case.faults.insert(fault.key.clone()) {
         context.record_event(CaseEvent::FaultJoined { fault: fault.key.clone() });
     }
     context.record_event(confirmation);
+
     // No approval of the aborted work counts for the repair.
     context.case.origin = CaseOrigin::Alarm { fault: fault.key.clone() };
     context.case.policy = fault.policy.clone();

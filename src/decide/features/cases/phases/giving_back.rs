@@ -40,20 +40,24 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
     if let Some(phase) = stop_return_if_fault_recurs(context)? {
         return Ok(phase);
     }
+
     // Unreachable: this function runs only in this phase.
     let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(RepairWait::Technician.into()) };
     let why = why.clone();
     adopt_original_homes(context);
+
     // The LED and the silence must delay nothing but the closing of the case, so their results are checked last.
     let led_result = switch_off_locate_leds(context);
     let silence = release_silence(context);
     if let Some(phase) = stop_return_for_later_fault(context)? {
         return Ok(phase);
     }
+
     // After `pitlane heal`, the turn is clearing noout already, without waiting for the node and its OSDs.
     if let Some((host, _)) = context.case.owed.noout.as_ref().filter(|_| context.case.may_ceph_heal) {
         return Err(FlagWait::NooutStillSet { host: host.clone() }.into());
     }
+
     if let CaseEnding::Retired { .. } = why {
         give_up_returns_to_node(context);
         try_abandon_locate_leds(context, "its node is retired");
@@ -79,17 +83,20 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
             return Err(wait);
         }
     }
+
     leave_guests_if_chosen(context)?;
     if context.case.owed.maintenance.is_some() {
         health.clone()?;
         send_first_vm_home(context)?;
     }
     let_ha_guests_return(context)?;
+
     // Guests that are down are started while the node is checked.
     if let Err(wait) = return_guests(context) {
         health?;
         return Err(wait);
     }
+
     led_result?;
     close_work_order(context, &format!("Closed: {why}."))?;
     silence?;
@@ -127,18 +134,22 @@ fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase
     else {
         return Ok(None);
     };
+
     let brief = context.view.first_brief_fault_after(&context.case, context.case.phase.since())?;
     let Some(fault) = context.view.first_blocking_fault(&context.case)?.or(brief).map(|fault| fault.key.clone()) else {
         return Ok(None);
     };
+
     let in_place = matches!(&context.case.phase, Phase::GivingBack { handover: Some(Handover::InPlace { .. }), .. });
     let all_held = is_nothing_given_back(context)?;
     context.record_event(ReturnEvent::ReturnStopped { fault: fault.clone() });
+
     // A person let Ceph rebalance (`pitlane heal`) while the node's OSDs were down. They are up again, so the next
     // repair needs noout again.
     if context.view.missing_osds(&context.case)?.is_empty() {
         context.case.may_ceph_heal = false;
     }
+
     let wanted = context.view.fault_policy(&context.case, &fault)?.respond.action;
     if in_place && wanted == FaultResponse::Drain {
         // The disk is repaired. This fault is about another part, and is not confirmed yet.
@@ -147,6 +158,7 @@ fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase
         }
         return Ok(Some(Phase::Confirming { since: context.view.now }));
     }
+
     let why = format!("{fault} fails again");
     if all_held {
         return Ok(return_to_technician(context, &why));
@@ -213,6 +225,7 @@ fn wait_for_clean_ceph(context: &mut CaseContext) -> Result<(), Wait> {
         }
         context.view.ensure_pgs_clean_for_node(&context.case.node)
     })();
+
     // Unreachable, like the missing debt below: the caller is in this phase, and owes noout.
     let Phase::GivingBack { clean_since, .. } = &mut context.case.phase else { return Ok(()) };
     match (checked, clean_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since))) {

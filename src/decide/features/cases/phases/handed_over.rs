@@ -268,6 +268,7 @@ fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, W
     ensure_work_may_finish(context)?;
     let now = context.view.now;
     let ticket_status = work_order_status(context);
+
     // Unreachable: only this phase calls the function.
     let Phase::HandedOver { claim, cancelled, .. } = &mut context.case.phase else {
         return Err(RepairWait::Technician.into());
@@ -279,6 +280,7 @@ fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, W
     if cancelled.is_some() {
         return Err(RepairWait::HandsOffPending.into());
     }
+
     match ticket_status? {
         Some(WorkOrderStatus::Done) => {
             let by = Person::from("the ticket system");
@@ -312,6 +314,7 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
         let doing = "is updated in place, and was not drained".to_owned();
         return Err(WorkWait::HelperWorking { node: case.node.clone(), doing }.into());
     }
+
     check_is_member(&case.node, view)?;
     confirm_node_is_empty(&case.node, view)?;
     if let Some(wait) = find_second_failure(case, view)? {
@@ -320,6 +323,7 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
     if let Some(wait) = obstacle_to_power_off(&case.node, view)? {
         return Err(wait);
     }
+
     // Ceph is asked about the host only while the node is on.
     if let Some(host) = view.crush_host(&case.node)?
         && view.cluster()?.is_online(&case.node)
@@ -336,12 +340,14 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
             return Err(FlagWait::NooutPending { host: host.clone() }.into());
         }
     }
+
     if needs_ha_maintenance(view)?
         && view.cluster()?.is_online(&case.node)
         && !view.ha_status()?.is_in_maintenance(&case.node)
     {
         return Err(MaintenanceWait::MaintenancePending.into());
     }
+
     Ok(view.now)
 }
 

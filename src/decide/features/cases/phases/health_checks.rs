@@ -33,11 +33,13 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
     let Phase::Proving { cancelled, .. } = &context.case.phase else { return Vec::new() };
     // If unknown, no checks are shown.
     let Ok(policy) = context.view.case_policy(&context.case) else { return Vec::new() };
+
     let about_the_part = |check: &ProofCheck| matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
     let checks = required_proof_checks(policy, context);
     // After an abort nothing was repaired, so the faulty part is not checked.
     let wanted = checks.iter().filter(|check| cancelled.is_none() || !about_the_part(check));
     let wanted = wanted.filter(|check| is_check_applicable(**check, context));
+
     let line = |check: &ProofCheck| {
         let why = run_proof_check(*check, context).err().map(|why| match why {
             ProofFailure::Unseen(wait) => wait.to_string(),
@@ -221,11 +223,13 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     if view.rules.alarms != AlarmsSetup::Delivered {
         view.listed_alarms()?;
     }
+
     if let Phase::Proving { soaking_since: Some(since), .. } = &context.case.phase
         && let Some(fault) = view.first_brief_fault_after(&context.case, *since)?
     {
         return Err(ProofFailure::Bad(format!("the alert fired briefly: {}", fault.key)));
     }
+
     let (rebuilding, failing): (Vec<_>, Vec<_>) = view
         .blocking_faults(&context.case)?
         .into_iter()
@@ -233,6 +237,7 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     let Some(first) = failing.first() else {
         return rebuilding.first().map_or(Ok(()), |pool| Err(rebuilding_failure(&pool.key)));
     };
+
     let fires = |fault: &Fault| format!("the alert fires: {}", fault.key);
     let patience = view.rules.limits.proof_patience.0;
     // The time for the proof is over, and the checks have not begun to pass. If the sensors read good, the alerts get
@@ -242,6 +247,7 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     if !in_extra_time {
         return Err(ProofFailure::Bad(fires(first)));
     }
+
     for fault in &failing {
         if !has_good_sensor(fault, context)? {
             return Err(ProofFailure::Bad(fires(fault)));
@@ -273,6 +279,7 @@ fn check_osd_count(context: &CaseContext) -> Result<(), ProofFailure> {
     if parts.osds.is_empty() || parts.osds_given_up.is_some() {
         return Ok(());
     }
+
     let ceph = context.view.ceph_status()?;
     let now: BTreeSet<OsdId> = match context.view.crush_host(&context.case.node)? {
         Some(host) => ceph.osds_on_host(host).map(|(id, _)| *id).collect(),
@@ -281,6 +288,7 @@ fn check_osd_count(context: &CaseContext) -> Result<(), ProofFailure> {
     if now.len() >= parts.osds.len() {
         return Ok(());
     }
+
     let gone: Vec<&OsdId> = parts.osds.difference(&now).collect();
     Err(ProofFailure::NotYet(format!(
         "{} gone from {}, and no new OSD has replaced it",
@@ -306,6 +314,7 @@ fn check_host_osds_up(context: &CaseContext) -> Result<(), ProofFailure> {
                 wait => ProofFailure::NotYet(wait.to_string()),
             });
     }
+
     check_osd_count(context)?;
     let down = context.view.missing_osds(&context.case)?;
     if down.is_empty() {

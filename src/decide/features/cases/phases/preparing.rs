@@ -151,6 +151,7 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
     if let Some(storm) = view.storms.iter().find(|storm| !storm.faults.is_disjoint(&case.faults)) {
         return Err(AlarmWait::CorrelatedAlarms { class: storm.class.clone(), nodes: storm.nodes.clone() }.into());
     }
+
     // A storm can end because all its other cases were dismissed as false alarms. The remaining case starts only if its
     // alert still fires. Otherwise it is about to be dismissed too.
     let held_up = matches!(
@@ -162,6 +163,7 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
     for key in &case.faults {
         fires |= view.find_fault(key)?.is_some_and(Fault::is_firing);
     }
+
     match case.faults.first() {
         Some(fault) if held_up && correlates && !fires => {
             Err(AlarmWait::CorrelatedAlarms { class: fault.class.clone(), nodes: [case.node.clone()].into() }.into())
@@ -219,10 +221,12 @@ fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
     if shown.as_ref() == Some(&hash) {
         return;
     }
+
     let first = shown.replace(hash.clone()).is_none();
     if first {
         journal_recurring_faults(context);
     }
+
     let moves = plan.moves.len();
     let ha = plan.ha.len();
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
@@ -236,6 +240,7 @@ fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
     for wait in &plan.warnings {
         context.record_event(PlanEvent::Warned { wait: wait.clone() });
     }
+
     let observe = context.view.case_policy(&context.case).is_known_and("only a journal entry is missing", |policy| {
         context.view.rules.effective_mode(policy) == AutomationMode::Observe
     });
@@ -320,11 +325,13 @@ fn begin_drain(
     if let Some(first) = context.starting_node.clone() {
         return Err(BudgetWait::OtherDrainFirst { first }.into());
     }
+
     record_health_baseline(context)?;
     let hash = plan.approval_hash();
     let expected_duration = Duration::from_secs(plan.forecast.map_or(0, |forecast| forecast.secs));
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
     let clearance = DrainClearance::from_verdict(verdict, plan, approval).ok_or(ApprovalWait::Approval { hash })?;
+
     record_drain_start(context, clearance.plan());
     journal_early_start(context, expected_duration);
     let node = context.case.node.clone();
@@ -333,6 +340,7 @@ fn begin_drain(
     } else {
         JournalEvent::Disk(DiskEvent::ServiceBegins { node, osds })
     });
+
     let replanned_moves = Vec::new();
     let failed_at = BTreeMap::new();
     Ok(Phase::Draining { since: context.view.now, clearance, empty: None, replanned_moves, failed_at })

@@ -47,6 +47,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     if let Some(back) = handle_withdrawn_claim(context) {
         return Ok(back);
     }
+
     let silence = release_silence(context);
     let node = context.case.node.clone();
     let in_place = matches!(&context.case.phase, Phase::Proving { handover: Handover::InPlace { .. }, .. });
@@ -55,10 +56,12 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     if works_on && let Ok(Some(died)) = detect_node_death(context) {
         return Ok(died);
     }
+
     if !context.view.cluster()?.is_online(&node) {
         check_still_member(context)?;
         return Err(ClusterWait::NodeNotBack.into());
     }
+
     // `is_undone`: a person has brought all guests back and cleared the flags, and that is so now.
     // `was_undone_by_hand`: it was so at any time. The flags then stay off, even if the node has rebooted since.
     let is_undone = record_if_undone_by_hand(context)?;
@@ -69,6 +72,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
             Err(wait) => return Err(wait),
         }
     }
+
     ensure_rebooted_since_takeover(&node, context.view)?;
     let policy = context.view.case_policy(&context.case)?;
     // Unreachable: this function runs only in this phase, so any wait will do.
@@ -78,6 +82,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     let cancelled = cancelled.clone();
     // The soak so far does not count if pitlane has had a gap in its observation.
     let soaking_since = soaking_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since));
+
     if policy.prove.checks.contains(&ProofCheck::Inventory) {
         journal_replaced_parts(context);
     }
@@ -85,6 +90,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     if checks.contains(&ProofCheck::NodeServices) {
         track_differences(context);
     }
+
     for check in &checks {
         let about_the_part = matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
         // After an abort nothing was repaired, so the part is expected to be faulty still.
@@ -95,6 +101,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
             return handle_failed_check(context, *check, why);
         }
     }
+
     // The soak keeps guests off a node that may fail again. It is pointless if they are back already, or if the work
     // was aborted and the node never went down.
     if is_undone || (cancelled.is_some() && has_stayed_up_since_drain(context)?) {
@@ -104,6 +111,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         let soak = if cancelled.is_some() { Period(soak.0.min(MAX_SOAK_AFTER_ABORT)) } else { soak };
         wait_for_soak(context, soak, soaking_since, silence)?;
     }
+
     journal_replaced_osds(context);
     // A fault that began after the abort stops the return.
     context.case.owed.abort_before_giving_back = cancelled.as_ref().map(|cancellation| cancellation.at);
@@ -221,6 +229,7 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
     let Phase::Proving { soaking_since, since, .. } = &context.case.phase else {
         return Err(ClusterWait::NodeNotBack.into());
     };
+
     // The limit counts from the start of this phase, which needs both the "done" and the node online. The technician
     // may have said "done" hours before the node booted.
     let patience_over = age_at(now, *since) >= context.view.rules.limits.proof_patience.0;
@@ -245,6 +254,7 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
         // If the soak had begun, the check has passed before, so the repair did not last.
         ProofFailure::Bad(text) => (text, patience_over || soaking_since.is_some()),
     };
+
     let wait = Wait::Repair(RepairWait::Unproved { check, why: text.clone() });
     if !goes_back {
         return Err(wait);

@@ -34,6 +34,7 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
     let Some((guest, _)) = context.case.owed.guests_to_return().find(|(_, debt)| debt.home == node) else {
         return Ok(());
     };
+
     if !context.view.cluster()?.is_online(&node) {
         // The time is set once, so that the case is not stored again in every turn.
         if !matches!(context.case.owed.recheck, Some(NodeRecheck::DueSince(_))) {
@@ -41,6 +42,7 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
         }
         return Err(ClusterWait::NodeNotBack.into());
     }
+
     if has_rebooted_since_last_check(context)? {
         context.case.owed.recheck = Some(NodeRecheck::DueSince(now));
     }
@@ -50,9 +52,11 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
             context.case.owed.recheck = Some(NodeRecheck::DueSince(now));
         }
     }
+
     if let Some(why) = why_node_is_being_emptied(&node, context.view)? {
         return Err(RepairWait::Unproved { check: ProofCheck::NodeServices, why: why.to_owned() }.into());
     }
+
     let due_since = match context.case.owed.recheck {
         None | Some(NodeRecheck::PassedAt(_)) => return Ok(()),
         Some(NodeRecheck::DueSince(since)) => since,
@@ -62,6 +66,7 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
     let Some(failure) = failing_checks_among(&REPEATED_CHECKS, context)?.into_iter().next() else {
         return wait_for_soak(context);
     };
+
     context.case.owed.recheck = Some(NodeRecheck::DueSince(due_since));
     let patience = context.view.rules.limits.proof_patience.0;
     let is_starting = node_uptime_secs(context)?.is_some_and(|secs| secs < patience.as_secs());

@@ -16,6 +16,7 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
     // The failure was not caused by maintenance, so the silence is ended to let its alerts reach people. The case goes
     // on even if that fails.
     drop(release_silence(context));
+
     if cluster.is_online(&node) {
         // The node came back by itself or lost only a storage, and its fault remains. It gets a new verdict, and the
         // flags stay set meanwhile.
@@ -34,18 +35,21 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
         }
         return Ok(Phase::new_preparing(context.view.now));
     }
+
     // Take the stranded guests from the recovery plan if there is one, because it knows which guests were already off.
     // Proxmox's guest list forgets that after five minutes.
     let stranded_guests = context
         .guests_down_in_ongoing_outage
         .clone()
         .unwrap_or_else(|| crate::rules::emptiness::stranded_guests(cluster, &context.case));
+
     // A failing ticket system delays nothing: the work order is shown on pitlane's own pages, and is retried.
     // If unknown, the wait is returned below.
     let open = matches!(order, Ok(()) | Err(Wait::Repair(RepairWait::StepFails { .. })));
     if !open || !stranded_guests.is_empty() {
         order?;
     }
+
     if stranded_guests.is_empty() {
         context.record_event(RepairEvent::HandedOver { node });
         let died = context.case.phase.since();

@@ -29,6 +29,7 @@ fn is_drain_undone_by_hand(context: &CaseContext) -> Result<bool, Wait> {
     if !is_drained || !has_moved_guests || case.belongs_to_round() {
         return Ok(false);
     }
+
     let cluster = context.view.cluster()?;
     let are_guests_home = case
         .owed
@@ -37,6 +38,7 @@ fn is_drain_undone_by_hand(context: &CaseContext) -> Result<bool, Wait> {
     if !cluster.is_online(&case.node) || !are_guests_home {
         return Ok(false);
     }
+
     if case.owed.maintenance.is_some() && context.view.ha_status()?.is_maintenance_requested(&case.node) {
         return Ok(false);
     }

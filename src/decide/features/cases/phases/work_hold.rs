@@ -55,6 +55,7 @@ pub(super) fn stop_return_if_held(context: &mut CaseContext) -> Result<Option<Ph
         _ => context.case.conversation.hold(),
     };
     let Some(hold) = hold else { return Ok(None) };
+
     let was_repaired = matches!(why, CaseEnding::Returned | CaseEnding::RepairedInPlace);
     // If unknown, the case stays held.
     if let Some(handover) = handover.clone().filter(|_| was_repaired)
@@ -64,6 +65,7 @@ pub(super) fn stop_return_if_held(context: &mut CaseContext) -> Result<Option<Ph
         record_withdrawal(context);
         return Ok(Some(context.handed_over_phase(handover, None)));
     }
+
     // The guests that are still away may stay there for long, so they are looked after as during the work.
     restart_evacuated_guests(context);
     reset_soak_timer(&mut context.case);

@@ -85,6 +85,7 @@ pub(crate) fn add_needed_drains_to_offer(
         Some((plan, packages)) => (plan, format!("{packages}, and needs a drain {reason}")),
         None => (approved.plan.clone(), format!("the approved packages, but needs a drain {reason}")),
     };
+
     let packages = software.upgrade.as_ref().and_then(|upgrade| upgrade.needs_drain.as_ref());
     let concerns_all = packages.is_some_and(|packages| !packages.is_empty());
     let mut drained = Vec::new();
@@ -96,6 +97,7 @@ pub(crate) fn add_needed_drains_to_offer(
         warnings.extend(drain.refusals.iter().chain(&drain.warnings).map(|text| format!("{}: {text}", entry.node)));
         drained.push(&entry.node);
     }
+
     let reboots = reboot_reason(&round.file, software, view).is_some();
     plan.reboots |= reboots;
     let reboot = if reboots { " and rebooted" } else { "" };

@@ -34,6 +34,7 @@ pub(super) fn record_stopped_guests(context: &mut CaseContext) {
     let is_installation_over = is_verifying || matches!(work.stage, WorkStage::Failed { .. });
     let is_last_poll = is_installation_over && age_at(view.now, work.since) >= WATCHED_AFTER_INSTALLATION;
     let Some(update) = &mut work.in_place_update else { return };
+
     let mut events = Vec::new();
     update.watched_guests.retain(|(id, uptime_before)| {
         let Some(guest) = cluster.guests.get(id).filter(|guest| guest.node == node) else { return false };
@@ -44,6 +45,7 @@ pub(super) fn record_stopped_guests(context: &mut CaseContext) {
         }
         !has_stopped && !is_last_poll
     });
+
     for event in events {
         record_step(context, event);
     }

@@ -58,6 +58,7 @@ pub(super) fn judge_precedent(
         Ok(nodes) => nodes,
         Err(why) => return without_end(PrecedentObstacle::Unknown { why }, Vec::new()),
     };
+
     let mut tally = Tally::default();
     let mut lacking = Vec::new();
     for release in &demands.kernels {
@@ -66,6 +67,7 @@ pub(super) fn judge_precedent(
             tally.add_standing(&format!("kernel {release}"), &node.node, standing);
         }
     }
+
     for (name, version) in &demands.packages {
         if kernel_release(name).is_some_and(|release| demands.kernels.contains(release)) {
             continue;
@@ -83,6 +85,7 @@ pub(super) fn judge_precedent(
         }
         lacking.extend((!is_anywhere).then(|| name.clone()));
     }
+
     if let Some(obstacle) = find_halted_round(demands, evidence).or_else(|| tally.find_obstacle_without_end()) {
         return without_end(obstacle, lacking);
     }

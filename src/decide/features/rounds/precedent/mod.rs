@@ -102,6 +102,7 @@ fn judge_by_observation(
 fn collect_demands(round: &Round, after: &FleetPrecedent, plan: &RoundPlan, view: &DecisionView) -> Demands {
     let mut packages = plan.packages.clone();
     packages.retain(|name, _| after.applies_to(ChangeKind::of_package(name)));
+
     let releases = plan.packages.keys().filter_map(|name| kernel_release(name));
     let newest = releases.max_by(|left, right| compare_debian_versions(left, right));
     let kernel_of = |node: &NodeName| match view.state.patches.current_software(node, view.now) {
@@ -119,6 +120,7 @@ fn collect_demands(round: &Round, after: &FleetPrecedent, plan: &RoundPlan, view
     } else {
         BTreeSet::new()
     };
+
     Demands { packages, kernels }
 }
 

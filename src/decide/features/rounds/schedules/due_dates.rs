@@ -41,12 +41,14 @@ impl ScheduleTurn<'_> {
         let now = self.now;
         let dates = schedule.dates_from(self.calendar, self.history.settled_until).take(DATES_PER_TURN_MAX);
         let dates: Vec<ScheduleDate> = dates.take_while(|date| schedule.planning_time(date) <= now).collect();
+
         self.history.dates.retain(|record| {
             let is_past_result = record.outcome == DateOutcome::NoWindow && record.date.begin_by <= now;
             !record.outcome.is_awaiting_round()
                 || is_past_result
                 || dates.iter().any(|date| date.day == record.date.day)
         });
+
         let mut due = Vec::new();
         let mut missed = Vec::new();
         for date in dates {
@@ -62,6 +64,7 @@ impl ScheduleTurn<'_> {
                 _ => due.push(date),
             }
         }
+
         self.report_missed_dates(&missed);
         due
     }

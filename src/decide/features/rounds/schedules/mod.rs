@@ -91,6 +91,7 @@ impl ScheduleTracker {
         let now = view.now;
         let history = self.ledger.histories.entry(name.to_owned());
         let history = history.or_insert_with(|| ScheduleHistory::beginning_at(now, schedule.every.clone()));
+
         // If unknown, the schedule is reported as unusable.
         let Ok(Some(calendar)) = view.rules.rounds.calendar_for(&schedule.file) else {
             if !history.is_reported_unusable {
@@ -101,10 +102,12 @@ impl ScheduleTracker {
             history.next_begins = None;
             return;
         };
+
         // The dates that passed without a calendar have been reported as a whole.
         if std::mem::take(&mut history.is_reported_unusable) {
             history.settled_until = now;
         }
+
         let mut turn = ScheduleTurn { schedule, calendar, history, now, events: Vec::new() };
         turn.follow_changed_days_and_clock();
         let due = match schedule.reboot_due {
@@ -117,6 +120,7 @@ impl ScheduleTracker {
                 Err(why) => turn.record_delay(date, why),
             }
         }
+
         let ScheduleTurn { history, events, .. } = turn;
         let next_date = schedule.coming_dates(calendar, Some(history), now).next();
         history.next_begins = next_date.map(|date| date.begins);

@@ -23,6 +23,7 @@ impl ScheduleTurn<'_> {
         let due = view.state.patches.reboots_due(self.now);
         let overdue = due.filter(|(node, due)| self.is_reboot_overdue(node, due.since, due_for));
         let nodes: Vec<NodeName> = overdue.map(|(node, _)| node.clone()).collect();
+
         let is_delayed = |outcome| matches!(outcome, DateOutcome::Delayed | DateOutcome::Blocked);
         if let Some(chosen) = self.history.dates.iter().find(|record| is_delayed(record.outcome)) {
             let date = self.schedule.date_on_day(self.calendar, chosen.date.day.0);
@@ -35,6 +36,7 @@ impl ScheduleTurn<'_> {
             }
             self.history.dates.retain(|record| record.date.day != date.day);
         }
+
         // A running round may be about to reboot these nodes.
         let has_round = view
             .state
@@ -45,6 +47,7 @@ impl ScheduleTurn<'_> {
         if nodes.is_empty() || has_round || view.state.round.is_some() {
             return None;
         }
+
         let date = self.schedule.first_date_with_notice(self.calendar, self.now)?;
         // That day has had its round or its result, and a date gets only one.
         if self.history.record_of_day(date.day).is_some() {

@@ -52,12 +52,14 @@ impl ScheduleTracker {
         let Some(history) = self.ledger.histories.get_mut(&name) else { return };
         let key = Some(context.round.key());
         let Some(record) = history.dates.iter_mut().find(|record| record.round == key) else { return };
+
         // A schedule has either fixed days (`every`) or `reboot_due`. A date of the one kind does not fit the other.
         let aligned = if schedule.every.is_some() == history.every.is_some() {
             follow_date(context, schedule, record, &by)
         } else {
             Err("the schedule has another rule".to_owned())
         };
+
         let file = schedule.round_file_for_day(record.date.day);
         match aligned.and_then(|()| follow_changed_keys(context, file)) {
             Ok(false) => {}
@@ -86,6 +88,7 @@ fn follow_date(
     if schedule.every.as_ref().is_some_and(|rule| !rule.includes_day(day.0)) {
         return Err(format!("{day} is not one of the schedule's days"));
     }
+
     let calendar = context
         .view
         .rules
@@ -94,11 +97,13 @@ fn follow_date(
         .if_known("a schedule without its calendar has no dates")
         .flatten();
     let calendar = calendar.ok_or("the schedule's calendar is not in the configuration")?;
+
     let Some(own) = context.round.date.as_mut().filter(|own| own.begins == record.date.begins) else { return Ok(()) };
     let date = schedule.date_on_day(calendar, day.0);
     if !date.has_window {
         return Err(date.explain_missing_window(calendar));
     }
+
     // A window that has been extended into the past does not start the round before its announced time.
     let begins = if date.begins <= now { date.begins.max(own.begins.min(date.begin_by)) } else { date.begins };
     let is_moved = own.begins != begins;
@@ -128,6 +133,7 @@ fn follow_changed_keys(context: &mut RoundContext, file: RoundFile) -> Result<bo
         context.has_outdated_keys = true;
         return Ok(false);
     }
+
     let mut nodes = draft_round(&file, round.by.clone(), view.state, view.seen, view.rules)?.nodes;
     for entry in &mut nodes {
         // What an operator skipped stays skipped.
@@ -136,6 +142,7 @@ fn follow_changed_keys(context: &mut RoundContext, file: RoundFile) -> Result<bo
             entry.cases = earlier.cases.clone();
         }
     }
+
     round.file = file;
     round.nodes = nodes;
     round.plan = RoundPlanState::Planning;
@@ -161,6 +168,7 @@ pub(super) fn record_result_if_ended(ledger: &mut ScheduleLedger, round: &Round)
     let Some(history) = ledger.histories.get_mut(&origin.name) else { return };
     let key = Some(round.key());
     let Some(record) = history.dates.iter_mut().find(|record| record.round == key) else { return };
+
     let done = round.completion_times().len();
     let progress = format!("{done} of {} done", format_count(round.nodes.len(), "node"));
     (record.outcome, record.detail) = match (end.how, round.status.stop_request()) {
@@ -179,6 +187,7 @@ pub(super) fn record_result_if_ended(ledger: &mut ScheduleLedger, round: &Round)
         (RoundEnding::Missed, _) => (DateOutcome::Missed, "no node began in its window".to_owned()),
     };
     record.since = end.at;
+
     history.missed += u64::from(end.how == RoundEnding::Missed);
     let rebooted = round.nodes.iter().filter_map(|entry| Some((entry.node.clone(), entry.result.rebooted_at?)));
     history.rebooted.extend(rebooted);

@@ -47,9 +47,11 @@ impl DrainProgress {
         };
         let plan = clearance.plan().clone();
         let moves = if replanned_moves.is_empty() { plan.moves.clone() } else { replanned_moves.clone() };
+
         let view = context.view;
         let (_, closed) = free_capacity_of_targets(&context.case.node, view)?;
         let slots = MigrationSlots::from_running_migrations(context, &moves)?;
+
         Ok(Some(Self {
             plan,
             moves,

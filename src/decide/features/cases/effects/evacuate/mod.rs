@@ -46,11 +46,14 @@ pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
     if !context.view.cluster()?.is_online(&context.case.node) {
         return Ok(());
     }
+
     let Some(mut progress) = DrainProgress::from_turn(context)? else { return Ok(()) };
     let remaining = progress.remaining_guests(context)?;
     let mut waits = advance_moves(context, &mut progress, &remaining);
+
     let again = retarget_failed_moves(context, &mut progress);
     waits.extend(advance_replanned_moves(context, &mut progress, &remaining, &again));
+
     if !progress.lost_targets.is_empty() {
         match replan_lost_targets(context, &mut progress) {
             Ok((changed, stands)) => {
@@ -60,6 +63,7 @@ pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
             Err(wait) => waits.push(wait),
         }
     }
+
     ensure_approved_targets_work(context, &progress)?;
     most_important_wait(waits)
 }
@@ -80,8 +84,10 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
             Err(ClusterWait::NodeOffline { node }.into())
         };
     }
+
     wait_for_moves_of_earlier_plans(context)?;
     let Some(mut progress) = DrainProgress::from_turn(context)? else { return Ok(()) };
+
     let mut first: Vec<(GuestId, Guest)> = progress
         .remaining_guests(context)?
         .into_iter()
@@ -93,9 +99,11 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
     if first.is_empty() {
         return Ok(());
     }
+
     let mut waits = advance_moves(context, &mut progress, &first);
     let again = retarget_failed_moves(context, &mut progress);
     waits.extend(advance_replanned_moves(context, &mut progress, &first, &again));
+
     let lost = progress.lost_targets.clone().into_iter().next();
     if let Some((guest, why)) = lost {
         // A fault does not pass by itself, so a new plan is made.
@@ -106,6 +114,7 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
         let blockers = progress.planned_move(guest).map(|m| (m.to.clone(), why)).into_iter().collect();
         waits.push(TargetWait::NoTarget { guest, blockers, help: None }.into());
     }
+
     match most_important_wait(waits) {
         Err(Wait::Drain(DrainWait::GuestsStillOnNode { guests })) => Err(DrainWait::FirstMoves { guests }.into()),
         other => other,
@@ -121,12 +130,14 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
     if context.view.ha_status()?.is_maintenance_requested(node) {
         return Ok(());
     }
+
     if clearance.plan().maintenance {
         ensure_ha_services_run(node, context.view)?;
     }
     if clearance.plan().ha.is_empty() {
         return Ok(());
     }
+
     if let Some(debt) = &context.case.owed.maintenance {
         // If maintenance was seen, somebody has ended it since, and the check is repeated before it is set again.
         // Otherwise the check has passed already, and the request is still on its way.
@@ -135,10 +146,12 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
             return Ok(());
         }
     }
+
     // HA may choose any node.
     for target in context.view.cluster()?.nodes.keys().filter(|target| *target != node) {
         ensure_no_arrival_failed(context, target)?;
     }
+
     let policy = context.view.case_policy(&context.case)?;
     let approved = clearance.plan();
     let lost = BTreeMap::new();
@@ -147,6 +160,7 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
     let within = TargetScope::Approved;
     let prior = PriorPlan { approved, moves, lost: &lost, failed_at: &failed_at, within };
     let now = replan_drain(&context.case, policy, context.view, &prior)?;
+
     let refused = now.stuck.iter().chain(&now.unplaced).find_map(|wait| match wait {
         Wait::Ha(HaWait::HaNoCandidate { guest, .. } | HaWait::HaOverfills { guest, .. }) => Some(*guest),
         Wait::Target(TargetWait::NoTarget { guest, .. }) if approved.ha.contains_key(guest) => Some(*guest),
@@ -168,11 +182,13 @@ fn wait_for_moves_of_earlier_plans(context: &mut CaseContext) -> Result<(), Wait
         .filter(|(id, debt)| debt.home != context.case.node && !named.contains(id))
         .map(|(id, debt)| (id, debt.clone()))
         .collect();
+
     let cluster = context.view.cluster()?;
     for (id, debt) in residents {
         let Some(guest) = cluster.guests.get(&id).filter(|guest| cluster.is_online(&guest.node)) else {
             continue;
         };
+
         let since = match &debt.at {
             GuestLocation::Leaving { since, .. } if guest.node == debt.home => *since,
             GuestLocation::Returning { since, .. } if guest.node != debt.home => *since,
@@ -182,6 +198,7 @@ fn wait_for_moves_of_earlier_plans(context: &mut CaseContext) -> Result<(), Wait
         if moving.is_in_progress(since, None, context.view.now) {
             return Err(DrainWait::FirstMoves { guests: vec![id] }.into());
         }
+
         let there = guest.node.clone();
         let settled = if there == debt.home { GuestLocation::OnNode } else { GuestLocation::Away { node: there } };
         set_guest_location(context, id, settled);
@@ -264,12 +281,14 @@ fn evacuate_guest(
     let policy = context.view.case_policy(&context.case)?;
     let agreed = is_reviewed_by_person(Some(&context.case), policy, context.view.rules);
     let on_node = Wait::Drain(DrainWait::GuestsStillOnNode { guests: vec![id] });
+
     if progress.plan.stops.contains_key(&id) {
         return shut_down_guest(context, &progress.plan, id, guest);
     }
     if try_restart_on_home_node(context, id, guest) {
         return Err(on_node);
     }
+
     let home = progress.home_node(id).clone();
     match migratability_in_case(id, guest, Some(&context.case), policy, agreed, context.view)? {
         Migratability::Stays(_) => Ok(()),
@@ -287,6 +306,7 @@ fn evacuate_guest(
         }
         Migratability::Move(how) => {
             record_guest_debt(context, id, guest, &home);
+
             let since = match &context.case.owed.guests[&id].at {
                 GuestLocation::Leaving { since, .. } => *since,
                 _ => context.case.phase.since(),
@@ -296,6 +316,7 @@ fn evacuate_guest(
                 cancel_migration_if_overdue(context, id, guest, task);
                 return Err(on_node);
             }
+
             if matches!(context.case.owed.guests[&id].at, GuestLocation::Leaving { .. }) {
                 // The guest was leaving, but has no running task and is still on its node.
                 match assess_move_and_record_failure(context, id, &StepKey::Evacuate(id), &moving, since) {
@@ -305,6 +326,7 @@ fn evacuate_guest(
                 }
                 set_guest_location(context, id, GuestLocation::OnNode);
             }
+
             resume_if_frozen(context, id, guest)?;
             if let Some(lock) = &guest.lock {
                 return Err(guest_locked_wait(id, guest, lock));
@@ -331,6 +353,7 @@ fn start_migration(
         return Err(Wait::Approval(ApprovalWait::OutsideApproval { guest: id }));
     };
     ensure_move_is_in_plan(id, &planned.to, method, &progress.plan)?;
+
     if progress.must_wait_for_earlier_move(context, id) {
         return Ok(());
     }
@@ -338,6 +361,7 @@ fn start_migration(
         progress.seek_other_target.insert(id);
         return Ok(());
     }
+
     let detail = context.view.guest_detail(id)?;
     let from = progress.home_node(id).clone();
     let to = planned.to;
@@ -347,6 +371,7 @@ fn start_migration(
     if method.is_restart() && (has_failed_there || context.was_tried_in_phase(&StepKey::CancelMigration(id))) {
         ensure_retry_was_requested(context, id)?;
     }
+
     if let Some(refusal) =
         MigrationTargets::for_drain(id, guest, detail, &context.case.node, context.view)?.refusal_by_node(&to)
     {
@@ -361,9 +386,11 @@ fn start_migration(
             return Ok(());
         }
     }
+
     if !progress.slots.has_free_slot(context, &from, &to) {
         return Ok(());
     }
+
     let key = StepKey::Evacuate(id);
     let name = guest.name.clone();
     let kind = guest.kind;
@@ -372,6 +399,7 @@ fn start_migration(
     if !context.plan_step_if_due(&key, action, MOVE_SETTLE_TIME) {
         return context.step_failure(&key).map_or(Ok(()), Err);
     }
+
     progress.slots.record_started_move(&from, &to);
     context.record_event(if from == context.case.node {
         JournalEvent::Drain(DrainEvent::GuestLeaves { guest: id, name, to: to.clone(), how: method })

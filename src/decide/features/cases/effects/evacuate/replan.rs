@@ -33,11 +33,13 @@ pub(crate) fn replan_lost_targets(
     let lost = &progress.lost_targets;
     let nowhere = BTreeMap::new();
     let prior = |within, failed_at| PriorPlan { approved, moves, lost, failed_at, within };
+
     let mut inside = replan_drain(&context.case, policy, view, &prior(TargetScope::Approved, &progress.failed_at))?;
     if !progress.failed_at.is_empty() && lost.keys().any(|id| planned_target(&inside.plan.moves, *id).is_none()) {
         // A target at which a move has failed is still better than none.
         inside = replan_drain(&context.case, policy, view, &prior(TargetScope::Approved, &nowhere))?;
     }
+
     let mut waits = Vec::new();
     let without: Vec<GuestId> =
         lost.keys().copied().filter(|id| planned_target(&inside.plan.moves, *id).is_none()).collect();
@@ -52,6 +54,7 @@ pub(crate) fn replan_lost_targets(
             });
         }
     }
+
     let changed = adopt_moves_and_list_retargeted_guests(context, progress, inside.plan.moves);
     progress.lost_targets.clear();
     Ok((changed, waits))
@@ -69,19 +72,23 @@ pub(crate) fn adopt_moves_and_list_retargeted_guests(
     let faulty = find_faulty_targets(Some(&context.case.node), context.view)
         .if_known("the gate checks the target again")
         .unwrap_or_default();
+
     for new in &moves {
         let Some(old) = progress.planned_move(new.guest).filter(|old| old.to != new.to) else { continue };
         changed.insert(new.guest);
+
         let failed = progress.failed_at.get(&new.guest).is_some_and(|nodes| nodes.contains(&old.to));
         let why = progress.lost_targets.get(&new.guest).or(progress.closed.get(&old.to)).cloned();
         let why = why.or_else(|| faulty.get(&old.to).map(|fault| fault.why.clone()));
         let why = why.or(failed.then(|| MOVE_FAILED.to_owned()));
+
         let guest = new.guest;
         let name = new.name.clone();
         let from = old.to.clone();
         let to = new.to.clone();
         context.record_event(DrainEvent::Replanned { guest, name, from, to, why });
     }
+
     if !changed.is_empty() {
         // Finished and running moves stay in the list, because other moves name them as predecessors.
         progress.moves.retain(|old| planned_target(&moves, old.guest).is_none());

@@ -40,6 +40,7 @@ pub(crate) fn ensure_approved_targets_work(context: &mut CaseContext, progress: 
     if is_moving || has_new_plan {
         return Ok(());
     }
+
     let was_reached = |target: &NodeName| {
         owed.guests.values().any(|debt| matches!(&debt.at, GuestLocation::Away { node } if node == target))
     };
@@ -55,10 +56,12 @@ pub(crate) fn ensure_approved_targets_work(context: &mut CaseContext, progress: 
             && !targets.iter().any(was_reached)
     });
     let Some((guest, targets)) = failing else { return Ok(()) };
+
     // In the turn that finds the failure, the planner would still take the guest for one that is on its way.
     if targets_of_moving_guests(context.view).contains_key(guest) {
         return Ok(());
     }
+
     let policy = context.view.case_policy(&context.case)?;
     // If unknown, the approved plan goes on.
     let Ok(Some(_)) = plan_drain_without_targets(&context.case, targets, policy, context.view) else {
@@ -101,11 +104,13 @@ pub(crate) fn retarget_failed_moves(context: &mut CaseContext, progress: &mut Dr
     let mut guests_to_retarget = std::mem::take(&mut progress.seek_other_target);
     let retried = guests_to_retarget.clone();
     progress.no_other_target.extend(&retried);
+
     // The loop terminates, because each pass removes at least one guest that finds no target.
     while !guests_to_retarget.is_empty() {
         // If unknown, the guests keep their targets.
         let Ok(found) = replan_without_failed_targets(context, progress, &guests_to_retarget) else { break };
         let planned: BTreeSet<GuestId> = found.plan.moves.iter().map(|m| m.guest).collect();
+
         let costs = |wait: &Wait| match wait {
             Wait::Target(TargetWait::NoTarget { guest, .. }) | Wait::Ha(HaWait::HaOverfills { guest, .. }) => {
                 !guests_to_retarget.contains(guest) && !progress.lost_targets.contains_key(guest)
@@ -116,6 +121,7 @@ pub(crate) fn retarget_failed_moves(context: &mut CaseContext, progress: &mut Dr
         if found.unplaced.iter().any(costs) {
             break;
         }
+
         if guests_to_retarget.is_subset(&planned) {
             let mut changed = adopt_moves_and_list_retargeted_guests(context, progress, found.plan.moves);
             progress.lost_targets.retain(|id, _| !changed.contains(id));

@@ -111,6 +111,7 @@ pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestI
         }
         return Ok(());
     }
+
     let node = context.case.node.clone();
     let key = StepKey::Shutdown(id);
     let tries = context.attempt_count(&key);
@@ -125,6 +126,7 @@ pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestI
         let why = format!("it did not shut down when asked {tries} times: {error}");
         return Err(GuestWait::Unmovable { guest: id, why, help: Some(help) }.into());
     }
+
     record_guest_debt(context, id, guest, &node);
     // Proxmox gives a guest 180 s to shut down, and would refuse a second request within that time.
     let planned = context.plan_step_if_due(
@@ -132,6 +134,7 @@ pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestI
         StepAction::Shutdown { guest: id, kind: guest.kind, on: node },
         Duration::from_secs(200),
     );
+
     if planned && tries == 0 {
         let why = plan.stops.get(&id).cloned().unwrap_or_default();
         context.record_event(DrainEvent::ShutsDown { guest: id, name: guest.name.clone(), why });

@@ -68,6 +68,7 @@ pub(crate) fn plan_guest_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 pub(crate) fn observe_guests(context: &mut CaseContext) {
     shut_down_guests::track_shut_down_guests(context);
     let Some(cluster) = context.view.seen.pve.first.last_known("what is recorded stays") else { return };
+
     let debts: Vec<(GuestId, GuestDebt)> =
         context.case.owed.guests.iter().map(|(id, debt)| (*id, debt.clone())).collect();
     for (id, debt) in debts {
@@ -76,9 +77,11 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
             context.case.owed.unhealthy.remove(&id);
             continue;
         };
+
         owner_stops::track_owner_power_changes(context, id, guest, &debt);
         hung_guests::track_pause_before_return(context, id, guest, &debt);
         failed_arrivals::forget_outdated_failure(context, id, guest);
+
         if known.is_none() && context.view.guest_detail(id).is_err() && is_listed_as_down(context, id, guest, &debt) {
             // The guest was not read in detail. This entry makes the next turn read it.
             let unhealthy = UnhealthyGuest {
@@ -90,11 +93,13 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
             context.case.owed.unhealthy.insert(id, unhealthy);
             continue;
         }
+
         let health = assess_health(context, id, guest, &debt);
         let is_down = matches!(health, GuestHealth::Unhealthy(GuestProblem::Down));
         if is_down && failed_arrivals::has_arrival_failed(context, id, guest, &debt) {
             failed_arrivals::record_failed_arrival(context, id, &guest.node);
         }
+
         match (health, known) {
             (GuestHealth::Unclear, _) | (GuestHealth::Healthy | GuestHealth::StoppedOnPurpose, None) => {}
             (GuestHealth::StoppedOnPurpose, Some(unhealthy)) => {
@@ -172,6 +177,7 @@ fn assess_health(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
     if hung_guests::find_hung_state(context, id, guest).is_some() {
         return GuestHealth::Unhealthy(GuestProblem::Down);
     }
+
     let view = context.view;
     let live = view.guest_detail(id).if_known("the health is then unclear").and_then(|detail| detail.live.as_ref());
     let is_online = view
@@ -181,6 +187,7 @@ fn assess_health(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
         .last_known("the health is then unclear")
         .is_some_and(|cluster| cluster.is_online(&guest.node));
     let (Some(live), false) = (live, has_running_task(view, id, &guest.node)) else { return GuestHealth::Unclear };
+
     match (live.qemu.as_deref(), live.power) {
         _ if is_frozen_by_migration(context, id, guest) => GuestHealth::Unhealthy(GuestProblem::Frozen),
         // The guest is unlocked, but its node's list does not say whether it has resumed.
@@ -277,6 +284,7 @@ pub(super) fn resume_if_frozen(context: &mut CaseContext, id: GuestId, guest: &G
     if has_running_task(context.view, id, &guest.node) {
         return Ok(());
     }
+
     let live = context
         .view
         .guest_detail(id)
@@ -289,6 +297,7 @@ pub(super) fn resume_if_frozen(context: &mut CaseContext, id: GuestId, guest: &G
     if !still && !unsure {
         return Ok(());
     }
+
     let locked = live.is_some_and(|live| live.lock.is_some());
     let on = guest.node.clone();
     if !locked {

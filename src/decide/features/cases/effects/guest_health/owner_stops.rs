@@ -138,6 +138,7 @@ pub(super) fn track_owner_power_changes(context: &mut CaseContext, id: GuestId, 
     if debt.at != GuestLocation::OnNode || debt.ha || guest.node != debt.home || shutdown_tried {
         return;
     }
+
     let live = context
         .view
         .guest_detail(id)

@@ -17,10 +17,12 @@ pub(super) fn track_shut_down_guests(context: &mut CaseContext) {
         .map(|(id, debt)| (*id, debt.name.clone()))
         .collect();
     running_again.retain(|id| guests.get(id).is_some_and(|debt| debt.at == GuestLocation::ShutDown));
+
     // If unknown, what is recorded stays.
     let Ok(cluster) = context.view.cluster() else { return };
     // The cluster's list lags, so during the drain it may still show a guest as running that has just stopped.
     let may_trust_list = !matches!(context.case.phase, Phase::Draining { .. });
+
     for (id, name) in shut_down {
         let Some(guest) = cluster.guests.get(&id) else { continue };
         let live = context
@@ -31,6 +33,7 @@ pub(super) fn track_shut_down_guests(context: &mut CaseContext) {
             .map(|live| live.power);
         let agreed_power = Some(guest.power).filter(|listed| live.map_or(may_trust_list, |live| live == *listed));
         let power = if cluster.is_online(&guest.node) { agreed_power } else { Some(PowerState::Stopped) };
+
         let running_again = &mut context.case.owed.running_again;
         if power == Some(PowerState::Running) && running_again.insert(id) {
             context.record_event(DrainEvent::RunsAgain { guest: id, name });

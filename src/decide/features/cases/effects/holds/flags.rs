@@ -88,6 +88,7 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
     if !wanted {
         return Ok(());
     }
+
     if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) {
         context.ensure_not_observe_only()?;
         // A disarmed HA manager takes no commands and moves no guests, so repeating the request would change nothing.
@@ -95,6 +96,7 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
             return Err(HaWait::HaDisarmed.into());
         }
     }
+
     if context.case.owed.maintenance.is_none() {
         if ha.is_maintenance_requested(&node) {
             // Somebody else has requested it, so it is no debt.
@@ -107,6 +109,7 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
         context.case.owed.maintenance = Some(new_debt(context, "the node is being drained"));
         context.record_event(HoldEvent::MaintenanceAsked { node: node.clone() });
     }
+
     let ours = context
         .case
         .owed
@@ -129,10 +132,12 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
         // Only the last attempt is stored, so the debt remembers that an earlier one may have had an effect.
         debt.unsure |= ours;
     }
+
     if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) && !is_request_queued(context.view, &node) {
         let step = maintenance_step(context.view, &node, OnOff::On)?;
         context.plan_step_if_due(&SET_MAINTENANCE, step, HA_SETTLE_TIME);
     }
+
     // For an offline node the request is enough; only an online node must show that maintenance is in effect.
     if ha.is_in_maintenance(&node) || (ha.is_maintenance_requested(&node) && !context.view.cluster()?.is_online(&node))
     {
@@ -153,6 +158,7 @@ pub(crate) fn hold_noout(context: &mut CaseContext) -> Result<(), Wait> {
     let set = context.view.ceph_status()?.has_noout(&host);
     let ours =
         context.case.owed.noout.clone().is_some_and(|(_, debt)| may_flag_be_set_by_pitlane(context, &debt, &SET_NOOUT));
+
     match &mut context.case.owed.noout {
         Some(_) if set && !ours => {
             context.case.owed.noout = None;
@@ -167,17 +173,20 @@ pub(crate) fn hold_noout(context: &mut CaseContext) -> Result<(), Wait> {
         Some((_, debt)) => debt.unsure |= ours,
         None => {}
     }
+
     context.ensure_not_observe_only()?;
     if context.case.owed.noout.as_mut().is_some_and(|(_, debt)| std::mem::take(&mut debt.seen))
         && !was_flag_cleared_by_pitlane(context, StepKey::Noout)
     {
         context.record_event(HoldEvent::NooutClearedByOthers { host: host.clone() });
     }
+
     if context.case.owed.noout.is_none() {
         check_budget_for_new_flag(context)?;
         context.case.owed.noout = Some((host.clone(), new_debt(context, "the node's OSDs will be down for the work")));
         context.record_event(HoldEvent::NooutAsked { host: host.clone() });
     }
+
     context.plan_step_if_due(&SET_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::On }, CEPH_SETTLE_TIME);
     Err(context.step_failure(&SET_NOOUT).unwrap_or(FlagWait::NooutPending { host }.into()))
 }
@@ -199,6 +208,7 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
     let drained = matches!(handover, Some(Handover::Drained { .. }))
         || matches!(context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. });
     let in_place = matches!(handover, Some(Handover::InPlace { .. }));
+
     if drained || (context.case.owed.maintenance.is_some() && !is_failed_node_proved_without_maintenance(context)) {
         match keep_node_in_ha_maintenance(context) {
             // HA gives an offline node no guests, and the request is made when it is back. noout must not wait for that.
@@ -211,9 +221,11 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
             kept => kept?,
         }
     }
+
     if !context.case.may_ceph_heal && (drained || in_place || context.case.owed.noout.is_some()) {
         hold_noout(context)?;
     }
+
     match context.ensure_not_refused(&SET_MAINTENANCE) {
         // The repair of HA's target may be waiting for this node, so its health checks go on.
         Err(refusal) if is_refusal_final(&refusal) && matches!(context.case.phase, Phase::Proving { .. }) => Ok(()),
@@ -253,11 +265,13 @@ pub(crate) fn release_noout(context: &mut CaseContext) -> Result<(), Wait> {
         context.record_event(HoldEvent::NooutGone { host });
         return Ok(());
     }
+
     if let Some(theirs) = foreign_noout_event(context, &debt, &host) {
         context.case.owed.noout = None;
         context.record_event(theirs);
         return Ok(());
     }
+
     let planned = context.plan_step_if_due(
         &CLEAR_NOOUT,
         StepAction::Noout { host: host.clone(), to: OnOff::Off },

@@ -33,9 +33,11 @@ pub(crate) fn light_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
     if !context.view.case_policy(&context.case)?.respond.locate {
         return Ok(());
     }
+
     let (view, _) = bmc_reading(context)?;
     let wanted = locate_leds_to_light(context, view);
     switch_off_leds_of_former_bays(context, &wanted);
+
     for target in wanted {
         let Some(lit) = view.lit.get(&target).copied() else { continue };
         let node = context.case.node.clone();
@@ -84,6 +86,7 @@ fn switch_off_leds(context: &mut CaseContext, targets: Vec<LocateTarget>) -> Res
     if targets.is_empty() {
         return Ok(());
     }
+
     let (view, at) = bmc_reading(context)?;
     let mut left = Ok(());
     for target in targets {
@@ -91,6 +94,7 @@ fn switch_off_leds(context: &mut CaseContext, targets: Vec<LocateTarget>) -> Res
         let Some(debt) = context.case.owed.locate.get(&target).cloned() else { continue };
         let on = StepKey::Locate(target.clone(), OnOff::On);
         let off = StepKey::Locate(target.clone(), OnOff::Off);
+
         if view.lit.get(&target) == Some(&OnOff::Off) {
             if may_step_take_effect_after(context, &debt, &on, at) {
                 left = Err(Wait::Repair(RepairWait::LocateStillOn { node }));
@@ -100,6 +104,7 @@ fn switch_off_leds(context: &mut CaseContext, targets: Vec<LocateTarget>) -> Res
             context.record_event(HoldEvent::LocateGone { node, target });
             continue;
         }
+
         let action = StepAction::Locate { node: node.clone(), target: target.clone(), to: OnOff::Off };
         let planned = context.plan_step_if_due(&off, action, LED_SETTLE_TIME);
         if planned && !context.was_tried_in_phase(&off) {

@@ -38,11 +38,13 @@ const LEAK_READING_AGE_MAX: Duration = Duration::from_secs(10);
 pub(crate) fn observe_silence(context: &mut CaseContext) {
     // `left`: a person has ended or edited the silence, so it is theirs.
     let Some(mut owed) = context.case.owed.silence.clone().filter(|owed| !owed.left) else { return };
+
     let view = silences_after_last_step(context, &owed);
     let ours = view.and_then(|view| {
         let known = view.active_silences(&owed.silence.mark).find(|silence| Some(&silence.id) == owed.id.as_ref());
         known.or_else(|| view.active_silences(&owed.silence.mark).max_by_key(|silence| silence.ends_at))
     });
+
     if let Some(ours) = ours {
         owed.debt.seen = true;
         owed.id = Some(ours.id.clone());
@@ -62,6 +64,7 @@ pub(crate) fn observe_silence(context: &mut CaseContext) {
         context.case.owed.silence = None;
         return;
     }
+
     if let Some(error) = last_silence_error(context, &owed, ours.is_some()).filter(|_| !owed.is_failure_journaled) {
         owed.is_failure_journaled = true;
         context.record_event(HoldEvent::SilenceNotSet { node: context.case.node.clone(), error: error.to_string() });
@@ -154,6 +157,7 @@ pub(crate) fn release_silence(context: &mut CaseContext) -> Result<(), Wait> {
         context.case.owed.silence = None;
         return Ok(());
     }
+
     let node = context.case.node.clone();
     let still = Wait::Repair(RepairWait::SilenceStillSet { node: node.clone(), until: owed.until });
     if silences_after_last_step(context, &owed)
@@ -170,11 +174,13 @@ pub(crate) fn release_silence(context: &mut CaseContext) -> Result<(), Wait> {
         }
         return Ok(());
     }
+
     let planned =
         context.plan_step_if_due(&END_SILENCE, StepAction::EndSilence { silence: owed.silence }, SILENCE_SETTLE_TIME);
     if planned && !context.was_tried_in_phase(&END_SILENCE) {
         context.record_event(HoldEvent::SilenceReturned { node });
     }
+
     let is_unknown = matches!(context.view.seen.silences, Seen::Unknown { .. });
     let unseen = context.view.own_silences().err().filter(|_| is_unknown);
     Err(context.step_failure(&END_SILENCE).or(unseen).unwrap_or(still))

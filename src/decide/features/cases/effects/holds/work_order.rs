@@ -39,6 +39,7 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
     if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         context.ensure_not_observe_only()?;
     }
+
     if context.case.owed.work_order.is_none() {
         context.case.owed.work_order = Some(WorkOrderDebt {
             since: context.view.now,
@@ -53,11 +54,13 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
         let title = compose_work_order(context)?.title;
         context.record_event(RepairEvent::WorkOrderAsked { title });
     }
+
     if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         let order = compose_work_order(context)?;
         context.plan_step_if_due(&StepKey::OPEN_WORK_ORDER, StepAction::OpenWorkOrder { order }, NEVER_AGAIN);
         return Err(context.step_failure(&StepKey::OPEN_WORK_ORDER).unwrap_or(RepairWait::WorkOrderPending.into()));
     }
+
     let opened = context.completed_outcome(&StepKey::OPEN_WORK_ORDER).cloned();
     if let (Some(debt), Some(StepOutcome::Done { ticket: Some(ticket) })) = (&mut context.case.owed.work_order, opened)
         && debt.ticket.is_none()
@@ -65,6 +68,7 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
         debt.ticket = Some(ticket.clone());
         context.record_event(RepairEvent::WorkOrderWritten { ticket });
     }
+
     if !is_work_order_open_for_attempt(context) {
         context.ensure_not_observe_only()?;
         let (key, round) = reopen_step_key_and_attempt_number(context);
@@ -76,6 +80,7 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
         context.plan_step_if_due(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
         return Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()));
     }
+
     note_moved_parts_on_work_order(context);
     note_new_faults_on_work_order(context)
 }
@@ -188,6 +193,7 @@ pub(crate) fn close_work_order(context: &mut CaseContext, text: &str) -> Result<
     if context.case.owed.work_order.is_none() {
         return Ok(());
     }
+
     // A reopened ticket has to be closed again, so each repair attempt has its own step.
     let round = context.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
     let key = StepKey::WorkOrder(WorkOrderStep::Close { repair_attempt: round });
@@ -196,6 +202,7 @@ pub(crate) fn close_work_order(context: &mut CaseContext, text: &str) -> Result<
         context.record_event(RepairEvent::WorkOrderClosed);
         return Ok(());
     }
+
     if context.failed_attempt_count(&key) >= CLOSING_TRIES
         && age_at(context.view.now, context.case.phase.since()) >= CLOSING_TIMEOUT
     {
@@ -204,6 +211,7 @@ pub(crate) fn close_work_order(context: &mut CaseContext, text: &str) -> Result<
         context.record_event(RepairEvent::WorkOrderLeftOpen { ticket, why });
         return Ok(());
     }
+
     context.plan_step_if_due(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
     Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
 }
@@ -216,6 +224,7 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
     let title = fill_work_order_title(&policy.work_order.title, case, &policy.class, &returns);
     let enough: Vec<_> = returns.iter().filter(|returned| returned.needs_replacement).collect();
     let replace: Vec<String> = enough.iter().map(|returned| returned.replacement_instruction()).collect();
+
     let why = match &case.origin {
         CaseOrigin::Alarm { .. } => case.describe_faults(),
         CaseOrigin::Person { reason, .. }
@@ -230,6 +239,7 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
             format!("asked for by {by}: {reason}\nFaulty: {}", case.describe_faults())
         }
     };
+
     // The text never calls it "safe" to switch the machine off. That answer is valid only at the moment when the
     // technician asks pitlane.
     let body = format!(
@@ -253,6 +263,7 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
         case = case.id,
         shell = pitlane_model::owed::undo_commands::commands_to_undo(&case.node, &case.owed).join("\n"),
     );
+
     Ok(WorkOrder {
         node: case.node.clone(),
         title: match enough.first() {

@@ -23,6 +23,7 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
     if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         return;
     }
+
     let node = context.case.node.clone();
     let id = context.case.id;
     let Some(order) = &mut context.case.owed.work_order else { return };
@@ -35,6 +36,7 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
         order.warning = Some(what.clone());
         context.record_event(RepairEvent::WorkOrderWarned { what });
     }
+
     let Some(order) = &context.case.owed.work_order else { return };
     let Some(what) = order.warning.clone() else { return };
     let number = order.warned;
@@ -48,6 +50,7 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
         context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
         return;
     }
+
     if danger.is_some() {
         return;
     }

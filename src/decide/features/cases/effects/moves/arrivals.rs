@@ -32,8 +32,10 @@ pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
             }
             continue;
         };
+
         reset_missing_count(context, id);
         record_return_conditions(context, id);
+
         if guest.node == debt.home {
             if matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. }) {
                 // If pitlane itself brought the guest back, that is already in the journal.
@@ -44,6 +46,7 @@ pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
             }
             continue;
         }
+
         // The guest was on its way home when the case stopped returning guests, and it did not reach its home node.
         if let GuestLocation::Returning { since, .. } = &debt.at
             && age_at(context.view.now, *since) >= MOVE_SETTLE_TIME
@@ -52,6 +55,7 @@ pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
             set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
         }
         record_arrival(context, id, guest, &debt);
+
         // The drain does not wait for a frozen guest; the guest health check notifies operators.
         let _ = resume_if_frozen(context, id, guest);
         restart_on_target(context, id, guest, &debt);
@@ -96,6 +100,7 @@ fn record_arrival(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &
         }
         _ => None,
     };
+
     if let Some(took) = arrived {
         let name = debt.name.clone();
         let to = guest.node.clone();

@@ -69,10 +69,12 @@ pub(crate) fn record_guest_debt(context: &mut CaseContext, id: GuestId, guest: &
         .and_then(|detail| detail.live.as_ref())
         .map_or(guest.power, |l| l.power);
     let power_to_restore = if live == PowerState::Stopped { PowerState::Stopped } else { PowerState::Running };
+
     let uses_host_cpu =
         context.view.guest_detail(id).is_known_and("the return reads the processor type again", |detail| {
             is_host_cpu_passed_through(&detail.requirements)
         });
+
     context.case.owed.guests.entry(id).or_insert_with(|| GuestDebt {
         name: guest.name.clone(),
         kind: guest.kind,

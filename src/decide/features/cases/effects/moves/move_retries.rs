@@ -50,18 +50,21 @@ pub(crate) fn assess_move_and_record_failure(
     if tasks.is_in_progress(requested_at, counted, now) {
         return MoveResult::InProgress;
     }
+
     let (at, why) = match tasks.failure_time_and_reason_since(requested_at, counted) {
         Some((at, why)) => (at, why.to_owned()),
         None if was_move_accepted(context, key, requested_at) => (now, NOT_LISTED.to_owned()),
         None => return MoveResult::NeverStarted,
     };
     context.record_event(DrainEvent::MoveFailed { guest: id, error: why.clone() });
+
     let phase = context.case.phase.since();
     let fresh = FailedMigrations { phase, failed: 0, last: at, why: String::new(), cleared: false, given_up: false };
     let tries = context.case.owed.tries.entry(id).or_insert_with(|| fresh.clone());
     if tries.phase != phase {
         *tries = fresh;
     }
+
     // Only the first such error is not counted as a failure.
     let clears = why.contains(LEFTOVER_ERROR) && !tries.cleared;
     tries.last = at;
@@ -97,17 +100,20 @@ pub(crate) fn may_start_move(context: &mut CaseContext, id: GuestId, stops_guest
     let last = if stops_guest { report_after } else { TRIES_MAX.max(report_after) };
     let fails =
         |next| Wait::Drain(DrainWait::MoveFails { guest: id, tries: tries.failed, error: tries.why.clone(), next });
+
     // This is what `forbid_further_moves` records: the move worked, but the guest did not run on its target.
     if tries.given_up && tries.failed == 0 {
         let help = format!("fix the cause; {} tries at once", retry_command_with_case_placeholder(id));
         return Err(GuestWait::Unmovable { guest: id, why: tries.why, help: Some(help) }.into());
     }
+
     if tries.given_up || tries.failed >= last {
         if !tries.given_up {
             give_up_move(context, id, &tries, tries.failed > report_after);
         }
         return Err(fails(None));
     }
+
     let next = next_try_time(&tries);
     if next <= context.view.now {
         return Ok(true);

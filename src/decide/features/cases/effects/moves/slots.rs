@@ -24,6 +24,7 @@ impl MigrationSlots {
     pub(crate) fn from_running_migrations(context: &CaseContext, moves: &[PlannedMigration]) -> Result<Self, Wait> {
         let node = &context.case.node;
         let mut slots = Self::default();
+
         let others = context.view.state.cases.iter().filter(|case| case.id != context.case.id);
         // Use this turn's version of the case, so that a guest that has just arrived frees its slot.
         for debt in others.chain([&context.case]).flat_map(|case| case.owed.guests.values()) {
@@ -36,6 +37,7 @@ impl MigrationSlots {
                 slots.occupy_slots(from, to);
             }
         }
+
         // Add the moves that other cases started in this turn. This case's own are already in its debts.
         for (guest, arrival) in context.view.cleared_arrivals.borrow().iter() {
             if let ArrivalCause::Migration { from } = &arrival.cause
@@ -44,6 +46,7 @@ impl MigrationSlots {
                 slots.occupy_slots(from, &arrival.to);
             }
         }
+
         let sources: BTreeSet<&NodeName> = moves.iter().filter_map(|m| m.from.as_ref()).chain([node]).collect();
         for source in sources {
             let detail = match context.view.node_detail(source) {
@@ -58,6 +61,7 @@ impl MigrationSlots {
             let counted = slots.out.entry(source.clone()).or_default();
             *counted = running.max(*counted);
         }
+
         slots.out.retain(|_, n| *n > 0);
         Ok(slots)
     }

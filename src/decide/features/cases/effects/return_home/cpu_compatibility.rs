@@ -92,11 +92,13 @@ fn why_live_return_is_incompatible(
     if guest.kind != GuestKind::Qemu {
         return Ok(None);
     }
+
     let view = context.view;
     let home = &debt.home;
     if home_has_older_packages(context, guest, debt) {
         return Ok(Some(format!("{home} has older packages than {}, where it runs", guest.node)));
     }
+
     let why = match find_home_conflict(context, id, guest, debt) {
         Ok(None) => return Ok(None),
         Ok(Some(reason)) => format!("it {reason}"),
@@ -151,6 +153,7 @@ pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<
     if context.case.owed.maintenance.is_none() || !context.view.ha_status()?.is_maintenance_requested(node) {
         return Ok(());
     }
+
     let cluster = context.view.cluster()?;
     for (id, debt) in context.case.owed.guests_to_return().filter(|(_, debt)| debt.ha && &debt.home == node) {
         let Some(guest) = cluster.guests.get(&id).filter(|guest| guest.ha && &guest.node != node) else {
@@ -160,6 +163,7 @@ pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<
         if !cluster.is_online(&guest.node) || is_waiting_for_recovery_node(id, context.view.ha_status()?) {
             continue;
         }
+
         let rules = context.view.ha_rules()?;
         let brings = rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
             && !is_failback_disabled(id, rules);

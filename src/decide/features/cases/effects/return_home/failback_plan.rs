@@ -90,6 +90,7 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
     let Phase::GivingBack { return_moves, .. } = &context.case.phase else { return Ok(Vec::new()) };
     let known_plan = return_moves.clone();
     let cluster = context.view.cluster()?;
+
     let mut request = PlacementRequest::default();
     let mut missing = false;
     for (id, debt) in context.case.owed.guests_to_return() {
@@ -99,6 +100,7 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
         if (debt.ha && guest.ha) || !open || !there || is_taken_back(context, id) {
             continue;
         }
+
         // If unknown, the guest is skipped, so that it does not hold up the others.
         let Ok(detail) = context.view.guest_detail(id) else { continue };
         // If unknown, or if its home node is incompatible, the guest is skipped.
@@ -109,19 +111,23 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
         let Ok(Ok(how)) = failback_method(id, guest, detail, &debt.home, &context.case.node, context.view) else {
             continue;
         };
+
         missing |= matches!(debt.at, GuestLocation::Away { .. }) && !known_plan.iter().any(|m| m.guest == id);
         request.going.insert(id, GuestDeparture::Ours(how));
         request.homes.insert(id, debt.home.clone());
     }
+
     if !missing {
         return Ok(known_plan);
     }
+
     let placement = match place_guests(&request, context.view) {
         Ok(placement) => placement,
         // A planner error never blocks the return: the guests then return one by one, in the order of their ids.
         Err(Wait::Drain(DrainWait::NoPlan { .. })) => return Ok(known_plan),
         Err(wait) => return Err(wait),
     };
+
     let debts: BTreeMap<GuestId, GuestDebt> = context.case.owed.guests.clone();
     for (id, blockers) in &placement.left {
         let (Some(debt), Some(guest)) = (debts.get(id), cluster.guests.get(id)) else { continue };
@@ -133,6 +139,7 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
             give_up_return(context, *id, debt, &guest.node, why);
         }
     }
+
     let moves = placement.hops.into_iter().filter_map(|hop| {
         let guest = cluster.guests.get(&hop.guest)?;
         let Some(GuestDeparture::Ours(how)) = request.going.get(&hop.guest) else { return None };
@@ -151,6 +158,7 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
         })
     });
     let moves: Vec<PlannedMigration> = moves.collect();
+
     if let Phase::GivingBack { return_moves, .. } = &mut context.case.phase {
         return_moves.clone_from(&moves);
     }

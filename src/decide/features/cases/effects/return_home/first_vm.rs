@@ -31,6 +31,7 @@ pub(crate) fn send_first_vm_home(context: &mut CaseContext) -> Result<(), Wait> 
     if !is_first_vm_needed(context)? {
         return Ok(());
     }
+
     let mut vms = context.case.owed.guests.clone();
     vms.retain(|_, debt| {
         !debt.ha
@@ -38,9 +39,11 @@ pub(crate) fn send_first_vm_home(context: &mut CaseContext) -> Result<(), Wait> 
             && debt.power_to_restore == PowerState::Running
             && debt.home == context.case.node
     });
+
     if let Some((id, debt)) = vms.iter().find(|(id, debt)| has_had_its_try(context, **id, debt)) {
         return wait_for_arrival(context, *id, debt);
     }
+
     let mut replication_wait = None;
     for (id, debt) in vms.iter().filter(|(_, debt)| matches!(debt.at, GuestLocation::Away { .. })) {
         match try_send_vm(context, *id, debt) {
@@ -54,6 +57,7 @@ pub(crate) fn send_first_vm_home(context: &mut CaseContext) -> Result<(), Wait> 
             Ok(false) | Err(_) => {}
         }
     }
+
     let Some(wait) = replication_wait else { return Ok(()) };
     start_stopped_guests_at_home(context)?;
     Err(wait)
@@ -109,6 +113,7 @@ fn wait_for_arrival(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) ->
     let view = context.view;
     let GuestLocation::Returning { from, since } = &debt.at else { return wait_for_retry_if_failed(context, id, debt) };
     let Some(guest) = view.cluster()?.guests.get(&id) else { return Ok(()) };
+
     let elapsed = age_at(view.now, *since);
     let is_pending = if guest.node == debt.home {
         complete_return(context, id, guest, debt)?;
@@ -128,6 +133,7 @@ fn wait_for_arrival(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) ->
         }
         tasks.running.is_some()
     };
+
     if is_pending { Err(DrainWait::GuestsNotHome { guests: vec![id] }.into()) } else { Ok(()) }
 }
 

@@ -73,10 +73,12 @@ fn check_home_storages_active(context: &CaseContext, id: GuestId, guest: &Guest,
     let targets = MigrationTargets::for_failback(id, guest, detail, Some(&context.case.node), context.view)?;
     // No guest is sent to a node that is offline.
     let Some(home) = targets.node_offer(&debt.home).filter(|home| home.row.online) else { return Ok(()) };
+
     if !is_node_reporting(home.row) {
         let why = PortError::NotFound(format!("{} does not report its storages; check its pvestatd", debt.home));
         return Err(AccessWait::CannotSee { source: ReadingSource::Node, why: UnseenReason::Unknown(why) }.into());
     }
+
     // After a quick reboot the cluster's list still shows the storages as they were before.
     let capabilities = context.view.node_capabilities(&debt.home, &context.case.node)?;
     // A busy node is as silent as one whose mount hangs, so a guest that this keeps away waits for the next reading.
@@ -84,6 +86,7 @@ fn check_home_storages_active(context: &CaseContext, id: GuestId, guest: &Guest,
         let why = PortError::TooSlow(format!("the storages of {}; see whether pvesm status hangs there", debt.home));
         return Err(AccessWait::CannotSee { source: ReadingSource::Node, why: UnseenReason::Unknown(why) }.into());
     }
+
     match targets.guest_needs().storages.iter().find(|storage| is_storage_down(&home, storage)) {
         Some(storage) => {
             Err(Wait::Target(TargetWait::StorageNotBack { node: debt.home.clone(), storage: (*storage).to_owned() }))

@@ -366,12 +366,14 @@ fn return_non_ha_guest(
         _ => None,
     };
     let since = begun.unwrap_or(context.case.phase.since());
+
     // Migrations are listed by their source node. That node is read because it holds an owed guest.
     let moving = migration_tasks(id, &guest.node, context.case.phase.since(), context.view)?;
     if let Some(task) = moving.running {
         cancel_migration_if_overdue(context, id, guest, task);
         return Ok(());
     }
+
     let key = StepKey::Return(id);
     if begun.is_some() {
         if assess_move_and_record_failure(context, id, &key, &moving, since) == MoveResult::InProgress {
@@ -379,6 +381,7 @@ fn return_non_ha_guest(
         }
         set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
     }
+
     resume_if_frozen(context, id, guest)?;
     let failed = failed_moves(context, id).map(|tries| (tries.failed, tries.why.clone()));
     if let Some((times, why)) = failed
@@ -387,6 +390,7 @@ fn return_non_ha_guest(
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
+
     if let Some(lock) = &guest.lock {
         return Err(guest_locked_wait(id, guest, lock));
     }
@@ -394,6 +398,7 @@ fn return_non_ha_guest(
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
+
     // A guest that is off has nothing to lose, and is started only at home.
     let is_off = context.view.guest_detail(id)?.current_power(guest.power) == PowerState::Stopped;
     if !is_off {
@@ -407,6 +412,7 @@ fn return_non_ha_guest(
         }
         ensure_no_arrival_failed(context, &node)?;
     }
+
     if is_home_being_rechecked(context, debt)
         || !may_start_move(context, id, false)?
         || starts::must_wait_for_first_vm(context, debt, progress)
@@ -423,6 +429,7 @@ fn return_non_ha_guest(
     if progress.must_wait_for_earlier_move(context, id) {
         return Ok(());
     }
+
     let detail = context.view.guest_detail(id)?;
     wait_for_storages(context, id, guest, debt)?;
     if let Some(why) = cpu_compatibility::why_home_node_is_incompatible(context, id, guest, debt)? {
@@ -436,6 +443,7 @@ fn return_non_ha_guest(
             return Ok(());
         }
     };
+
     let refusal = if progress.open_homes.contains(&node) {
         find_shortage_for_return(id, &node, how, context.view)?
     } else if context.view.nodes_held_by_other_cases(&context.case.node).contains(&node) {
@@ -447,6 +455,7 @@ fn return_non_ha_guest(
         // After maintenance ends, HA takes half a minute to show the node as online. Wait for that.
         return Ok(());
     };
+
     if let Some(why) = refusal {
         // A running move to or from the node may be the reason for the refusal, so wait for it to end.
         if !progress.slots.has_migration_to_or_from(&node) {
@@ -457,6 +466,7 @@ fn return_non_ha_guest(
         }
         return Ok(());
     }
+
     if progress.slots.has_free_slot(context, &guest.node, &node)
         && try_start_return_migration(context, id, guest, debt, how, MOVE_SETTLE_TIME)
     {

@@ -29,6 +29,7 @@ pub(super) fn start_returned_guest(
     if is_recovery_unfinished(context, id) {
         return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into());
     }
+
     let key = StepKey::Start(id);
     let now = context.view.now;
     // The last start was accepted, and may not show yet.
@@ -37,6 +38,7 @@ pub(super) fn start_returned_guest(
     {
         return Ok(());
     }
+
     let from = match &debt.at {
         GuestLocation::Returning { from, .. } => from,
         _ => &guest.node,
@@ -51,6 +53,7 @@ pub(super) fn start_returned_guest(
         give_up_return(context, id, debt, &guest.node, DOES_NOT_START);
         return Ok(());
     }
+
     let action = StepAction::Start { guest: id, kind: guest.kind, on: guest.node.clone() };
     if context.plan_step_if_due(&key, action, START_SETTLE_TIME) {
         if tries == 0 {
