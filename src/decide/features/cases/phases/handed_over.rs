@@ -86,7 +86,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
         Err(wait) => {
             // A danger takes priority over a failure to set a flag, because a technician is at the machine.
             let danger = find_danger(context, in_place || halfway, is_undone == Ok(true));
-            // If unknown, the warning on the work order stays as it is, and the wait is returned after that of the flags.
+            // If unknown, the warning on the work order stays as it is, and the wait is returned below.
             if let Ok(danger) = &danger {
                 report_danger(context, danger.clone())?;
             }
