@@ -53,20 +53,33 @@ fn is_phase_overdue(case: &Case, view: &DecisionView) -> bool {
 /// Failed checks call nobody while one of them awaits a read. Some reads are never made, such as those of an offline
 /// node. If another turn has changed nothing, a reason that needs an operator is therefore shown without them.
 fn omit_reads_that_never_come(wait: Wait, previous: Option<&Wait>) -> Wait {
-    let Some(previous) = previous.filter(|_| wait.needs_detailed_read()) else { return wait };
-    let mut known = wait.clone();
+    if !wait.needs_detailed_read() {
+        return wait;
+    }
+    let Some(previous) = previous else { return wait };
+    let Some(shortened) = operator_wait_without_reads(&wait) else { return wait };
+
+    // The previous turn has stored either form of the same wait.
+    let previous_key = previous.deduplication_key();
+    let is_unchanged = previous_key == wait.deduplication_key() || previous_key == shortened.deduplication_key();
+    if is_unchanged { shortened } else { wait }
+}
+
+/// The failed checks without those that only await a read; `None` unless one of the others needs an operator.
+fn operator_wait_without_reads(wait: &Wait) -> Option<Wait> {
+    let mut shortened = wait.clone();
     let Wait::Check(
         CheckWait::Verdict { reasons }
         | CheckWait::NotInPlaceNow { reasons }
         | CheckWait::UpdateInPlaceBlocked { reasons },
-    ) = &mut known
+    ) = &mut shortened
     else {
-        return wait;
+        return None;
     };
+
     reasons.retain(|reason| !reason.needs_detailed_read());
     let needs_operator = reasons.iter().any(Wait::needs_operator_action);
-    let is_unchanged = [wait.deduplication_key(), known.deduplication_key()].contains(&previous.deduplication_key());
-    if needs_operator && is_unchanged { known } else { wait }
+    needs_operator.then_some(shortened)
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::{JournalEvent, UpdateEvent};
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::{Notice, NoticeUrgency};
+use pitlane_model::notice::NoticeUrgency;
 use pitlane_model::record::Record as _;
 use pitlane_model::rounds::{Round, RoundEvent};
 use pitlane_model::state::TurnDecision;
@@ -167,20 +167,28 @@ pub(crate) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<S
 /// Adds the notice for an entry of a round's journal, if the entry has one.
 pub(crate) fn add_round_notice(round: &Round, event: &JournalEvent, view: &DecisionView, decision: &mut TurnDecision) {
     let Some(text) = round_notice(round, event, view) else { return };
-    let calendar = view.rules.rounds.calendar_for(&round.file).for_display();
-    let expected_end = calendar.and_then(|calendar| round.expected_end(calendar, &view.state.cases, view.now));
-    let text =
-        NoticeText { facts: describe_round(round, expected_end), ..text }.linking_to(ConsolePage::Round(round.key()));
-    let is_halt = matches!(event, JournalEvent::Update(UpdateEvent::RoundHalted { .. }));
+
     // The page about a stuck node stands for the halt that follows from it.
-    let is_about_round = |notice: &Notice| notice.links_to == Some(ConsolePage::Round(round.name().to_owned()));
-    if is_halt && decision.notices.iter().any(|notice| notice.urgency == NoticeUrgency::Page && is_about_round(notice))
-    {
+    let is_halt = matches!(event, JournalEvent::Update(UpdateEvent::RoundHalted { .. }));
+    if is_halt && has_case_paged_in_this_turn(round, decision) {
         return;
     }
 
+    let calendar = view.rules.rounds.calendar_for(&round.file).for_display();
+    let expected_end = calendar.and_then(|calendar| round.expected_end(calendar, &view.state.cases, view.now));
     let subject = format!("round/{}/{}", round.key(), text.subject);
-    add_notice(NoticeDraft::new(NoticeText { subject, ..text }, view), is_halt, view, decision);
+    let text = NoticeText { subject, facts: describe_round(round, expected_end), ..text };
+    let draft = NoticeDraft::new(text.linking_to(ConsolePage::Round(round.key())), view);
+
+    // A round that is resumed can halt again for the same reason.
+    let may_repeat = is_halt;
+    add_notice(draft, may_repeat, view, decision);
+}
+
+fn has_case_paged_in_this_turn(round: &Round, decision: &TurnDecision) -> bool {
+    // A case knows only its round's name, so its link has no key.
+    let link = Some(ConsolePage::Round(round.name().to_owned()));
+    decision.notices.iter().any(|notice| notice.urgency == NoticeUrgency::Page && notice.links_to == link)
 }
 
 #[cfg(test)]

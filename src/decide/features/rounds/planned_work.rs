@@ -66,18 +66,33 @@ pub(super) fn find_case_in_the_way<'c>(
 pub(crate) fn wait_if_overtaken(context: &mut CaseContext) -> Option<Wait> {
     let view = context.view;
     let case = &context.case;
-    let mut others = view.state.cases.iter().filter(|_| matches!(case.phase, Phase::Preparing { .. }));
+    if !matches!(case.phase, Phase::Preparing { .. }) {
+        return None;
+    }
+
+    let mut others = view.state.cases.iter();
     let newer = others.find(|other| other.node == case.node && other.id > case.id && other.is_working_on_node())?;
-    let earlier = case.wait.clone().filter(|wait| {
-        matches!(wait, Wait::Approval(ApprovalWait::Approval { .. } | ApprovalWait::SecondPerson { .. }))
-    });
-    let wait = match case.schedule.pending_date() {
-        Some(date) if !time_until_scheduled_date(case, view.now).is_zero() => {
-            earlier.unwrap_or(CustomerWait::Scheduled { begins: date.begins }.into())
-        }
-        _ => Wait::Round(RoundWait::OtherCaseFirst { case: newer.id, node: newer.node.clone() }),
+    let wait = wait_behind_newer_case(case, newer, view);
+
+    // A date can be missed meanwhile, which matters more than the other case.
+    if let Err(missed_date) = escalate_faults_and_ensure_date_holds(context) {
+        return Some(missed_date);
+    }
+    Some(wait)
+}
+
+/// Before its date, the other case delays nothing, so the case waits for its approval or its date as usual.
+fn wait_behind_newer_case(case: &Case, newer: &Case, view: &DecisionView) -> Wait {
+    let is_due = time_until_scheduled_date(case, view.now).is_zero();
+    let date = match case.schedule.pending_date() {
+        Some(date) if !is_due => date,
+        _ => return Wait::Round(RoundWait::OtherCaseFirst { case: newer.id, node: newer.node.clone() }),
     };
-    Some(escalate_faults_and_ensure_date_holds(context).err().unwrap_or(wait))
+
+    match &case.wait {
+        Some(wait @ Wait::Approval(ApprovalWait::Approval { .. } | ApprovalWait::SecondPerson { .. })) => wait.clone(),
+        _ => CustomerWait::Scheduled { begins: date.begins }.into(),
+    }
 }
 
 /// Says in the plan how the round goes around each node's planned maintenance. `is_new_proxmox_release` means that

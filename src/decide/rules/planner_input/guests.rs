@@ -16,6 +16,13 @@ use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
 impl LivePlanInput {
+    /// Adds a guest in one of these situations:
+    ///
+    /// - This plan moves or stops it, or may move it to make room. It has a `departure`.
+    /// - Another drain has `promised` it a target. It stays in this plan, but on that target.
+    /// - It stays where it is.
+    ///
+    /// With `is_moving`, a migration of the guest is running already, whoever has started it.
     pub(super) fn add_guest(
         &mut self,
         id: GuestId,

@@ -71,20 +71,28 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
 }
 
 fn find_notice_text(event: &JournalEvent, context: &CaseContext) -> Option<NoticeText> {
-    let case = &context.case;
-    let usual = planned::planned_work_notice(event, case)
-        .or_else(|| notice_for_event(event, case, context.view.rules.site_features()));
-    let text = match case.worker() {
-        Worker::Technician => usual,
-        Worker::Helper(work) => notice_for_round_case(event, context, work, usual),
-    };
-    let text = unread_warnings::staged_network_notice(event, context).or(text)?;
+    let text = most_specific_text(event, context)?;
 
     // The node's outage pages, and names the guests.
     let is_paged_by_outage =
         context.has_outage_with_guests_down() && context.view.rules.mode != AutomationMode::Observe;
     let is_repeated = is_paged_by_outage && matches!(event, JournalEvent::Case(CaseEvent::NodeDied { .. }));
     Some(if is_repeated { NoticeText { kind: Tell, ..text } } else { text })
+}
+
+/// A warning about staged network changes comes first, then a rolling update's text, then that of planned work.
+fn most_specific_text(event: &JournalEvent, context: &CaseContext) -> Option<NoticeText> {
+    if let Some(warning) = unread_warnings::staged_network_notice(event, context) {
+        return Some(warning);
+    }
+
+    let case = &context.case;
+    let usual = planned::planned_work_notice(event, case)
+        .or_else(|| notice_for_event(event, case, context.view.rules.site_features()));
+    match case.worker() {
+        Worker::Technician => usual,
+        Worker::Helper(work) => notice_for_round_case(event, context, work, usual),
+    }
 }
 
 /// The pages that do not come from the journal, which records a first failure but not that it lasts.

@@ -223,7 +223,7 @@ pub(crate) fn leaked_silences(view: &DecisionView, contexts: &[CaseContext]) -> 
     }
 
     let cases = view.state.cases.iter().chain(contexts.iter().map(|context| &context.case));
-    let debts: Vec<&SilenceDebt> = cases.filter_map(|case| case.owed.silence.as_ref()).collect();
+    let debts: Vec<_> = cases.filter_map(|case| case.owed.silence.as_ref()).collect();
 
     let mut leaked = BTreeSet::new();
     for silence in &seen.silences {
