@@ -5,6 +5,7 @@
 
 pub mod alert;
 pub mod api;
+mod as_text;
 pub mod assessment;
 pub mod calendar;
 pub mod case;

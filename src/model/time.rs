@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use crate::text::as_text::serialize_as_text;
+use crate::as_text::serialize_as_text;
 
 /// An instant, in UTC.
 pub use jiff::Timestamp as Time;

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use regex::Regex;
 
-use crate::text::as_text::serialize_as_text;
+use crate::as_text::serialize_as_text;
 
 pub use super::labels::Labels;
 

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use jiff::civil;
 use jiff::tz::{self, AmbiguousOffset, TimeZone, TimeZoneDatabase};
 
-use crate::text::as_text::serialize_as_text;
+use crate::as_text::serialize_as_text;
 use crate::time::Time;
 
 /// A time of day, to the minute: `07:00`. The end of a day is `24:00`.

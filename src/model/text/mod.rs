@@ -1,7 +1,6 @@
 //! Decoding, sanitizing, formatting and translating text.
 
 pub mod address;
-pub(crate) mod as_text;
 pub(crate) mod borrowed_text;
 pub mod encoding;
 pub mod hex;

@@ -22,7 +22,7 @@ impl LivePlanInput {
     /// - Another drain has `promised` it a target. It stays in this plan, but on that target.
     /// - It stays where it is.
     ///
-    /// With `is_moving`, a migration of the guest is running already, whoever has started it.
+    /// With `is_moving`, a case or HA is migrating the guest already.
     pub(super) fn add_guest(
         &mut self,
         id: GuestId,

@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use jiff::civil::{Date, Weekday};
 
-use crate::text::as_text::serialize_as_text;
+use crate::as_text::serialize_as_text;
 use crate::text::words::format_list;
 use crate::time::Period;
 
