@@ -168,7 +168,8 @@ pub trait PvePort: Send + Sync {
     /// Reads the first and last lines of a finished task's log. It is used only to measure migration speeds.
     async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError>;
 
-    /// Starts a stopped guest or resumes a paused one. Success only means that the request was accepted.
+    /// Starts a stopped guest or resumes a paused one. Success only means that the request was accepted. The guest's
+    /// own node is never avoided.
     async fn start_guest(
         &self,
         guest: GuestId,

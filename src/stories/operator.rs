@@ -9,6 +9,7 @@ use std::cell::RefCell;
 use clap::{CommandFactory as _, FromArgMatches as _};
 use pitlane_cli::{CancelArgs, CaseRef, CliArgs, CliCommand, DoneArgs, RoundCommand};
 use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::assessment::ConcernKind;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{CaseId, GuestId, NodeName, PlanHash, RequestId};
 use pitlane_model::request::{OperatorRequest, RequestKind};
@@ -60,6 +61,9 @@ impl StoryRunner {
         for concern in assessment.concerns {
             let text = format!("(concern {:?} for {}: {})", concern.kind, concern.actor, concern.headline);
             self.remarks.push((self.now(), text));
+            if concern.kind == ConcernKind::Work && concern.guests_down > 0 {
+                self.remarks.push((self.now(), format!("({})", concern.detail)));
+            }
         }
     }
 

@@ -48,6 +48,8 @@ impl StoryRunner {
             self.approvals.complete.insert(SimWork::Update);
         }
         world.safety.permissions = Some(SimPermissions { only_observes, approved: self.approvals.complete.clone() });
+        let draining = cases.iter().filter(|case| matches!(case.phase, Phase::Draining { .. }));
+        world.safety.draining = draining.map(|case| case.node.clone()).collect();
         world.safety.faulty_since = self.find_faulty_nodes(|_, _| true);
         world.safety.faulty_after_abort =
             self.find_faulty_nodes(|fault, began| cases.iter().any(|case| was_aborted_before(case, fault, began)));

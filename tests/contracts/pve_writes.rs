@@ -175,6 +175,18 @@ async fn start_resumes_what_is_paused_and_leaves_alone_what_runs() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_start_may_go_through_the_avoided_node_if_the_guest_is_on_it() {
+    let stopped = recorded_reply("get-qemu-status-current-stopped");
+    let script = healthy_cluster().with_reply("GET /nodes/pve1/qemu/107/status/current", stopped);
+    let script = Arc::new(script.with_reply("POST *", ScriptedReply::Data(json!(TASK_UPID))));
+    let node = NodeName::from("pve1");
+
+    scripted_adapter(&script).start_guest(GuestId(107), GuestKind::Qemu, &node, &node).await.expect("accepted");
+
+    assert!(script.logged_requests().contains(&"pve1: POST /nodes/pve1/qemu/107/status/start".to_owned()));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_task_is_cancelled_only_on_its_own_node_and_refusals_are_reported() {
     let delete = "DELETE /nodes/pve1/tasks/*";
     let avoid = NodeName::from("pve3");

@@ -146,7 +146,8 @@ impl ProxmoxAdapter {
         node: &NodeName,
         avoided_node: &NodeName,
     ) -> Result<(), PortError> {
-        let route = MemberRoute::excluding_nodes([avoided_node]);
+        // The guest's own node has to answer anyway, and of two nodes it may be the only one left.
+        let route = MemberRoute::excluding_nodes((avoided_node != node).then_some(avoided_node));
         let guest_on_node = GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
         let current = self
             .client

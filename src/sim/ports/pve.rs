@@ -333,7 +333,7 @@ impl PvePort for SimulatedPorts {
         avoid: &NodeName,
     ) -> Result<(), PortError> {
         self.run_action(PortCall::PveStart, |world| {
-            let via = pick_reachable_member(world, |name| name == avoid)?.clone();
+            let via = pick_reachable_member(world, |name| name == avoid && name != on)?.clone();
             world.start_guest(SimActor::Pitlane, &via, on, guest)?;
             Ok(())
         })

@@ -84,6 +84,9 @@ pub struct SafetyMonitor {
     /// Like `faulty_since`, for the faults that began after the node's case was aborted.
     #[serde(skip)]
     pub faulty_after_abort: BTreeMap<NodeName, Time>,
+    /// The nodes whose drain has begun, as the test reports them. The cluster shows that only with HA maintenance.
+    #[serde(skip)]
+    pub draining: BTreeSet<NodeName>,
     #[serde(skip)]
     pub permissions: Option<SimPermissions>,
     /// Each guest with the nodes that a drain took it from. A migration to one of them undoes that.
@@ -109,6 +112,7 @@ impl Default for SafetyMonitor {
             lost_features: BTreeSet::new(),
             cut_off: BTreeSet::new(),
             faulty_since: BTreeMap::new(),
+            draining: BTreeSet::new(),
             faulty_after_abort: BTreeMap::new(),
             permissions: None,
             taken_from: BTreeSet::new(),

@@ -67,6 +67,7 @@ impl SimCluster {
         node.is_joined()
             && self.has_pitlane_had_time_to_notice(node.since)
             && !self.safety.faulty_since.contains_key(name)
+            && !self.safety.draining.contains(name)
             && !self.ha.maintenance_by.contains_key(name)
             && !self.board.is_technician_at_work_on(name)
             && taken + guest.memory + SPARE_MEMORY <= node.memory

@@ -233,6 +233,12 @@ pub(super) fn answer_stuck_cases(run: &mut SequenceRun) -> Result<(), String> {
         {
             run.queue_line(&format!("interface {} vmbr1 vlans 2-4094", case.node))?;
         }
+        if let Some(Wait::Target(TargetWait::NoTarget { blockers, .. })) = &case.wait
+            && matches!(case.phase, Phase::GivingBack { .. })
+            && blockers.iter().any(|(_, why)| why.contains("has no working uplink"))
+        {
+            run.queue_line(&format!("interface {} bond0 up", case.node))?;
+        }
         // The guest that failed may never run at home, so the operator lets another one go first.
         if let Some(Wait::Guest(GuestWait::ArrivalFailed { .. })) = &case.wait
             && matches!(case.phase, Phase::GivingBack { .. })

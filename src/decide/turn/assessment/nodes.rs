@@ -144,10 +144,14 @@ fn describe_wait(case: &Case) -> Message {
 
 /// Adds the guests that are shut down until the node is back.
 fn with_guests_off(mut concern: Concern, case: &Case) -> Concern {
-    // pitlane's own migrations have a target, so a guest that leaves without one was asked to shut down.
-    let is_off = |debt: &GuestDebt| debt.at == ShutDown || (matches!(debt.at, Leaving { to: None, .. }) && !debt.ha);
-    let off = case.owed.guests.iter().filter(|(_, debt)| debt.power_to_restore == PowerState::Running && is_off(debt));
-    let off: Vec<GuestId> = off.map(|(id, _)| *id).collect();
+    // pitlane's own migrations have a target. A guest that leaves without one is moved by HA, or was asked to shut down.
+    let is_off = |id: &GuestId, debt: &GuestDebt| match debt.at {
+        Leaving { to: None, .. } => !debt.ha || case.guest_choices.shut_down.contains(id),
+        _ => debt.at == ShutDown,
+    };
+    let ran = case.owed.guests.iter().filter(|(_, debt)| debt.power_to_restore == PowerState::Running);
+    let off: Vec<GuestId> = ran.filter(|(id, debt)| is_off(id, debt)).map(|(id, _)| *id).collect();
+
     if !off.is_empty() {
         let separator = if concern.detail.is_empty() { "" } else { " " };
         concern.detail.push(format!("{separator}Off until {} is back: {}.", case.node, format_guest_ids(&off)));
