@@ -15,7 +15,7 @@ use crate::end_to_end::lab::RealClock;
 use pitlane_stories::postgres::{LONG_LEASE, TestDatabase, open_store_as_leader, shared_database, unique_cluster_name};
 
 const STATE_ARCHIVES: [&str; 4] =
-    ["states.tar.xz", "states-with-records.tar.xz", "states-with-mocks.tar.xz", "states-with-descriptions.tar.xz"];
+    ["states.tar.gz", "states-with-records.tar.gz", "states-with-mocks.tar.gz", "states-with-descriptions.tar.gz"];
 
 pub fn released_data_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/released").join(name)
@@ -115,7 +115,7 @@ async fn released_state_directories_read_the_same_after_the_migration() {
 #[test]
 fn a_drain_that_the_released_demo_began_goes_on_to_its_end() {
     let dir = tempfile::tempdir().expect("a directory");
-    run_checked(Command::new("tar").arg("-xf").arg(released_data_path("mid-drain.tar.xz")).current_dir(&dir));
+    run_checked(Command::new("tar").arg("-xf").arg(released_data_path("mid-drain.tar.gz")).current_dir(&dir));
     let (code, out, err) = run_pitlane(dir.path(), &["demo", "--dir", "demo"]);
     assert_eq!(code, 0, "{out}{err}");
     // That version saved no description of the node.
