@@ -18,6 +18,8 @@ mod view;
 use std::time::Duration;
 
 use features::cases::plan_guest_reads;
+use features::cluster_stop::plan_stop_reads;
+pub use features::cluster_stop::preview_cluster_stop;
 use features::preflight::find_open_window;
 pub use features::preflight::{REQUIRED_PRIVILEGES, guests_that_might_make_room, verdict_and_plan_for_node};
 use features::recovery::{plan_outage_reads, plan_test_reads};
@@ -33,13 +35,17 @@ use pitlane_model::state::StoredState;
 use pitlane_model::wait::Wait;
 pub use rules::capacity::guests_to_read_for_huge_pages;
 pub use rules::cluster_needs;
-use turn::ClusterTurn;
+use turn::{ClusterTurn, StopTurnScope, decide_stop_turn};
 pub use turn::{CommandScope, DecidedTurn, assess_cluster, decide_for_command};
 use view::DecisionView;
 pub use view::{ResolveStep, ResolverCluster, fault_confirmation, map_alert_to_fault, resolve_node_with_explanation};
 
 /// What the next turn has to read.
 pub fn plan_reads(state: &StoredState) -> ReadPlan {
+    if let Some(whole_cluster) = plan_stop_reads(state) {
+        return ReadPlan { whole_cluster: Some(whole_cluster), ..ReadPlan::default() };
+    }
+
     let mut reads = turn::plan_reads(state);
     plan_guest_reads(state, &mut reads);
     plan_round_reads(state, &mut reads);
@@ -52,6 +58,10 @@ pub fn plan_reads(state: &StoredState) -> ReadPlan {
 /// Decides what to do next, from the stored state, the observation and the rules.
 pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> DecidedTurn {
     let view = DecisionView::new(state, observed, rules);
+    if plan_stop_reads(state).is_some() {
+        return decide_stop_turn(StopTurnScope::Work, &view);
+    }
+
     let mut turn = ClusterTurn::from_view(&view);
     turn.apply_requests();
     turn.open_cases_for_faults();

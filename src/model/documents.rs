@@ -37,6 +37,7 @@ macro_rules! with_json_documents {
             $crate::recovery::CardCounts,
             $crate::patches::ClusterPatchState,
             $crate::recovery::ClusterSetup,
+            $crate::cluster_stop::ClusterStop,
             $crate::customers::CustomerLetter,
             $crate::recovery::GuestRecoveryInfo,
             $crate::recovery::GuestTakeover,
@@ -58,6 +59,7 @@ macro_rules! with_json_documents {
             $crate::status_page::SentReminder,
             $crate::status_page::StatusPost,
             $crate::status_page::StatusWithdrawal,
+            $crate::cluster_stop::StopOrder,
             $crate::recovery::VendorCase,
             $crate::webhook::WebhookAlert,
             // The static copy of the status page stores this type in its state file.
@@ -70,6 +72,8 @@ macro_rules! with_json_documents {
             $crate::status_page::ShiftDraft,
             $crate::status_page::WithdrawalDraft,
             // Bodies of API responses.
+            $crate::api::cluster_stop::ClusterStopView,
+            $crate::api::cluster_stop::StopPreview,
             $crate::api::conversation::ConversationView,
             $crate::api::conversation::StoredPhoto,
             $crate::api::views::ActiveConfig,

@@ -12,6 +12,7 @@ pub mod case;
 pub mod ceph_codes;
 pub mod certificate_pin;
 pub mod clock;
+pub mod cluster_stop;
 pub mod console_page;
 pub mod conversation;
 pub mod customers;

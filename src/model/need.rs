@@ -39,9 +39,9 @@ pub enum PageCause {
     ///
     /// the cause is gone
     UnsafeWork,
-    /// a guest is down or frozen after its move
+    /// a guest is down or frozen after its move, or down after the cluster's start
     ///
-    /// it runs
+    /// it runs; after a start, a day at most
     GuestDown,
     /// a case's node dies with guests on it, and no outage reports that
     ///
@@ -51,7 +51,7 @@ pub enum PageCause {
     ///
     /// you answer
     Question,
-    /// a drain, a return, planned work or a node's update is stuck, a step fails eight times, or `noout` stays for an hour
+    /// a drain, a return, planned work, a node's update or the cluster's start is stuck, a step fails eight times, or `noout` stays for an hour
     ///
     /// the cause is gone
     WorkStuck,

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::alert::AlertEpisodes;
 use crate::alert::silence::SilencesView;
 use crate::clock::ClockStatus;
+use crate::cluster_stop::StopCallReport;
 use crate::customers::CustomerList;
 use crate::fault::FaultKey;
 use crate::ids::{CaseId, GuestId, HostName, NodeName, OsdId};
@@ -22,7 +23,7 @@ use crate::observed::layout::StorageReadings;
 use crate::observed::memory_use::MemoryUse;
 use crate::observed::pve::{PveTask, PveView};
 use crate::observed::survey::NodeSurvey;
-use crate::observed::{HelperView, SensorReading, WorkOrderView};
+use crate::observed::{HelperView, SensorReading, WholeClusterReadings, WorkOrderView};
 use crate::recovery::RecoveryCatalog;
 use crate::rules::shared_budget::BudgetSlot;
 use crate::seen::{PortError, Seen};
@@ -82,6 +83,11 @@ pub struct Observed {
     /// What the built-in monitor last read of each node. Empty if it is switched off.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub hardware: BTreeMap<NodeName, SharedNodeHardware>,
+    #[serde(default, skip_serializing_if = "WholeClusterReadings::is_empty")]
+    pub whole_cluster: WholeClusterReadings,
+    /// How the calls ended that the last turn of this process made for the cluster's stop or start.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stop_calls: Vec<StopCallReport>,
     /// The jobs of `pitlane-restore` on the nodes in the read plan.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub restore_jobs: BTreeMap<NodeName, Seen<crate::recovery::NodeRestoreJobs>>,
@@ -186,6 +192,8 @@ impl Observed {
             answering_nodes: BTreeMap::new(),
             probed_uptime_secs: BTreeMap::new(),
             power_calls: BTreeMap::new(),
+            whole_cluster: WholeClusterReadings::default(),
+            stop_calls: Vec::new(),
             surveys: BTreeMap::new(),
             storage: StorageReadings::default(),
             places: Seen::NotAsked,
@@ -262,6 +270,18 @@ pub struct ReadPlan {
     /// Those of `restore_jobs` whose script is also asked whether it has guards.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub restore_features: BTreeSet<NodeName>,
+    /// Set while the whole cluster is stopped, or its stop is planned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub whole_cluster: Option<WholeClusterReads>,
+}
+
+/// What is read besides the activity of each node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WholeClusterReads {
+    /// The configuration of the guests and storages, and the helper's status.
+    pub for_plan: bool,
+    /// The storages that each node cannot use.
+    pub for_start: bool,
 }
 
 /// The nodes whose descriptions the health checks need.

@@ -14,7 +14,7 @@ use super::verdict::Verdict;
 
 /// The minimum time between two observations of an empty node. Closer ones prove nothing, because Proxmox's lists lag
 /// by seconds.
-pub(crate) const EMPTY_APART_MIN: Duration = Duration::from_secs(12);
+pub const EMPTY_APART_MIN: Duration = Duration::from_secs(12);
 
 /// Proof that a node may be drained: the verdict was clear, and the plan is approved if that is required.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

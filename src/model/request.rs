@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use super::cluster_stop::ClusterRequest;
 use super::conversation::{ConversationAction, WorkDecision};
 use super::ids::{CaseId, GuestId, NodeName, Person, PlanHash, RequestId};
 use super::recovery::{RecoveryRequest, VendorEntry};
@@ -118,6 +119,8 @@ pub enum RequestKind {
     Resume,
     Round(RoundRequest),
     Recovery(RecoveryRequest),
+    /// Stops or starts the whole cluster.
+    Cluster(ClusterRequest),
     /// Updates the vendor's support case.
     Vendor {
         case: CaseId,
@@ -174,6 +177,8 @@ impl RequestKind {
             Self::Vendor { case, .. } => format!("vendor {case}"),
             Self::Pause { .. } => "pause".to_owned(),
             Self::Resume => "resume".to_owned(),
+            Self::Cluster(ClusterRequest::Stop(_)) => "cluster stop".to_owned(),
+            Self::Cluster(ClusterRequest::Start { .. }) => "cluster start".to_owned(),
             Self::Round(request) => match request {
                 RoundRequest::Start { file, .. } => format!("round start {}", file.round),
                 RoundRequest::Approve { round, .. } => format!("round approve {round}"),

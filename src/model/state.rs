@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::assessment::{ClusterAssessment, LostQuorum};
 use super::case::Case;
 use super::case::time_box::TimeBox;
+use super::cluster_stop::{ClusterStop, StopCall, StopOrder};
 use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook, RoundOwnerHints};
 use super::fault::{Fault, FaultKey, UnmappedAlert};
 use super::helper_job::WorkCall;
@@ -100,9 +101,20 @@ pub struct StoredState {
     pub vendors: Vec<VendorCase>,
     #[serde(default, skip_serializing_if = "ClusterPatchState::is_empty")]
     pub patches: ClusterPatchState,
+    /// The last stop of the whole cluster, which may have ended; see [`Self::stop_in_force`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_stop: Option<ClusterStop>,
+    /// An order to stop the cluster that waits for its second person, or has waited in vain.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_stop_order: Option<StopOrder>,
 }
 
 impl StoredState {
+    /// The stop of the whole cluster, from its order until the end of the start.
+    pub fn stop_in_force(&self) -> Option<&ClusterStop> {
+        self.cluster_stop.as_ref().filter(|stop| stop.is_in_force())
+    }
+
     /// Whether other nodes may be compared with this one, because no case is changing it.
     pub fn is_reference_node(&self, node: &NodeName) -> bool {
         !self.cases.iter().any(|case| &case.node == node && (case.is_holding_node() || case.is_updated_in_place()))
@@ -229,6 +241,9 @@ pub struct TurnDecision {
     /// The power commands for BMCs, which precede the steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub power_calls: Vec<PowerCall>,
+    /// The calls that stop or start the whole cluster. A turn that has them has no others.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stop_calls: Vec<StopCall>,
     pub replies: BTreeMap<RequestId, RequestReply>,
     /// The change that a pause or resume request makes to the kill switch; `None` if there is no change.
     pub pause: Option<Option<OperatorPause>>,

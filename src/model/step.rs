@@ -209,3 +209,10 @@ pub enum StepOutcome {
     /// The step's `not_after` passed before it was started.
     Expired,
 }
+
+impl StepOutcome {
+    /// Whether the step has certainly changed nothing.
+    pub fn is_without_effect(&self) -> bool {
+        matches!(self, Self::Expired | Self::Failed { trouble: PortError::Refused(_) | PortError::NotConfigured(_) })
+    }
+}

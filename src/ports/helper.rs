@@ -19,6 +19,8 @@ pub trait HelperPort: Send + Sync {
     /// Asks the node's SSH server for a sign of life, and returns the address that answered. The caller limits the time.
     async fn probe_node_ssh(&self, node: &NodeName) -> Option<String>;
     async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError>;
+    /// Arms HA, or disarms it in the mode `ignore`. Success only means that the request is queued.
+    async fn set_ha_armed(&self, state: OnOff) -> Result<(), PortError>;
     async fn set_noout(&self, host: &HostName, state: OnOff, avoided_node: &NodeName) -> Result<(), PortError>;
     async fn fail_mgr(&self, mgr: &str, avoided_node: &NodeName) -> Result<(), PortError>;
     /// Lists all backups on a storage, on the first of `nodes` that answers. This is slow, so call it rarely.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::seen::PortError;
-use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::step::StepOutcome;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::ReadingSource;
 
@@ -14,5 +14,5 @@ pub trait LoopMetrics: Send + Sync {
     fn record_idle_tick(&self) {}
     fn record_turn(&self, duration: Duration, snapshot: &TurnSnapshot);
     fn record_read(&self, source: ReadingSource, outcome: Result<(), &PortError>);
-    fn record_step(&self, action: &StepAction, outcome: &StepOutcome);
+    fn record_step(&self, action_name: &str, outcome: &StepOutcome);
 }

@@ -11,8 +11,8 @@ use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    BackupJob, Guest, GuestKind, GuestSetup, HaRules, NetworkAndServices, NodeCapabilities, NodeSurvey, PartInventory,
-    PveTask, PveView, ReplicationJob, TaskLog,
+    BackupJob, Guest, GuestKind, GuestSetup, HaRules, NetworkAndServices, NodeActivity, NodeCapabilities, NodeSurvey,
+    PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
@@ -178,7 +178,8 @@ pub trait PvePort: Send + Sync {
         avoided_node: &NodeName,
     ) -> Result<(), PortError>;
 
-    /// Asks a running guest to shut down, never by force. Success only means that the request was accepted.
+    /// Asks a running guest to shut down, never by force. Success only means that the request was accepted. The guest's
+    /// own node is never avoided.
     async fn shut_down_guest(
         &self,
         guest: GuestId,
@@ -186,6 +187,15 @@ pub trait PvePort: Send + Sync {
         node: &NodeName,
         avoided_node: &NodeName,
     ) -> Result<(), PortError>;
+
+    /// Pulls a guest's plug, and ends its shutdown task. Only a stop of the whole cluster with a deadline does this.
+    async fn force_guest_off(&self, guest: GuestId, kind: GuestKind, node: &NodeName) -> Result<(), PortError>;
+
+    /// Asks the node about itself, at its own address if that answers. It works without quorum.
+    async fn read_node_activity(&self, node: &NodeName) -> Result<NodeActivity, PortError>;
+
+    /// Shuts the node down, through its own address if that answers. It works without quorum.
+    async fn shut_down_node(&self, node: &NodeName) -> Result<(), PortError>;
 }
 
 /// Why HA maintenance was not switched through the API.

@@ -4,9 +4,11 @@
 use std::collections::BTreeSet;
 
 use async_trait::async_trait;
+use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::doctor::DoctorFindings;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::{ActiveConfig, VerdictWithPlan};
+use pitlane_model::cluster_stop::StopOptions;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::rounds::RoundFile;
@@ -46,4 +48,7 @@ pub trait LiveQueries: Send + Sync {
     /// Plans the round that `file` describes. This takes several seconds, and longer with more nodes. The inner error
     /// says what is wrong with the file.
     async fn plan_round_or_explain_mistake(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError>;
+
+    /// Plans a stop of the whole cluster. This takes seconds, and longer with more guests.
+    async fn preview_cluster_stop(&self, options: StopOptions) -> Result<StopPreview, PortError>;
 }

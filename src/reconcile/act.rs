@@ -21,7 +21,7 @@ pub(crate) async fn execute_steps(ports: &Ports, steps: &[Cleared<Step>]) {
     for step in steps {
         let span = info_span!("step", case.id = %step.case, step.id = %step.id);
         let outcome = execute_step(ports, step).instrument(span).await;
-        ports.meter.record_step(&step.action, &outcome);
+        ports.meter.record_step(step.action.name(), &outcome);
         if let StepOutcome::Failed { trouble: error } = &outcome {
             warn!(case.id = %step.case, step.id = %step.id, "{} failed: {error}", step.id);
         }

@@ -10,6 +10,7 @@ mod backup_descriptions;
 mod backup_lists;
 mod budget_slots;
 mod clock_check;
+mod cluster_stop;
 mod command_run;
 mod customers;
 pub mod delivery;
@@ -63,8 +64,10 @@ use futures::future::BoxFuture;
 use heartbeat::Heartbeat;
 use migration_watch::MigrationWatch;
 pub use monitor::{MonitorFindings, MonitorPorts, read_monitor_once};
+use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::cluster_stop::{StopCallReport, StopOptions};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observation::StoreBackupFailure;
@@ -164,6 +167,8 @@ pub struct Reconciler {
     backup_failure: Mutex<Option<StoreBackupFailure>>,
     /// How the last power command for each node ended.
     power_reports: Mutex<std::collections::BTreeMap<NodeName, pitlane_model::recovery::PowerCallReport>>,
+    /// How the last turn's calls for the cluster's stop or start ended.
+    stop_reports: Mutex<Vec<StopCallReport>>,
 }
 
 /// Why a turn ended without a decision.
@@ -202,6 +207,7 @@ impl Reconciler {
             recent_backup_lists: Default::default(),
             backup_failure: Default::default(),
             power_reports: Mutex::default(),
+            stop_reports: Mutex::default(),
         }
     }
 
@@ -354,7 +360,7 @@ struct NoMetrics;
 impl LoopMetrics for NoMetrics {
     fn record_turn(&self, _took: Duration, _shown: &TurnSnapshot) {}
     fn record_read(&self, _source: pitlane_model::wait::ReadingSource, _outcome: Result<(), &PortError>) {}
-    fn record_step(&self, _action: &pitlane_model::step::StepAction, _outcome: &pitlane_model::step::StepOutcome) {}
+    fn record_step(&self, _action_name: &str, _outcome: &pitlane_model::step::StepOutcome) {}
 }
 
 #[async_trait]
@@ -368,6 +374,10 @@ impl LiveQueries for Reconciler {
         let ports = inputs.ports.for_reading();
         rounds::preview_round_or_explain_mistake(&ports, &inputs.rules, &self.store_cache, &self.fleet_records, file)
             .await
+    }
+
+    async fn preview_cluster_stop(&self, options: StopOptions) -> Result<StopPreview, PortError> {
+        self.observe_and_preview_stop(options).await
     }
 
     async fn assess_drain(&self, node: &NodeName, shut_down: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {

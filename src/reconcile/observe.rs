@@ -79,6 +79,7 @@ pub(crate) async fn observe_all(
         power,
         answering_nodes,
         probed_uptime_secs,
+        whole_cluster,
         kill_files,
     ) = tokio::join!(
         alarms::read_alerts(ports, rules, previous, since),
@@ -116,6 +117,7 @@ pub(crate) async fn observe_all(
         super::power::read_power_states(ports, rules, state),
         super::node_probes::find_answering_nodes(ports, state, previous),
         super::node_probes::read_uptimes_of_answering_nodes(ports, state, previous),
+        super::cluster_stop::read_whole_cluster(ports, read_plan, state, previous),
         find_kill_files(ports),
     );
     let (alarms, mut episodes) = poll?;
@@ -149,6 +151,8 @@ pub(crate) async fn observe_all(
         answering_nodes,
         probed_uptime_secs,
         power_calls: BTreeMap::new(),
+        whole_cluster,
+        stop_calls: Vec::new(),
         hardware: BTreeMap::new(),
         restore_jobs,
         hidden_copies: BTreeSet::new(),
@@ -361,8 +365,9 @@ async fn observe_helper(
     rules: &Rules,
     read_plan: &ReadPlan,
 ) -> Seen<pitlane_model::observed::HelperView> {
+    let is_needed = !read_plan.nodes.is_empty() || read_plan.whole_cluster.is_some_and(|reads| reads.for_plan);
     match (&ports.helper, rules.helper) {
-        (Some(_), HelperSetup::Installed) if read_plan.nodes.is_empty() => Seen::NotAsked,
+        (Some(_), HelperSetup::Installed) if !is_needed => Seen::NotAsked,
         (Some(helper), HelperSetup::Installed) => {
             match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_helper_status(&read_plan.avoided_members)).await {
                 Ok(seen) => seen,

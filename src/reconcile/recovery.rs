@@ -74,6 +74,10 @@ impl Reconciler {
             else {
                 return Ok(());
             };
+            // A node that does not come back is recovered with the guests that ran before the stop.
+            if snapshot.state.stop_in_force().is_some() {
+                return Ok(());
+            }
             let mut last = self.recovery_refresh.lock().await;
             let listed = guest_list_hash(cluster, &snapshot.state);
             // An operator who has fixed a token restarts or reloads, and then expects the failed reads to be repeated.
@@ -258,7 +262,7 @@ async fn read_recovery_info(
             return readings;
         }
         readings.survey = Some((cluster.member.clone(), survey));
-        readings.layout = super::storage_readings::read_layout_and_addresses(ports, cluster, &avoid).await;
+        readings.layout = super::storage_readings::read_layout_and_addresses(ports, cluster, &avoid).await.ok();
         readings.jobs = ports.pve.read_backup_jobs(&avoid).await.ok();
         readings.ha_rules = ports.pve.read_ha_rules(&avoid).await.ok();
     }

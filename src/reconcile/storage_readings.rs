@@ -65,13 +65,13 @@ pub(super) async fn read_pve_and_storages(
     (pve, readings)
 }
 
-/// Reads the cluster's layout and the addresses of the members that answer, for the recovery cards.
+/// Reads the cluster's layout and the addresses of the members that answer.
 pub(super) async fn read_layout_and_addresses(
     ports: &Ports,
     cluster: &ClusterSnapshot,
     avoid: &BTreeSet<NodeName>,
-) -> Option<(ClusterLayout, BTreeMap<NodeName, AddressSet>)> {
-    let layout = ports.pve.read_cluster_layout(avoid).await.ok()?;
+) -> Result<(ClusterLayout, BTreeMap<NodeName, AddressSet>), PortError> {
+    let layout = ports.pve.read_cluster_layout(avoid).await?;
     let mut interfaces = BTreeMap::new();
     for node in cluster.nodes.keys() {
         if cluster.is_online(node)
@@ -81,7 +81,7 @@ pub(super) async fn read_layout_and_addresses(
             interfaces.insert(node.clone(), addresses);
         }
     }
-    Some((layout, interfaces))
+    Ok((layout, interfaces))
 }
 
 struct StorageReader<'a> {

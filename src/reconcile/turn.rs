@@ -80,6 +80,7 @@ impl Reconciler {
         self.add_alerts_of_command(&mut observed);
         observed.hardware = self.monitored_hardware(inputs, &observed);
         observed.power_calls = self.power_reports.lock_ignoring_poison().clone();
+        observed.stop_calls = self.stop_reports.lock_ignoring_poison().clone();
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
         self.reasons.lock().await.explain_failed_tasks(ports, state, &mut observed).await;
         Ok(observed)
@@ -99,6 +100,7 @@ impl Reconciler {
             self.delivery.notify_one();
         }
         self.make_power_calls(ports, &actions.power_calls).await;
+        self.make_stop_calls(ports, &actions.stop_calls).await;
         act::execute_steps(ports, &actions.steps).await;
         crate::restore_jobs::make_restore_calls(ports, &actions.restore_calls).await;
         crate::rounds::make_work_calls(ports, &actions.work_calls).await;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane_model::seen::PortError;
-use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::step::StepOutcome;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::ReadingSource;
 use pitlane_ports::LoopMetrics;
@@ -50,8 +50,8 @@ impl LoopMetrics for WatchdogMetrics {
         notify_systemd(&[NotifyState::Watchdog]);
     }
 
-    fn record_step(&self, action: &StepAction, outcome: &StepOutcome) {
-        self.metrics.record_step(action, outcome);
+    fn record_step(&self, action_name: &str, outcome: &StepOutcome) {
+        self.metrics.record_step(action_name, outcome);
         notify_systemd(&[NotifyState::Watchdog]);
     }
 }

@@ -22,7 +22,7 @@ pub(crate) use logging::{LogLineFormat, init_logging};
 use pitlane_model::api::views::ActiveConfig;
 use pitlane_model::case::PhaseName;
 use pitlane_model::seen::PortError;
-use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::step::StepOutcome;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::ReadingSource;
 use pitlane_ports::{IngestCounts, LoopMetrics};
@@ -366,14 +366,14 @@ impl LoopMetrics for ServiceMetrics {
             .inc();
     }
 
-    fn record_step(&self, action: &StepAction, outcome: &StepOutcome) {
+    fn record_step(&self, action_name: &str, outcome: &StepOutcome) {
         let outcome = match outcome {
             StepOutcome::Owed => "owed",
             StepOutcome::Done { .. } => "done",
             StepOutcome::Failed { trouble: error } => error.metric_label(),
             StepOutcome::Expired => "expired",
         };
-        self.steps.with_label_values(&[action.name(), outcome]).inc();
+        self.steps.with_label_values(&[action_name, outcome]).inc();
     }
 }
 

@@ -12,7 +12,7 @@ use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::notice::NoticeId;
 use pitlane_model::rules::{AlarmsSetup, CephSetup, HelperSetup, Rules};
 use pitlane_model::seen::PortError;
-use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::step::StepOutcome;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::ReadingSource;
@@ -38,7 +38,7 @@ pub struct NoMetrics;
 impl LoopMetrics for NoMetrics {
     fn record_turn(&self, _took: Duration, _shown: &TurnSnapshot) {}
     fn record_read(&self, _source: ReadingSource, _outcome: Result<(), &PortError>) {}
-    fn record_step(&self, _action: &StepAction, _outcome: &StepOutcome) {}
+    fn record_step(&self, _action_name: &str, _outcome: &StepOutcome) {}
 }
 
 /// The state of one run of a story.

@@ -27,7 +27,7 @@ use pitlane::config::policy;
 use pitlane::model::case::PhaseName;
 use pitlane::model::rules::{AutomationMode, Budgets, HelperSetup, PackingRules, Rules};
 use pitlane::model::seen::PortError;
-use pitlane::model::step::{StepAction, StepOutcome};
+use pitlane::model::step::StepOutcome;
 use pitlane::model::time::Period;
 use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::wait::ReadingSource;
@@ -82,7 +82,7 @@ impl LoopMetrics for LoopEventLog {
         self.record_event(LoopEvent::Observed);
     }
 
-    fn record_step(&self, _: &StepAction, _: &StepOutcome) {
+    fn record_step(&self, _: &str, _: &StepOutcome) {
         self.record_event(LoopEvent::Step);
     }
 }

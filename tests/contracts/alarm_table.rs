@@ -20,7 +20,7 @@ use pitlane::model::fault::FaultKey;
 use pitlane::model::observed::{AlarmsView, SensorReading};
 use pitlane::model::rules::{AlarmsSetup, FaultResponse, Policy, Rules, SensorQuery};
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::model::step::{StepAction, StepOutcome};
+use pitlane::model::step::StepOutcome;
 use pitlane::model::time::{Time, age_at, time_after};
 use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::wait::ReadingSource;
@@ -55,7 +55,7 @@ struct NoMetrics;
 impl LoopMetrics for NoMetrics {
     fn record_turn(&self, _: Duration, _: &TurnSnapshot) {}
     fn record_read(&self, _: ReadingSource, _: Result<(), &PortError>) {}
-    fn record_step(&self, _: &StepAction, _: &StepOutcome) {}
+    fn record_step(&self, _: &str, _: &StepOutcome) {}
 }
 
 /// An Alertmanager API that lists each episode for as long as the recording says it did.

@@ -14,7 +14,7 @@ use pitlane::model::observed::TaskLog;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rules::{AutomationMode, HelperSetup, Rules};
 use pitlane::model::seen::PortError;
-use pitlane::model::step::{StepAction, StepOutcome};
+use pitlane::model::step::StepOutcome;
 use pitlane::model::time::Time;
 use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::wait::{GuestWait, ReadingSource, Wait};
@@ -32,7 +32,7 @@ struct NoMetrics;
 impl LoopMetrics for NoMetrics {
     fn record_turn(&self, _took: Duration, _shown: &TurnSnapshot) {}
     fn record_read(&self, _source: ReadingSource, _outcome: Result<(), &PortError>) {}
-    fn record_step(&self, _action: &StepAction, _outcome: &StepOutcome) {}
+    fn record_step(&self, _action_name: &str, _outcome: &StepOutcome) {}
 }
 
 /// The real loop, connected to the simulated Proxmox only by HTTP.

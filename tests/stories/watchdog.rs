@@ -8,7 +8,7 @@ use std::time::Duration;
 use pitlane::model::ids::{Person, RequestId};
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::seen::PortError;
-use pitlane::model::step::{StepAction, StepOutcome};
+use pitlane::model::step::StepOutcome;
 use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::wait::ReadingSource;
 use pitlane::ports::{LiveQueries, LoopMetrics};
@@ -53,7 +53,7 @@ impl LoopMetrics for HeartbeatCounter {
     fn record_read(&self, _source: ReadingSource, _outcome: Result<(), &PortError>) {
         self.count_heartbeat();
     }
-    fn record_step(&self, _action: &StepAction, _outcome: &StepOutcome) {
+    fn record_step(&self, _action_name: &str, _outcome: &StepOutcome) {
         self.count_heartbeat();
     }
 }

@@ -8,7 +8,10 @@ const FEATURES: &str = "src/decide/features";
 /// Each folder with its modules, lowest first. A module may use only those before it.
 const ORDERED_FOLDERS: [(&str, &str); 3] = [
     ("src/decide", "view rules gate features turn"),
-    (FEATURES, "case_context notices status_page customers recovery preflight cases rounds monitor patches learning"),
+    (
+        FEATURES,
+        "case_context notices cluster_stop status_page customers recovery preflight cases rounds monitor patches learning",
+    ),
     (
         "src/decide/features/recovery",
         "guest_identity plan steps notices printed execution power failback restore_tests readiness outage instructions",

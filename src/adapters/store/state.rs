@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::{self, Case, Phase};
+use pitlane_model::cluster_stop::{ClusterStop, StopOrder};
 use pitlane_model::customers::{CustomerLetter, RoundOwnerHints};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
@@ -93,6 +94,8 @@ pub(super) fn load_state(
             CardCounts::KIND,
             ClusterPatchState::KIND,
             ScheduleLedger::KIND,
+            ClusterStop::KIND,
+            StopOrder::KIND,
         ]),
     ])?;
     let [meta, open, closed, earlier, unanswered, steps, known, failing, records, hints, round, recovery] =
@@ -129,6 +132,8 @@ pub(super) fn load_state(
         test_ledger: records::parse_records(recovery)?.pop().unwrap_or_default(),
         card_counts: records::parse_records(recovery)?.pop().unwrap_or_default(),
         patches: records::parse_records(recovery)?.pop().unwrap_or_default(),
+        cluster_stop: records::parse_records(recovery)?.pop(),
+        first_stop_order: records::parse_records(recovery)?.pop(),
         vendors: records::parse_records(records)?,
     };
     add_letters_of_closed_outage_cases(tx, &mut state)?;

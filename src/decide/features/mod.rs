@@ -3,6 +3,7 @@
 
 pub(crate) mod case_context;
 pub(crate) mod cases;
+pub(crate) mod cluster_stop;
 pub(crate) mod customers;
 pub mod learning;
 pub mod monitor;

@@ -2,6 +2,7 @@
 //! lapses.
 
 use pitlane_model::case::{Case, Phase};
+use pitlane_model::cluster_stop::StopAction;
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::plan::{MoveMethod, Plan};
@@ -24,6 +25,7 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
         Recover => RuleScope::Checked(ensure_recovery_is_approved),
         Failback => RuleScope::Checked(ensure_failback_is_ordered),
         Power => RuleScope::Checked(ensure_power_order_is_complete),
+        DisarmHa | ClusterShutdown | ForceStop | NodeOff => RuleScope::Checked(ensure_stop_covers_action),
         MoveBack | Return | HaReturn | UndoStop | PutBack | Release | CallOff => {
             RuleScope::Exempt("it undoes pitlane's own change")
         }
@@ -110,6 +112,22 @@ fn ensure_power_order_is_complete(intent: &Intent, view: &DecisionView) -> Resul
     let ActionDetail::Power(order) = intent.detail else { return Err(not_approved()) };
     let lacks_second_person = order.second.is_none() && ApprovalRule::for_order(&order.node, view).needs_second_person;
     if order.state == PowerOrderState::Accepted && !lacks_second_person { Ok(()) } else { Err(not_approved()) }
+}
+
+/// A stop is stored only with all its approvals. Force needs an order with a deadline, and a power-off one that asks for it.
+fn ensure_stop_covers_action(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let ActionDetail::ClusterStop(stop, action) = intent.detail else { return Err(not_approved()) };
+    let is_covered = match action {
+        StopAction::Shutdown { guest, .. } => stop.scope.guests.contains_key(guest),
+        StopAction::ForceStop { guest, .. } => {
+            let force_at = stop.scope.guests.get(guest).and_then(|guest| guest.force_at);
+            stop.deadline.is_some() && force_at.is_some_and(|at| at <= view.now)
+        }
+        StopAction::NodeOff { .. } => stop.powers_off,
+        StopAction::DisarmHa => stop.scope.disarms_ha,
+        StopAction::ArmHa | StopAction::Noout { .. } | StopAction::Start { .. } => false,
+    };
+    if is_covered && stop.is_going_down() { Ok(()) } else { Err(not_approved()) }
 }
 
 fn ensure_guest_is_covered(guest: GuestId, is_covered: bool) -> Result<(), Wait> {

@@ -1,6 +1,7 @@
 //! What an action does and why, as far as the gate's rules need to know.
 
 use pitlane_model::case::{Case, Phase};
+use pitlane_model::cluster_stop::{ClusterStop, StopAction};
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::on_off::OnOff;
@@ -52,11 +53,17 @@ action_kinds! {
     Failback,
     RestoreTest,
     Power,
+    DisarmHa,
+    /// Shuts a guest down because the whole cluster is stopped.
+    ClusterShutdown,
+    ForceStop,
+    /// Shuts a node down because the whole cluster is stopped.
+    NodeOff,
     /// Sets noout, a silence or an LED, moves Ceph's manager, or opens a work order.
     Hold,
     /// A job that no guest notices: a refresh of package lists, a check, the removal of a test copy.
     Chore,
-    /// Undoes a hold, cancels a migration, or writes to an open work order.
+    /// Undoes a hold, arms HA, cancels a migration, or writes to an open work order.
     Release,
     /// Cancels a job of `pitlane-restore`.
     CallOff,
@@ -90,6 +97,7 @@ pub(super) enum ActionDetail<'a> {
     HelperJob(HelperJob),
     Script(&'a RestoreJob, ScriptPurpose<'a>),
     Power(&'a PowerOrder),
+    ClusterStop(&'a ClusterStop, &'a StopAction),
 }
 
 pub(crate) struct Intent<'a> {
@@ -129,6 +137,20 @@ impl<'a> Intent<'a> {
 
     pub(super) fn of_power_order(order: &'a PowerOrder) -> Self {
         Self { detail: ActionDetail::Power(order), ..Self::new(ActionKind::Power) }
+    }
+
+    pub(super) fn of_stop_action(action: &'a StopAction, stop: &'a ClusterStop) -> Self {
+        use ActionKind::*;
+        let intent = match action {
+            StopAction::DisarmHa => Self::new(DisarmHa),
+            StopAction::Noout { to: OnOff::On, .. } => Self::new(Hold),
+            StopAction::ArmHa | StopAction::Noout { to: OnOff::Off, .. } => Self::new(Release),
+            StopAction::Shutdown { guest, on, .. } => Self::for_guest(ClusterShutdown, *guest, on),
+            StopAction::ForceStop { guest, on, .. } => Self::for_guest(ForceStop, *guest, on),
+            StopAction::Start { guest, on, .. } => Self::for_guest(UndoStop, *guest, on),
+            StopAction::NodeOff { .. } => Self::new(NodeOff),
+        };
+        Self { detail: ActionDetail::ClusterStop(stop, action), ..intent }
     }
 
     pub(super) fn of_step(

@@ -14,11 +14,11 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     match kind {
         Evacuate | Shutdown | MoveBack | Restart | Return | Failback => RuleScope::Checked(ensure_unlocked),
         HaEvacuate | HaReturn => RuleScope::Exempt("HA tries again until the lock is gone"),
-        UndoStop => {
+        UndoStop | ClusterShutdown | ForceStop => {
             RuleScope::Exempt("the guest's own node is asked, because the cluster's list shows a lock for too long")
         }
         Recover | PutBack => RuleScope::Exempt("the lock of a failed node is stale, and the script checks the rest"),
-        NodeJob | RestoreTest | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+        NodeJob | RestoreTest | Power | DisarmHa | NodeOff | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
     }
 }
 

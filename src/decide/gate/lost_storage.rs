@@ -22,7 +22,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
         }
         Recover | RestoreTest => RuleScope::Checked(ensure_job_avoids_lost_storages),
         Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
-        Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+        Shutdown | NodeJob | Power | DisarmHa | ClusterShutdown | ForceStop | NodeOff | Hold | Chore | Release
+        | CallOff => RuleScope::Unrelated,
     }
 }
 

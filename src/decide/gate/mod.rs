@@ -7,6 +7,7 @@
 #![deny(clippy::wildcard_enum_match_arm)]
 
 mod approval;
+mod idle_node;
 mod intent;
 mod locks;
 mod lost_storage;
@@ -33,6 +34,7 @@ pub(crate) use locks::guest_locked_wait;
 pub(crate) use mode::{ensure_orders_act, ensure_policy_acts};
 pub(crate) use old_disks::{are_old_disks_given_up, describe_risk_to_old_disks};
 use pitlane_model::case::Case;
+use pitlane_model::cluster_stop::{ClusterStop, StopCall};
 use pitlane_model::helper_job::WorkCall;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::PveTask;
@@ -54,7 +56,7 @@ use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
 /// The rules with their names, in the order in which they are asked.
-const RULES: [(&str, Rule); 15] = [
+const RULES: [(&str, Rule); 16] = [
     ("pause", pause::rule_for),
     ("approval", approval::rule_for),
     ("mode", mode::rule_for),
@@ -70,6 +72,7 @@ const RULES: [(&str, Rule); 15] = [
     ("room", room::rule_for),
     ("lost storage", lost_storage::rule_for),
     ("served storage", served_storage::rule_for),
+    ("idle node", idle_node::rule_for),
 ];
 
 type Rule = fn(ActionKind) -> RuleScope;
@@ -147,6 +150,15 @@ pub(crate) fn clear_work_call(call: WorkCall, view: &DecisionView) -> Result<Cle
     clear_action(call, &intent, view)
 }
 
+pub(crate) fn clear_stop_call(
+    call: StopCall,
+    stop: &ClusterStop,
+    view: &DecisionView,
+) -> Result<Cleared<StopCall>, Wait> {
+    let action = call.action.clone();
+    clear_action(call, &Intent::of_stop_action(&action, stop), view)
+}
+
 /// Everything that one turn does to other systems, apart from notices.
 #[derive(Debug, Default)]
 pub struct ClearedActions {
@@ -154,6 +166,7 @@ pub struct ClearedActions {
     pub steps: Vec<Cleared<Step>>,
     pub restore_calls: Vec<Cleared<RestoreCall>>,
     pub work_calls: Vec<Cleared<WorkCall>>,
+    pub stop_calls: Vec<Cleared<StopCall>>,
     /// The IDs of the silences to end.
     pub leaked_silences: Vec<Cleared<String>>,
 }
@@ -257,6 +270,7 @@ impl ClearedActions {
         decision.steps = copy_actions(&self.steps).collect();
         decision.restore_calls = copy_actions(&self.restore_calls).collect();
         decision.work_calls = copy_actions(&self.work_calls).collect();
+        decision.stop_calls = copy_actions(&self.stop_calls).collect();
         decision.leaked = copy_actions(&self.leaked_silences).collect();
     }
 }

@@ -12,7 +12,7 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;
     match kind {
         Evacuate | HaEvacuate | Shutdown | Restart | NodeJob | Recover | PutBack | Failback | RestoreTest | Power
-        | Hold | Chore => RuleScope::Checked(ensure_mode_acts),
+        | DisarmHa | ClusterShutdown | ForceStop | NodeOff | Hold | Chore => RuleScope::Checked(ensure_mode_acts),
         MoveBack | Return | HaReturn | UndoStop | Release | CallOff => {
             RuleScope::Exempt("it undoes pitlane's own change")
         }

@@ -19,7 +19,7 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
         Restart | UndoStop => RuleScope::Checked(ensure_guests_run_nowhere_else),
         PutBack => RuleScope::Exempt("it takes from an offline node only a half-restored guest, which has never run"),
         Evacuate | HaEvacuate | Shutdown | MoveBack | Return | HaReturn | NodeJob | Failback | RestoreTest | Power
-        | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+        | DisarmHa | ClusterShutdown | ForceStop | NodeOff | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
     }
 }
 

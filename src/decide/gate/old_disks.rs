@@ -20,9 +20,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
             RuleScope::Checked(ensure_no_disks_are_overwritten)
         }
         Recover => RuleScope::Exempt("it runs no replication, and disables the jobs itself"),
-        Shutdown | Restart | UndoStop | NodeJob | PutBack | RestoreTest | Power | Hold | Chore | Release | CallOff => {
-            RuleScope::Unrelated
-        }
+        Shutdown | Restart | UndoStop | NodeJob | PutBack | RestoreTest | Power | DisarmHa | ClusterShutdown
+        | ForceStop | NodeOff | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
     }
 }
 

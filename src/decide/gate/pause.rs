@@ -10,7 +10,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;
     match kind {
         Evacuate | HaEvacuate | Shutdown | MoveBack | Restart | Return | HaReturn | UndoStop | NodeJob | Recover
-        | PutBack | Failback | RestoreTest | Power | Hold | Chore | Release => RuleScope::Checked(ensure_not_paused),
+        | PutBack | Failback | RestoreTest | Power | DisarmHa | ClusterShutdown | ForceStop | NodeOff | Hold
+        | Chore | Release => RuleScope::Checked(ensure_not_paused),
         CallOff => RuleScope::Exempt("a pause is meant to end a restore test"),
     }
 }

@@ -29,7 +29,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
         HaReturn => RuleScope::Checked(ensure_memory_for_ha_return),
         MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
         Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
-        Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+        Shutdown | NodeJob | Power | DisarmHa | ClusterShutdown | ForceStop | NodeOff | Hold | Chore | Release
+        | CallOff => RuleScope::Unrelated,
     }
 }
 
@@ -56,6 +57,7 @@ fn find_arrival(intent: &Intent, view: &DecisionView) -> Result<Option<GuestArri
         ActionDetail::Script(_, ScriptPurpose::PutBack | ScriptPurpose::RemoveCopy)
         | ActionDetail::HelperJob(_)
         | ActionDetail::Power(_)
+        | ActionDetail::ClusterStop(..)
         | ActionDetail::None => None,
     })
 }

@@ -27,6 +27,7 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
             RuleScope::Exempt("it brings guests or nodes back")
         }
         RestoreTest => RuleScope::Exempt("tests give way to the first failure already"),
+        DisarmHa | ClusterShutdown | ForceStop | NodeOff => RuleScope::Exempt("every node goes off"),
         Chore | Release | CallOff => RuleScope::Unrelated,
     }
 }

@@ -17,9 +17,9 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
             RuleScope::Checked(ensure_no_storage_is_interrupted)
         }
         NodeJob | Power => RuleScope::Exempt("the storages of a whole node are part of the check that it may stop"),
-        MoveBack | Restart | UndoStop | Recover | PutBack | RestoreTest | Hold | Chore | Release | CallOff => {
-            RuleScope::Unrelated
-        }
+        ClusterShutdown | ForceStop | NodeOff => RuleScope::Exempt("the servers of storages are stopped last"),
+        MoveBack | Restart | UndoStop | Recover | PutBack | RestoreTest | DisarmHa | Hold | Chore | Release
+        | CallOff => RuleScope::Unrelated,
     }
 }
 

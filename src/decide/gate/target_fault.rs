@@ -20,7 +20,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
         Recover => RuleScope::Exempt("the guest is down, so the plan takes a faulty node if no other fits"),
         MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
         Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
-        Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+        Shutdown | NodeJob | Power | DisarmHa | ClusterShutdown | ForceStop | NodeOff | Hold | Chore | Release
+        | CallOff => RuleScope::Unrelated,
     }
 }
 

@@ -21,7 +21,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
         HaEvacuate | HaReturn => RuleScope::Exempt("HA itself avoids nodes that are offline or in maintenance"),
         MoveBack => RuleScope::Checked(ensure_former_node_takes_guest_back),
         Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
-        Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+        Shutdown | NodeJob | Power | DisarmHa | ClusterShutdown | ForceStop | NodeOff | Hold | Chore | Release
+        | CallOff => RuleScope::Unrelated,
     }
 }
 

@@ -14,7 +14,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
             RuleScope::Checked(ensure_targets_have_rebooted)
         }
         Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
-        Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+        Shutdown | NodeJob | Power | DisarmHa | ClusterShutdown | ForceStop | NodeOff | Hold | Chore | Release
+        | CallOff => RuleScope::Unrelated,
     }
 }
 

@@ -7,6 +7,8 @@ use pitlane_model::rules::Rules;
 use pitlane_model::state::StoredState;
 
 use super::cluster_turn::{ClusterTurn, DecidedTurn};
+use super::stop_turn::{StopTurnScope, decide_stop_turn};
+use crate::features::cluster_stop::plan_stop_reads;
 use crate::gate::ClearedActions;
 use crate::view::DecisionView;
 
@@ -19,6 +21,8 @@ pub enum CommandScope {
     Requests,
     /// Answers requests, and advances the case of this node.
     Node(NodeName),
+    /// Answers requests, and advances the stop or the start of the whole cluster.
+    ClusterStop,
 }
 
 /// Like [`crate::decide`], within `scope`.
@@ -29,6 +33,15 @@ pub fn decide_for_command(
     rules: &Rules,
 ) -> DecidedTurn {
     let view = DecisionView::new(state, observed, rules);
+    if plan_stop_reads(state).is_some() {
+        let scope = match scope {
+            CommandScope::Look => StopTurnScope::Look,
+            CommandScope::Requests | CommandScope::Node(_) => StopTurnScope::Requests,
+            CommandScope::ClusterStop => StopTurnScope::Work,
+        };
+        return decide_stop_turn(scope, &view);
+    }
+
     let mut turn = ClusterTurn::from_view(&view).without_service();
     if *scope != CommandScope::Look {
         turn.apply_requests();

@@ -7,9 +7,11 @@ mod command_turn;
 mod display_state;
 mod read_plan;
 mod requests;
+mod stop_turn;
 
 pub use assessment::assess_cluster;
 pub(crate) use cluster_turn::ClusterTurn;
 pub use cluster_turn::DecidedTurn;
 pub use command_turn::{CommandScope, decide_for_command};
 pub(crate) use read_plan::plan_reads;
+pub(crate) use stop_turn::{StopTurnScope, decide_stop_turn};

@@ -40,7 +40,8 @@ use pitlane_model::observation::Observed;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::votes::CONFIRMING_MEMBERS;
 use pitlane_model::observed::{
-    AlarmsView, ClusterSnapshot, Guest, GuestDetail, HaRules, HaView, NodeCapabilities, NodeDetail, NodeSurvey,
+    AlarmsView, ClusterSnapshot, Guest, GuestDetail, HaRules, HaView, NodeActivity, NodeCapabilities, NodeDetail,
+    NodeSurvey,
 };
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::rules::{AlarmsSetup, FaultResponse, Policy, Rules};
@@ -146,6 +147,19 @@ impl<'a> DecisionView<'a> {
             Some(seen) => self.fresh_value_or_wait(ReadingSource::Node, seen),
             None => Err(unread_source_wait(ReadingSource::Node)),
         }
+    }
+
+    /// What the node itself reports, with or without quorum. It is read only for a stop of the whole cluster.
+    pub(crate) fn node_activity(&self, node: &NodeName) -> Result<&'a NodeActivity, Wait> {
+        let seen = self.seen.whole_cluster.nodes.get(node).ok_or_else(|| unread_source_wait(ReadingSource::Node))?;
+        self.fresh_value_or_wait(ReadingSource::Node, seen)
+    }
+
+    /// The storages that the node cannot use. They are read only for a start of the whole cluster.
+    pub(crate) fn inactive_storages(&self, node: &NodeName) -> Result<&'a BTreeSet<String>, Wait> {
+        let source = ReadingSource::Storages;
+        let seen = self.seen.whole_cluster.inactive_storages.get(node).ok_or_else(|| unread_source_wait(source))?;
+        self.fresh_value_or_wait(source, seen)
     }
 
     pub(crate) fn listed_guest(&self, guest: GuestId) -> Result<&'a Guest, Wait> {

@@ -30,6 +30,7 @@ impl AccessRight {
             | RequestKind::Pause { .. }
             | RequestKind::Round(_)
             | RequestKind::Recovery(_)
+            | RequestKind::Cluster(_)
             | RequestKind::Resume => Self::Operate,
         }
     }

@@ -2,6 +2,7 @@
 
 pub mod access;
 pub mod call_catalog;
+pub mod cluster_stop;
 pub mod conversation;
 pub mod coverage;
 pub mod customers;

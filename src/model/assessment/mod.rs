@@ -48,6 +48,8 @@ pub struct Concern {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ConcernKind {
+    /// The whole cluster is being stopped, is stopped, or is being started. That explains all else that is wrong.
+    ClusterStopped,
     LostQuorum,
     /// No member answers, or the last turn failed.
     Unreadable,

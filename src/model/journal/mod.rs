@@ -6,6 +6,7 @@
 //! unless `serde(rename)` gives another.
 
 mod cases;
+mod cluster_stop;
 mod conversions;
 mod customers;
 mod disks;
@@ -23,6 +24,7 @@ mod updates;
 mod work;
 
 pub use self::cases::CaseEvent;
+pub use self::cluster_stop::StopEvent;
 pub use self::customers::CustomerEvent;
 pub use self::disks::DiskEvent;
 pub use self::drain::DrainEvent;
@@ -68,6 +70,7 @@ flat_enum! {
         Recovery(RecoveryEvent),
         Repair(RepairEvent),
         Return(ReturnEvent),
+        Stop(StopEvent),
         Update(UpdateEvent),
         Work(WorkEvent),
     }

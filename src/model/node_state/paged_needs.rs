@@ -13,7 +13,8 @@ use crate::state::StoredState;
 use crate::time::age_at;
 use crate::turn_snapshot::TurnSnapshot;
 
-/// Nobody withdraws a reminder once the status page is taken out of the configuration.
+/// Nobody withdraws a reminder once the status page is taken out of the configuration, or says that a guest is meant to
+/// stay off.
 const REMINDER_AGE_MAX: Duration = Duration::from_secs(24 * 3600);
 
 impl TurnSnapshot {
@@ -59,6 +60,9 @@ impl PagedNeed {
                 state.test_ledger.copies.iter().any(|copy| is_node(&copy.job.node) && copy.is_reported_stuck)
             }
             PageCause::StatusPage => age_at(observed.at, self.since) < REMINDER_AGE_MAX,
+            PageCause::GuestDown if self.case.is_none() => {
+                age_at(observed.at, self.since) < REMINDER_AGE_MAX && is_guest_off_after_cluster_start(state, observed)
+            }
             _ => self.case.is_none() || self.find_case(state).is_some_and(|case| self.lasts_in_case(case)),
         }
     }
@@ -94,11 +98,17 @@ impl PagedNeed {
 
 fn is_update_disturbed(state: &StoredState, observed: &Observed) -> bool {
     let Some(round) = &state.round else { return false };
-    let cluster = observed.pve.first.last_value();
-    let is_stopped = |id: &GuestId| {
-        cluster.and_then(|cluster| cluster.guests.get(id)).is_some_and(|guest| guest.power == PowerState::Stopped)
-    };
-
     let outcomes = round.nodes.iter().filter_map(|entry| entry.guest_outcome.as_ref());
-    round.status.is_halted() || outcomes.flat_map(|outcome| &outcome.stopped_in_place).any(is_stopped)
+    let mut stopped_in_place = outcomes.flat_map(|outcome| &outcome.stopped_in_place);
+    round.status.is_halted() || stopped_in_place.any(|id| is_listed_as_stopped(*id, observed))
+}
+
+fn is_guest_off_after_cluster_start(state: &StoredState, observed: &Observed) -> bool {
+    let Some(stop) = &state.cluster_stop else { return false };
+    stop.guests_left_off().any(|(id, _)| is_listed_as_stopped(id, observed))
+}
+
+fn is_listed_as_stopped(id: GuestId, observed: &Observed) -> bool {
+    let guest = observed.pve.first.last_value().and_then(|cluster| cluster.guests.get(&id));
+    guest.is_some_and(|guest| guest.power == PowerState::Stopped)
 }

@@ -12,6 +12,9 @@ use crate::time::Time;
 pub struct HaView {
     /// HA has not been disarmed with `disarm-ha`.
     pub armed: bool,
+    /// `None` while HA is armed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disarmament: Option<HaDisarmament>,
     pub master: Option<NodeName>,
     /// When HA's cluster resource manager (CRM) last wrote its status. If that is more than 30 s ago, Proxmox reports
     /// "old timestamp - dead?".
@@ -24,7 +27,25 @@ pub struct HaView {
     pub watchdogs: BTreeSet<NodeName>,
 }
 
+/// How far `disarm-ha` has got, and in which resource mode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum HaDisarmament {
+    /// Mode `ignore`: HA's guests are ordinary ones already, but watchdogs are still active.
+    UnderWay,
+    /// Mode `ignore`, and all watchdogs are released.
+    Complete,
+    /// Mode `freeze`, or an unknown one. HA keeps its guests as they are, so they cannot be shut down.
+    Frozen,
+}
+
 impl HaView {
+    /// Whether a shutdown or start of this guest goes through HA, and changes its requested state.
+    pub fn is_controlling(&self, guest: GuestId) -> bool {
+        let is_ignoring = matches!(self.disarmament, Some(HaDisarmament::UnderWay | HaDisarmament::Complete));
+        self.services.contains_key(&guest) && !is_ignoring
+    }
+
     /// Whether HA manages any guest. Without resources its daemons are idle, which is not a fault.
     pub fn is_in_use(&self) -> bool {
         !self.services.is_empty()

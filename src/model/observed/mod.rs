@@ -27,6 +27,7 @@ pub mod survey;
 pub mod token_expiry;
 pub mod vlans;
 pub mod votes;
+pub mod whole_cluster;
 
 pub use alarms::{AlarmsView, MissedPolls};
 pub use backup_source::{BackupDatastore, BackupListOrigin, BackupListing, BackupSource};
@@ -38,7 +39,7 @@ pub use ceph::{
 pub use directory::{FileSystemUsage, StorageDirectory};
 pub use drive_setting::{DRIVE_KEY_PREFIXES, DriveSetting};
 pub use guest_settings::{ClassifiedSettings, SettingNeed, SettingNeedKind};
-pub use ha::{HaNode, HaNodeState, HaService, HaView, LrmMode};
+pub use ha::{HaDisarmament, HaNode, HaNodeState, HaService, HaView, LrmMode};
 pub use ha_rules::{
     AffinityKind, DatacenterOptions, HaResource, HaRuleDoubt, HaRules, HaScheduler, NodeAffinity, ResourceAffinity,
 };
@@ -60,6 +61,7 @@ pub use setup::{BackupJob, GuestDisk, GuestSetup, JobGuests, SharedPath, storage
 pub use survey::{GuestBackup, NodeSurvey, ReplicationJob, StorageDefinition};
 pub use vlans::VlanSet;
 pub use votes::{CorosyncVotes, QdeviceClient};
+pub use whole_cluster::{GuestActivity, NodeActivity, WholeClusterReadings};
 
 use super::ids::{NodeName, TicketRef};
 
@@ -75,6 +77,9 @@ pub struct HelperView {
     /// Corosync's expected votes, including those of a quorum device; `None` if not reported.
     #[serde(default)]
     pub votes_expected: Option<u32>,
+    /// Root has allowed the helper to disarm HA, for a stop of the whole cluster.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_disarm_ha: bool,
 }
 
 /// The version of the root helper on a member, and the version that this pitlane ships.

@@ -252,6 +252,16 @@ impl PveTask {
         self.is_running() && self.kind == "vzdump"
     }
 
+    /// A console stays open for hours, and changes nothing.
+    pub fn is_console(&self) -> bool {
+        matches!(self.kind.as_str(), "vncproxy" | "termproxy" | "spiceproxy")
+    }
+
+    /// The type, and the guest if there is one: `qmrestore of 101`.
+    pub fn describe(&self) -> String {
+        self.guest.map_or_else(|| self.kind.clone(), |guest| format!("{} of {guest}", self.kind))
+    }
+
     /// Whether this task migrates `guest`. `hamigrate` does not count: it only queues a command, so its end means
     /// nothing.
     pub fn is_migration_of(&self, guest: GuestId) -> bool {

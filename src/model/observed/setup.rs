@@ -39,6 +39,12 @@ pub struct GuestSetup {
     pub requirements: super::GuestRequirements,
     pub onboot: bool,
     pub start_order: Option<u32>,
+    /// `up` of the option `startup`: how long guests of later orders wait for this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub start_delay_secs: Option<u32>,
+    /// `down` of the option `startup`: how long the guest may take to shut down.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shutdown_secs: Option<u32>,
     /// The network options (`net0`, `ipconfig0`) with their configured values.
     pub network: BTreeMap<String, String>,
     pub tags: BTreeSet<String>,

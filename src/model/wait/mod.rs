@@ -13,6 +13,7 @@ mod budgets;
 mod ceph;
 mod checks;
 mod cluster;
+mod cluster_stop;
 mod customers;
 mod disks;
 mod down_cause;
@@ -47,6 +48,7 @@ pub use self::budgets::BudgetWait;
 pub use self::ceph::CephWait;
 pub use self::checks::CheckWait;
 pub use self::cluster::ClusterWait;
+pub use self::cluster_stop::StopWait;
 pub use self::customers::CustomerWait;
 pub use self::disks::DiskWait;
 pub use self::down_cause::GuestDownCause;
@@ -97,6 +99,7 @@ flat_enum! {
         Maintenance(MaintenanceWait),
         Repair(RepairWait),
         Round(RoundWait),
+        Stop(StopWait),
         Storage(StorageWait),
         Target(TargetWait),
         Work(WorkWait),

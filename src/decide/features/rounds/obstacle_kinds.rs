@@ -42,6 +42,8 @@ pub(super) fn classify_obstacle(reason: &Wait) -> ObstacleKind {
         Wait::Maintenance(reason) => classify_maintenance_wait(reason),
         Wait::Repair(reason) => classify_repair_wait(reason),
         Wait::Round(reason) => classify_round_wait(reason),
+        // No round is planned or advanced while the cluster is stopped.
+        Wait::Stop(_) => ObstacleKind::Temporary,
         Wait::Storage(reason) => classify_storage_wait(reason),
         Wait::Target(reason) => classify_target_wait(reason),
         Wait::Work(reason) => classify_work_wait(reason),

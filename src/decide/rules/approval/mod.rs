@@ -1,5 +1,5 @@
-//! Decides whether a person's yes counts, for drains, rolling updates, recoveries, failbacks and power orders. Each
-//! of them stores the result in its own record.
+//! Decides whether a person's yes counts, for drains, rolling updates, recoveries, failbacks, power orders and the
+//! cluster's stop. Each of them stores the result in its own record.
 //!
 //! Nothing can be approved in mode observe. If a policy requires two people, the second can be neither the requester nor
 //! the first approver. A login that might belong to one of them counts as theirs.
@@ -86,6 +86,10 @@ impl<'a> ApprovalRule<'a> {
     /// The rule for a power order or a failback.
     pub(crate) fn for_order(node: &NodeName, view: &DecisionView<'a>) -> Self {
         Self { involvement: "gave the first order", ..Self::for_recovery(node, view) }
+    }
+
+    pub(crate) fn for_cluster_stop(view: &DecisionView<'a>) -> Self {
+        Self::from_policy(view.rules.find_policy(&MANUAL_POLICY.into()), "gave the first order", view)
     }
 
     fn from_policy(policy: Option<&Policy>, involvement: &'static str, view: &DecisionView<'a>) -> Self {

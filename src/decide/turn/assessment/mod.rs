@@ -1,5 +1,6 @@
 //! Makes the one assessment of the cluster from what a turn has observed, decided and stored.
 
+mod cluster_stop;
 mod fault_before_date;
 mod nodes;
 mod paged_needs;
@@ -15,6 +16,13 @@ use pitlane_model::wait::kill_file_remedy;
 
 /// Assesses the cluster after a turn. It needs the stored state with that turn's decision in it.
 pub fn assess_cluster(turn: &TurnSnapshot) -> ClusterAssessment {
+    if let Some(stop) = turn.state.stop_in_force() {
+        let mut concerns = vec![cluster_stop::assess_cluster_stop(stop)];
+        concerns.extend(assess_pause(turn));
+        paged_needs::add_paged_needs(turn, &mut concerns);
+        return ClusterAssessment::from_concerns(concerns, None);
+    }
+
     let lost_quorum = turn.display.lost_quorum.clone();
     let mut concerns = Vec::from_iter(lost_quorum.as_ref().map(LostQuorum::to_concern));
     if let Some(why) = turn.cluster_read_error().filter(|_| lost_quorum.is_none()) {

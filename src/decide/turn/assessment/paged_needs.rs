@@ -49,6 +49,7 @@ fn is_same_matter(listed: &Concern, need: &Concern) -> bool {
         ConcernKind::Unreadable => listed.kind <= ConcernKind::Unreadable,
         ConcernKind::UpdateStuck => matches!(listed.kind, ConcernKind::UpdateStuck | ConcernKind::DownDuringUpdate),
         ConcernKind::Overdue | ConcernKind::GuestDown => is_same_subject && listed.kind <= ConcernKind::UpdateStuck,
+        ConcernKind::Alert => listed.kind == ConcernKind::ClusterStopped,
         _ => false,
     }
 }

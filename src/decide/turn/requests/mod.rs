@@ -13,9 +13,10 @@ use drain::request_drain;
 use open_case::apply_request_to_case;
 use pitlane_model::case::Case;
 use pitlane_model::case::schedule::find_requested_case;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::{JournalEntry, JournalEvent, PersonEvent};
-use pitlane_model::message::message;
+use pitlane_model::message::{Message, message};
+use pitlane_model::pause::OperatorPause;
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane_model::state::TurnDecision;
 use revisions::RequestSubjects;
@@ -37,7 +38,7 @@ pub(super) fn apply_request<'a>(
     view: &'a DecisionView<'a>,
     decision: &mut TurnDecision,
 ) {
-    let pause_in_force = decision.pause.clone().unwrap_or_else(|| view.state.paused.clone());
+    let pause_in_force = pause_in_force(view, decision);
     let subjects =
         RequestSubjects { cases: contexts, rounds: round_set, outages, pause: pause_in_force.as_ref(), view };
     let freshness = revisions::ensure_subject_unchanged(request, &subjects);
@@ -76,16 +77,9 @@ pub(super) fn apply_request<'a>(
         RequestKind::Recovery(kind) => {
             apply_recovery_request(kind, &request.by, outages, contexts, next_case_id, decision)
         }
-        RequestKind::Pause { reason } => {
-            decision.pause = Some(Some(add_pause(pause_in_force, request, reason)));
-            add_journal_entry(view, decision, PersonEvent::Paused { by: request.by.clone(), reason: reason.clone() });
-            Ok(None)
-        }
-        RequestKind::Resume => {
-            decision.pause = Some(None);
-            add_journal_entry(view, decision, PersonEvent::Resumed { by: request.by.clone() });
-            Ok(None)
-        }
+        RequestKind::Pause { .. } | RequestKind::Resume => apply_pause_request(request, view, decision).map(|()| None),
+        // Not reached: while such a request is unanswered, the stop's own turn runs.
+        RequestKind::Cluster(_) => return,
         RequestKind::Approve { case, .. }
         | RequestKind::Abort { case, .. }
         | RequestKind::Done { case, .. }
@@ -123,18 +117,70 @@ pub(super) fn apply_request<'a>(
                 | RequestKind::Proceed { case, .. }
                 | RequestKind::Vendor { case, .. }
                 | RequestKind::Heal { case } => context.case.id == *case,
-                RequestKind::Pause { .. } | RequestKind::Resume | RequestKind::Round(_) | RequestKind::Recovery(_) => {
-                    false
-                }
+                RequestKind::Pause { .. }
+                | RequestKind::Resume
+                | RequestKind::Round(_)
+                | RequestKind::Recovery(_)
+                | RequestKind::Cluster(_) => false,
             });
-            let case = about.map(|context| context.case.id);
-            let what = JournalEvent::Person(PersonEvent::Refused { by: request.by.clone(), why: why.to_string() });
-            decision.notes.push(JournalEntry { at: view.now, case, what });
+            journal_refusal(request, &why, about.map(|context| context.case.id), view, decision);
             RequestReply::Refused { why, outdated }
         }
     };
 
     decision.replies.insert(request.id.clone(), reply);
+}
+
+fn pause_in_force(view: &DecisionView, decision: &TurnDecision) -> Option<OperatorPause> {
+    decision.pause.clone().unwrap_or_else(|| view.state.paused.clone())
+}
+
+/// Applies a request to pause or to resume.
+pub(super) fn apply_pause_request(
+    request: &OperatorRequest,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) -> Result<(), Message> {
+    let in_force = pause_in_force(view, decision);
+    let by = request.by.clone();
+
+    if let RequestKind::Pause { reason } = &request.ask {
+        decision.pause = Some(Some(add_pause(in_force, request, reason)));
+        add_journal_entry(view, decision, PersonEvent::Paused { by, reason: reason.clone() });
+        return Ok(());
+    }
+    OperatorPause::facts_of(in_force.as_ref()).ensure_unchanged(request.revision.as_ref())?;
+    decision.pause = Some(None);
+    add_journal_entry(view, decision, PersonEvent::Resumed { by });
+    Ok(())
+}
+
+/// Records the reply to a request that concerns no case.
+pub(super) fn record_reply(
+    request: &OperatorRequest,
+    result: Result<(), Message>,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    let reply = match result {
+        Ok(()) => RequestReply::Accepted { case: None },
+        Err(why) => {
+            journal_refusal(request, &why, None, view, decision);
+            RequestReply::Refused { why, outdated: false }
+        }
+    };
+    decision.replies.insert(request.id.clone(), reply);
+}
+
+fn journal_refusal(
+    request: &OperatorRequest,
+    why: &Message,
+    case: Option<CaseId>,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    let what = JournalEvent::Person(PersonEvent::Refused { by: request.by.clone(), why: why.to_string() });
+    decision.notes.push(JournalEntry { at: view.now, case, what });
 }
 
 fn find_case_of_node<'t>(node: &NodeName, contexts: &'t [CaseContext]) -> Option<&'t Case> {

@@ -140,6 +140,7 @@ pub(super) fn apply_request_to_case(
         | RequestKind::Pause { .. }
         | RequestKind::Resume
         | RequestKind::Round(_)
+        | RequestKind::Cluster(_)
         | RequestKind::Recovery(_) => Ok(()),
     }
 }

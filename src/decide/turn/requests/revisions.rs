@@ -63,6 +63,7 @@ fn facts_of_request(kind: &RequestKind, subjects: &RequestSubjects) -> Option<Su
         RequestKind::Note { .. }
         | RequestKind::Retry { .. }
         | RequestKind::Vendor { .. }
+        | RequestKind::Cluster(_)
         | RequestKind::Pause { .. } => None,
     }
 }

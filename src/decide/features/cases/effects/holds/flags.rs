@@ -14,8 +14,7 @@ use pitlane_model::observed::HaView;
 use pitlane_model::observed::maintenance_api::MaintenanceCallObstacle;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::owed::Debt;
-use pitlane_model::seen::PortError;
-use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::{CephWait, FlagWait, HaWait, MaintenanceWait, Wait};
@@ -362,15 +361,9 @@ pub(crate) fn restart_time_box(context: &mut CaseContext, time_box: Duration) {
 
 /// Whether pitlane may have set the flag. `false` only if every attempt certainly had no effect.
 fn may_flag_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &StepKey) -> bool {
-    let without_effect = |outcome: &StepOutcome| {
-        matches!(
-            outcome,
-            StepOutcome::Expired | StepOutcome::Failed { trouble: PortError::Refused(_) | PortError::NotConfigured(_) }
-        )
-    };
     let last = context.last_attempt(set_step).filter(|attempt| attempt.at >= debt.since);
     // `seen`: it was observed as pitlane's. `unsure`: an earlier attempt may have set it.
-    debt.seen || debt.unsure || last.is_some_and(|attempt| !without_effect(&attempt.outcome))
+    debt.seen || debt.unsure || last.is_some_and(|attempt| !attempt.outcome.is_without_effect())
 }
 
 /// The journal event to record if somebody else has set the host's noout. That is certain if none of pitlane's attempts

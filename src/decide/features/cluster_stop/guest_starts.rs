@@ -1,0 +1,197 @@
+//! Starts the guests that ran before the stop, rank by rank. One that does not start is reported, and holds up no other.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pitlane_model::cluster_stop::{StartDebt, StartRank, StopAction, StopGuest};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::StopEvent;
+use pitlane_model::observed::{GuestActivity, NodeActivity, PowerState, PveTask};
+use pitlane_model::time::age_at;
+use pitlane_model::wait::{GuestWait, StopWait, Wait};
+
+use super::context::StopContext;
+
+/// How long a start may take to show as a task. Through HA, that is two rounds of its daemons.
+const START_SHOWS_WITHIN: Duration = Duration::from_secs(30);
+/// How many guests of one node start at once. It is the default of Proxmox's own bulk actions.
+const STARTS_PER_NODE_MAX: usize = 4;
+/// A guest may go down a little after its shutdown task has given up.
+const SHUTDOWN_OVERRUN: Duration = Duration::from_secs(20);
+
+/// An owed guest on a node that is back.
+struct OwedGuest<'a> {
+    id: GuestId,
+    stored: StopGuest,
+    state: &'a GuestActivity,
+    node_activity: &'a NodeActivity,
+}
+
+/// `Ok` means that no guest is left to start before HA is armed. `ceph` says why guests must not use Ceph yet.
+pub(super) fn start_guests(context: &mut StopContext, ceph: Result<(), Wait>) -> Result<(), Wait> {
+    let owed: Vec<GuestId> = context.stop.scope.owed_guests().map(|(id, _)| id).collect();
+    let mut pending = Vec::new();
+    for id in owed {
+        let Some(guest) = locate_or_give_up(context, id)? else { continue };
+        if is_back_for_good(context, &guest)? {
+            set_debt(context, id, StartDebt::None);
+        } else if !(guest.stored.was_stopped_through_ha && is_ha_yet_to_be_armed(context)?) {
+            pending.push(guest);
+        }
+    }
+
+    let Some(rank) = pending.iter().map(|guest| guest.stored.rank).min() else { return Ok(()) };
+    pending.retain(|guest| guest.stored.rank == rank);
+    if pending.iter().any(|guest| guest.state.power == PowerState::Stopped) {
+        ceph?;
+    }
+    start_rank(context, rank, &pending)
+}
+
+/// Returns `None` after giving the guest up, if it is deleted or its node stays away.
+fn locate_or_give_up<'a>(context: &mut StopContext<'_, 'a>, id: GuestId) -> Result<Option<OwedGuest<'a>>, Wait> {
+    let view = context.view;
+    let cluster = view.cluster()?;
+    let Some(row) = cluster.guests.get(&id) else {
+        // A migration takes a guest out of the cluster's list for a moment.
+        if context.answering_nodes().iter().any(|(_, activity)| activity.guests.contains_key(&id)) {
+            return Err(StopWait::GuestsStarting { guests: vec![id] }.into());
+        }
+        give_up(context, id, "it no longer exists".to_owned());
+        return Ok(None);
+    };
+    if !cluster.is_online(&row.node) {
+        let helper = if row.ha { "; HA recovers it if it can" } else { "" };
+        give_up(context, id, format!("its node {} is missing{helper}", row.node));
+        return Ok(None);
+    }
+    if row.template {
+        give_up(context, id, "it has become a template".to_owned());
+        return Ok(None);
+    }
+
+    let node_activity = view.node_activity(&row.node)?;
+    let state = node_activity.guests.get(&id).ok_or(StopWait::GuestsStarting { guests: vec![id] })?;
+    let stored = StopGuest { kind: state.kind, node: row.node.clone(), ..context.stop.scope.guests[&id].clone() };
+    Ok(Some(OwedGuest { id, stored, state, node_activity }))
+}
+
+/// Whether the guest runs, has had its start delay, and nothing is about to stop it.
+fn is_back_for_good(context: &StopContext, guest: &OwedGuest) -> Result<bool, Wait> {
+    let OwedGuest { id, stored, state, node_activity } = guest;
+    if state.power != PowerState::Running || state.uptime_secs < stored.start_delay.0.as_secs() {
+        return Ok(false);
+    }
+    let is_shutting_down = node_activity.latest_shutdown_of(*id).is_some_and(PveTask::is_running);
+    if is_shutting_down || may_still_obey_shutdown(context, guest) {
+        return Ok(false);
+    }
+
+    // The backup of a stopped VM runs it paused, and stops it afterwards.
+    let has_started_since_stop =
+        Duration::from_secs(state.uptime_secs) < age_at(context.view.now, context.stop.order.at);
+    if state.lock.as_deref() == Some("backup") && node_activity.is_running_backup() && has_started_since_stop {
+        return Ok(false);
+    }
+
+    if !stored.was_stopped_through_ha {
+        return Ok(true);
+    }
+    let service = context.view.ha_status()?.services.get(id);
+    let is_wanted_off = service.is_some_and(|service| matches!(service.state.as_str(), "stopped" | "request_stop"));
+    Ok(!is_wanted_off && !is_ha_yet_to_be_armed(context)?)
+}
+
+/// Whether the guest was asked to shut down a moment ago, and has been running ever since.
+fn may_still_obey_shutdown(context: &StopContext, guest: &OwedGuest) -> bool {
+    let OwedGuest { id, stored, state, .. } = guest;
+    let shutdown = StopAction::Shutdown { guest: *id, kind: stored.kind, on: stored.node.clone() };
+    let force = StopAction::ForceStop { guest: *id, kind: stored.kind, on: stored.node.clone() };
+
+    let span = (stored.shutdown_time.0 + SHUTDOWN_OVERRUN).min(Duration::from_secs(state.uptime_secs));
+    context.was_tried_within(&shutdown, span) || context.was_tried_within(&force, span)
+}
+
+/// HA shuts a guest down again that it has noted as stopped. Only a start through the armed HA changes that note.
+fn is_ha_yet_to_be_armed(context: &StopContext) -> Result<bool, Wait> {
+    Ok(context.stop.owes_arming_ha && !context.view.ha_status()?.armed)
+}
+
+fn start_rank(context: &mut StopContext, rank: StartRank, guests: &[OwedGuest]) -> Result<(), Wait> {
+    let off: Vec<&OwedGuest> = guests.iter().filter(|guest| guest.state.power == PowerState::Stopped).collect();
+    let (under_way, idle): (Vec<&OwedGuest>, Vec<&OwedGuest>) =
+        off.into_iter().partition(|guest| is_start_under_way(context, guest));
+    let mut starts_by_node: BTreeMap<&NodeName, usize> = BTreeMap::new();
+    for guest in under_way {
+        *starts_by_node.entry(&guest.stored.node).or_default() += 1;
+    }
+
+    let mut first_obstacle = None;
+    let mut newly_asked = Vec::new();
+    for guest in idle {
+        let starts = starts_by_node.entry(&guest.stored.node).or_default();
+        if let Err(obstacle) = ensure_guest_can_start(context, guest) {
+            first_obstacle.get_or_insert(obstacle);
+        } else if context.accepted_count(&start_action(guest)) >= context.view.rules.limits.migration_tries_max {
+            give_up(context, guest.id, describe_failed_start(guest));
+        } else if *starts < STARTS_PER_NODE_MAX {
+            *starts += 1;
+            newly_asked.extend(context.plan_call_if_due(start_action(guest), START_SHOWS_WITHIN).then_some(guest.id));
+        }
+    }
+
+    if !newly_asked.is_empty() {
+        context.record_event(StopEvent::GuestsAskedToStart { rank, guests: newly_asked });
+    }
+    let guests = guests.iter().map(|guest| guest.id).collect();
+    Err(first_obstacle.unwrap_or(StopWait::GuestsStarting { guests }.into()))
+}
+
+fn is_start_under_way(context: &StopContext, guest: &OwedGuest) -> bool {
+    let action = start_action(guest);
+    let was_just_accepted = context.was_tried_within(&action, START_SHOWS_WITHIN)
+        && context.stop.last_attempt(&action).is_some_and(|attempt| attempt.was_accepted());
+    was_just_accepted || guest.node_activity.latest_start_of(guest.id).is_some_and(PveTask::is_running)
+}
+
+fn ensure_guest_can_start(context: &StopContext, guest: &OwedGuest) -> Result<(), Wait> {
+    let node = &guest.stored.node;
+    if guest.state.lock.as_deref() == Some("backup") && guest.node_activity.is_running_backup() {
+        return Err(GuestWait::BackupRunning { node: node.clone() }.into());
+    }
+
+    let inactive = match context.view.inactive_storages(node) {
+        Ok(inactive) => inactive,
+        // If unknown, a storage's server is tried all the same: the list may hang because that storage is down.
+        Err(unread) if guest.stored.rank == StartRank::Server && !unread.needs_detailed_read() => return Ok(()),
+        Err(unread) => return Err(unread),
+    };
+    match guest.stored.storages.intersection(inactive).next() {
+        Some(storage) => {
+            Err(StopWait::StorageMissing { storage: storage.clone(), node: node.clone(), guest: guest.id }.into())
+        }
+        None => Ok(()),
+    }
+}
+
+fn describe_failed_start(guest: &OwedGuest) -> String {
+    match guest.node_activity.latest_start_of(guest.id).and_then(|task| task.ended.as_ref()) {
+        Some(end) if !end.is_success() => end.status.clone(),
+        _ => "it does not keep running; read its task log".to_owned(),
+    }
+}
+
+fn start_action(guest: &OwedGuest) -> StopAction {
+    StopAction::Start { guest: guest.id, kind: guest.stored.kind, on: guest.stored.node.clone() }
+}
+
+fn give_up(context: &mut StopContext, id: GuestId, why: String) {
+    context.record_event(StopEvent::GuestLeftOff { guest: id, why: why.clone() });
+    set_debt(context, id, StartDebt::GivenUp { why });
+}
+
+fn set_debt(context: &mut StopContext, id: GuestId, debt: StartDebt) {
+    if let Some(guest) = context.stop.scope.guests.get_mut(&id) {
+        guest.debt = debt;
+    }
+}

@@ -1,0 +1,210 @@
+//! Reads what a stop or a start of the whole cluster needs, and makes its calls.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use futures::{StreamExt, stream};
+use pitlane_decide::Cleared;
+use pitlane_model::api::cluster_stop::StopPreview;
+use pitlane_model::cluster_stop::{StopAction, StopCall, StopCallReport, StopOptions};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::locks::MutexExt;
+use pitlane_model::observation::{Observed, ReadPlan, WholeClusterReads};
+use pitlane_model::observed::{ClusterSnapshot, Guest, GuestSetup, WholeClusterReadings};
+use pitlane_model::on_off::OnOff;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::StoredState;
+use pitlane_model::step::StepOutcome;
+use pitlane_model::time::is_within_last;
+use pitlane_model::wait::{AccessWait, Wait};
+use tokio::time::{Instant, timeout_at};
+use tracing::warn;
+
+use super::observe::{observe_all, timed_out_reading};
+use super::storage_readings::read_layout_and_addresses;
+use super::{Ports, Reconciler, TurnInputs, act};
+
+/// A node that is off delays every turn by this time.
+const READ_TIMEOUT: Duration = Duration::from_secs(8);
+const SETUP_REREAD_AFTER: Duration = Duration::from_secs(60);
+const GUESTS_AT_ONCE: usize = 16;
+/// One after the other, the shutdowns of a thousand guests would take minutes to send.
+const CALLS_AT_ONCE: usize = 32;
+/// The first observation finds the members, and the guests of a large cluster take two more.
+const OBSERVATIONS_PER_PREVIEW_MAX: usize = 3;
+
+/// The members and guests to ask about are those of `previous`, so that this runs beside the other reads.
+pub(super) async fn read_whole_cluster(
+    ports: &Ports,
+    read_plan: &ReadPlan,
+    state: &StoredState,
+    previous: &Observed,
+) -> WholeClusterReadings {
+    let Some(reads) = read_plan.whole_cluster else { return WholeClusterReadings::default() };
+    let reader = Reader { ports, deadline: Instant::now() + READ_TIMEOUT };
+    let cluster = previous.pve.first.last_value();
+
+    let mut nodes: BTreeSet<&NodeName> =
+        state.stop_in_force().iter().flat_map(|stop| stop.scope.nodes.keys()).collect();
+    nodes.extend(cluster.iter().flat_map(|cluster| cluster.nodes.keys().filter(|node| cluster.is_online(node))));
+    let mut activities = Vec::new();
+    let mut storages = Vec::new();
+    let nobody = BTreeSet::new();
+    for node in nodes {
+        activities.push(reader.read_of_node(node, ports.pve.read_node_activity(node)));
+        if reads.for_start {
+            storages.push(reader.read_of_node(node, ports.pve.read_inactive_storages(node, &nobody)));
+        }
+    }
+
+    let configuration = reader.read_configuration(cluster.filter(|_| reads.for_plan), &previous.whole_cluster);
+    let (activities, storages, configuration) = tokio::join!(join_all(activities), join_all(storages), configuration);
+    WholeClusterReadings {
+        nodes: activities.into_iter().collect(),
+        inactive_storages: storages.into_iter().collect(),
+        ..configuration
+    }
+}
+
+struct Reader<'a> {
+    ports: &'a Ports,
+    deadline: Instant,
+}
+
+impl Reader<'_> {
+    async fn read<T>(&self, source_name: &str, read: impl Future<Output = Result<T, PortError>>) -> Seen<T> {
+        let at = self.ports.clock.now();
+        match timeout_at(self.deadline, read).await {
+            Ok(answer) => answer.map_or_else(Seen::from, |value| Seen::known(value, at)),
+            Err(_) => PortError::TooSlow(format!("{source_name} did not answer in time")).into(),
+        }
+    }
+
+    async fn read_of_node<T>(
+        &self,
+        node: &NodeName,
+        read: impl Future<Output = Result<T, PortError>>,
+    ) -> (NodeName, Seen<T>) {
+        (node.clone(), self.read(node.as_str(), read).await)
+    }
+
+    async fn read_configuration(
+        &self,
+        cluster: Option<&ClusterSnapshot>,
+        previous: &WholeClusterReadings,
+    ) -> WholeClusterReadings {
+        let Some(cluster) = cluster else { return WholeClusterReadings::default() };
+        let at = self.ports.clock.now();
+        let nobody = BTreeSet::new();
+        let layout = timeout_at(self.deadline, read_layout_and_addresses(self.ports, cluster, &nobody));
+        let (layout, setups) = tokio::join!(layout, self.read_setups(cluster, previous));
+
+        let (layout, node_addresses) = match layout {
+            Ok(Ok((layout, addresses))) => (Seen::known(layout, at), addresses),
+            Ok(Err(error)) => (error.into(), BTreeMap::new()),
+            Err(_) => (timed_out_reading("Proxmox"), BTreeMap::new()),
+        };
+        WholeClusterReadings { setups, layout, node_addresses, ..WholeClusterReadings::default() }
+    }
+
+    /// Guests that are not read before the deadline are read by the next observation.
+    async fn read_setups(
+        &self,
+        cluster: &ClusterSnapshot,
+        previous: &WholeClusterReadings,
+    ) -> BTreeMap<GuestId, Seen<GuestSetup>> {
+        // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
+        let mut reads = Vec::new();
+        for (id, guest) in &cluster.guests {
+            if cluster.is_online(&guest.node) && !guest.template {
+                reads.push(self.reuse_or_read_setup(*id, guest, previous.setups.get(id)));
+            }
+        }
+        stream::iter(reads).buffer_unordered(GUESTS_AT_ONCE).collect().await
+    }
+
+    async fn reuse_or_read_setup(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        earlier: Option<&Seen<GuestSetup>>,
+    ) -> (GuestId, Seen<GuestSetup>) {
+        let now = self.ports.clock.now();
+        let is_recent =
+            |seen: &&Seen<_>| seen.observed_at().is_some_and(|at| is_within_last(now, at, SETUP_REREAD_AFTER));
+        if let Some(recent) = earlier.filter(is_recent) {
+            return (id, recent.clone());
+        }
+        (id, self.read(guest.node.as_str(), self.ports.pve.read_guest_setup(id, guest, &BTreeSet::new())).await)
+    }
+}
+
+impl Reconciler {
+    /// Makes the calls of a committed decision side by side, and keeps their outcomes for the next turn.
+    pub(crate) async fn make_stop_calls(&self, ports: &Ports, calls: &[Cleared<StopCall>]) {
+        let mut pending = Vec::new();
+        for call in calls {
+            pending.push(make_stop_call(ports, call));
+        }
+        let reports: Vec<StopCallReport> = stream::iter(pending).buffer_unordered(CALLS_AT_ONCE).collect().await;
+        *self.stop_reports.lock_ignoring_poison() = reports;
+    }
+
+    pub(crate) async fn observe_and_preview_stop(&self, options: StopOptions) -> Result<StopPreview, PortError> {
+        let inputs = self.current_inputs();
+        let TurnInputs { ports, rules } = &*inputs;
+        // Leave Alertmanager out: a stop needs no alerts, and polling them would write to the store.
+        let ports = &Ports { alarms: None, ..ports.for_reading() };
+        let state = self.store_cache.load_state(ports).await?;
+        let whole_cluster = Some(WholeClusterReads { for_plan: true, for_start: false });
+        let read_plan = ReadPlan { whole_cluster, ..ReadPlan::default() };
+
+        let last_turn = Arc::clone(&self.snapshot.borrow());
+        let mut observed = observe_all(ports, rules, &read_plan, &state, &last_turn.observed).await?;
+        for _ in 1..OBSERVATIONS_PER_PREVIEW_MAX {
+            let preview = pitlane_decide::preview_cluster_stop(options, &state, &observed, rules);
+            if !lacks_readings(&preview) {
+                return Ok(preview);
+            }
+            observed = observe_all(ports, rules, &read_plan, &state, &observed).await?;
+        }
+        Ok(pitlane_decide::preview_cluster_stop(options, &state, &observed, rules))
+    }
+}
+
+fn lacks_readings(preview: &StopPreview) -> bool {
+    let StopPreview::Plan(plan) = preview else { return false };
+    plan.obstacles.iter().any(|wait| matches!(wait, Wait::Access(AccessWait::CannotSee { .. })))
+}
+
+async fn make_stop_call(ports: &Ports, call: &Cleared<StopCall>) -> StopCallReport {
+    let outcome = match act::run_if_allowed(ports, call.not_after, perform_stop_action(ports, &call.action)).await {
+        None => StepOutcome::Expired,
+        Some(Ok(())) => StepOutcome::Done { ticket: None },
+        Some(Err(error)) => {
+            warn!("pitlane cannot {}: {error}", call.action.describe());
+            StepOutcome::Failed { trouble: error }
+        }
+    };
+    ports.meter.record_step(call.action.name(), &outcome);
+    StopCallReport { call: StopCall::clone(call), outcome }
+}
+
+async fn perform_stop_action(ports: &Ports, action: &StopAction) -> Result<(), PortError> {
+    let missing = |what: &str| PortError::NotConfigured(format!("{what} is not configured"));
+    let helper = || ports.helper.as_ref().ok_or_else(|| missing("the root helper"));
+
+    match action {
+        StopAction::DisarmHa => helper()?.set_ha_armed(OnOff::Off).await,
+        StopAction::ArmHa => helper()?.set_ha_armed(OnOff::On).await,
+        StopAction::Noout { host, to } => {
+            ports.ceph.as_ref().ok_or_else(|| missing("Ceph"))?.set_noout(host, *to).await
+        }
+        StopAction::Shutdown { guest, kind, on } => ports.pve.shut_down_guest(*guest, *kind, on, on).await,
+        StopAction::ForceStop { guest, kind, on } => ports.pve.force_guest_off(*guest, *kind, on).await,
+        StopAction::Start { guest, kind, on } => ports.pve.start_guest(*guest, *kind, on, on).await,
+        StopAction::NodeOff { node } => ports.pve.shut_down_node(node).await,
+    }
+}
