@@ -82,7 +82,7 @@ pub(super) fn arm_ha(context: &mut StopContext) -> Result<(), Wait> {
     let is_arming_last_in_queue = context
         .stop
         .last_attempt(&StopAction::ArmHa)
-        .is_some_and(|arming| arming.accepted_count > 0 && disarming.is_none_or(|disarming| disarming.at < arming.at));
+        .is_some_and(|arming| arming.was_accepted() && disarming.is_none_or(|disarming| disarming.at < arming.at));
     let is_queue_empty = lands_by.is_none() || ha.crm_at > lands_by;
     if ha.armed && (is_arming_last_in_queue || is_queue_empty) {
         context.stop.owes_arming_ha = false;

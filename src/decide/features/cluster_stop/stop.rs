@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::StopPhase;
+use pitlane_model::cluster_stop::{StopNode, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
 use pitlane_model::observed::HaDisarmament;
@@ -49,6 +49,7 @@ pub(super) fn end_stop_if_outdated(context: &mut StopContext) {
 pub(super) fn advance_stop(context: &mut StopContext, idle_since: Option<Time>) -> Result<(), Wait> {
     // It is set again below, if the nodes are still idle.
     context.stop.phase = StopPhase::Stopping { idle_since: None };
+    add_nodes_that_have_joined(context);
 
     let flags = keep_ha_disarmed(context).and(keep_noout_set(context));
     if !context.is_past(|deadline| deadline.flags_set_by) {
@@ -69,6 +70,17 @@ pub(super) fn advance_stop(context: &mut StopContext, idle_since: Option<Time>) 
         !nodes_that_may_be_fenced(context).is_known_and("all go off at once", |nodes| nodes.is_empty());
     context.enter_phase(StopPhase::PoweringOff { is_all_at_once });
     super::power_off::switch_nodes_off(context, is_all_at_once)
+}
+
+/// A member that was offline at the order may boot during the stop, and start its guests.
+fn add_nodes_that_have_joined(context: &mut StopContext) {
+    let view = context.view;
+    for node in view.seen.whole_cluster.nodes.keys() {
+        if let Some(activity) = view.node_activity(node).if_known("a later turn adds it") {
+            let joined = StopNode { uptime_secs: activity.uptime_secs, read_at: view.now, is_needed_by_others: false };
+            context.stop.scope.nodes.entry(node.clone()).or_insert(joined);
+        }
+    }
 }
 
 /// Two readings are needed, because a guest that migrates is in no node's list for a moment.

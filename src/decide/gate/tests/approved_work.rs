@@ -86,6 +86,7 @@ impl ApprovedWork {
             Failback => Intent::of_restore_job(&self.job, ScriptPurpose::Failback(&self.outage)),
             RestoreTest => Intent::of_restore_job(&self.job, ScriptPurpose::RestoreTest(&self.copy)),
             Power => Intent::of_power_order(&self.order),
+            DisarmHa | ClusterShutdown | ForceStop | NodeOff => unreachable!("`cluster_stop.rs` tests these"),
             HaEvacuate | Shutdown | Restart | HaReturn | UndoStop | PutBack | Hold | Chore | Release | CallOff => {
                 Intent::for_guest(self.kind, GUEST, target).in_case(&self.case)
             }

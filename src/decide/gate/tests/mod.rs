@@ -1,6 +1,7 @@
 //! Each rule refuses on its own, and the manual shows the rules as they are.
 
 mod approved_work;
+mod cluster_stop;
 mod ledger;
 
 use std::fmt::Write as _;
