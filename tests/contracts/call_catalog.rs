@@ -222,11 +222,17 @@ fn no_call_destroys_anything() {
         "POST /api2/json/nodes/NODE/qemu/VMID/status/shutdown",
         "POST /api2/json/nodes/NODE/qemu/VMID/status/start",
         "PUT /api2/json/nodes/NODE/maintenance",
+        // These three belong to a cluster stop. The first two cut a guest's power, and only with a deadline.
+        "POST /api2/json/nodes/NODE/lxc/VMID/status/stop",
+        "POST /api2/json/nodes/NODE/qemu/VMID/status/stop",
+        "POST /api2/json/nodes/NODE/status",
     ];
     assert_eq!(write_calls(ExternalSystem::Proxmox), string_set(&proxmox));
     let ceph = ["run ceph mgr fail MGR", "run ceph osd set-group noout HOST", "run ceph osd unset-group noout HOST"];
     assert_eq!(write_calls(ExternalSystem::Ceph), string_set(&ceph));
     let helper = [
+        "run pitlane-hand ha arm",
+        "run pitlane-hand ha disarm",
         "run pitlane-hand maintenance off NODE",
         "run pitlane-hand maintenance on NODE",
         "run pitlane-hand mgr-fail MGR",
@@ -258,8 +264,9 @@ fn no_call_destroys_anything() {
     assert_eq!(write_calls(ExternalSystem::Alertmanager), string_set(&silences));
 }
 
+/// The one exception is the forced stop of a guest, which a cluster stop with a deadline sends.
 #[test]
-fn no_parameter_forces_or_skips() {
+fn only_the_forced_stop_forces_and_nothing_skips() {
     let forbidden = [
         "force",
         "skiplock",
@@ -271,9 +278,18 @@ fn no_parameter_forces_or_skips() {
     ];
     for call in list_possible_external_calls() {
         for parameter in &call.parameters {
-            assert!(!forbidden.contains(&parameter.as_str()), "{} {} with {parameter}", call.method, call.path);
+            let is_exception = call.path.ends_with("/VMID/status/stop") && parameter == "overrule-shutdown";
+            let is_allowed = is_exception || !forbidden.contains(&parameter.as_str());
+            assert!(is_allowed, "{} {} with {parameter}", call.method, call.path);
         }
     }
+
+    let senders = files_containing(&["calls::stop_guest("], |_| true);
+    assert_eq!(senders, string_set(&["src/adapters/pve/guest_actions.rs"]));
+    let callers = files_containing(&[".force_guest_off("], |name| {
+        !name.starts_with("src/sim/") && !name.starts_with("src/stories/")
+    });
+    assert_eq!(callers, string_set(&["src/reconcile/cluster_stop.rs"]));
 }
 
 /// The helper runs as root, so its script must contain no destructive action, whoever calls it.

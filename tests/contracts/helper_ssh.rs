@@ -74,8 +74,14 @@ fn node_set(names: &[&str]) -> BTreeSet<NodeName> {
 async fn the_first_member_not_to_be_avoided_is_asked() {
     let dir = temp_dir();
     let seen = scripted_helper(dir.path(), &show_script("{}")).read_helper_status(&node_set(&["pve1"])).await;
-    let view =
-        HelperView { member: "pve2".into(), version: "1".into(), quorate: true, nodes_max: 1, votes_expected: None };
+    let view = HelperView {
+        member: "pve2".into(),
+        version: "1".into(),
+        quorate: true,
+        nodes_max: 1,
+        votes_expected: None,
+        may_disarm_ha: false,
+    };
     assert_eq!(seen, Seen::known(view, NOW.parse().expect("an instant")));
     assert_eq!(logged_calls(dir.path()), ["192.0.2.2: show"]);
     let all = fs::read_to_string(dir.path().join("log.all")).expect("the script wrote it");
@@ -100,6 +106,52 @@ async fn it_says_how_many_nodes_it_lets_out_and_how_many_votes_corosync_expects(
     let seen = scripted_helper(dir.path(), &more).read_helper_status(&node_set(&["pve1"])).await;
     let view = seen.last_value().unwrap_or_else(|| panic!("{more}: {seen:?}"));
     assert_eq!((view.nodes_max, view.votes_expected), (2, Some(5)));
+}
+
+#[tokio::test]
+async fn it_says_whether_it_may_disarm_ha() {
+    let dir = temp_dir();
+    let allowed = show_script("{}").replace("crush_node_flags", r#"may_disarm_ha":true,"crush_node_flags"#);
+
+    let seen = scripted_helper(dir.path(), &allowed).read_helper_status(&node_set(&[])).await;
+
+    assert!(seen.last_value().is_some_and(|view| view.may_disarm_ha), "{seen:?}");
+}
+
+#[tokio::test]
+async fn a_helper_that_only_lacks_the_verbs_for_ha_is_not_outdated() {
+    for (version, is_outdated) in [(2, true), (3, false)] {
+        let dir = temp_dir();
+        let script = show_script("{}").replace(r#""hand":1"#, &format!(r#""hand":{version}"#));
+
+        let (_, installed) = scripted_helper(dir.path(), &script).installed_versions().await.remove(0);
+
+        assert_eq!(installed.expect("it answers").is_outdated(), is_outdated, "{version}");
+    }
+}
+
+#[tokio::test]
+async fn ha_is_disarmed_and_armed_through_any_member() {
+    let dir = temp_dir();
+    let helper = scripted_helper(dir.path(), "exit 0");
+
+    assert_eq!(helper.set_ha_armed(OnOff::Off).await, Ok(()));
+    assert_eq!(helper.set_ha_armed(OnOff::On).await, Ok(()));
+    assert_eq!(logged_calls(dir.path()), ["192.0.2.1: ha disarm", "192.0.2.1: ha arm"]);
+}
+
+#[tokio::test]
+async fn a_disarming_that_may_be_queued_is_not_reported_as_refused() {
+    let refuses = "echo 'pitlane-hand: refused: this member has no quorum' >&2; exit 3";
+    let breaks_off = format!("case $host in *.1) echo 'Connection reset by peer' >&2; exit 255;; esac; {refuses}");
+    for (body, kind) in [(refuses, "refused"), (breaks_off.as_str(), "unreachable"), ("exit 1", "nonsense")] {
+        let dir = temp_dir();
+
+        let why = scripted_helper(dir.path(), body).set_ha_armed(OnOff::Off).await.expect_err(body);
+
+        assert_eq!(why.metric_label(), kind, "{body}: {why}");
+        assert!(logged_calls(dir.path()).len() < 3, "nobody is asked after a refusal");
+    }
 }
 
 #[tokio::test]

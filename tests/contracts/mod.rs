@@ -38,6 +38,7 @@ mod oidc_server;
 mod patch_loop;
 mod pve_9_3;
 mod pve_backups;
+mod pve_cluster_stop;
 mod pve_discovery;
 mod pve_disk_calls;
 mod pve_disks;

@@ -28,6 +28,8 @@ pub enum ScriptedReply {
     /// One page of a list, with the list's total length.
     Page(Value, u64),
     Error(u16, &'static str),
+    /// The status 400, with a parameter's name and what is wrong with it.
+    BadParameter(&'static str, &'static str),
     /// The connection fails, so the request is never sent.
     NoConnection,
     /// The connection closes before the response.
@@ -124,6 +126,10 @@ impl HttpTransport for ScriptedCluster {
                 Ok(http_response(200, "OK", &json!({ "data": data, "total": total }).to_string()))
             }
             ScriptedReply::Error(status, reason) => Ok(http_response(status, reason, "")),
+            ScriptedReply::BadParameter(name, why) => {
+                let body = json!({ "data": null, "errors": { name: why } });
+                Ok(http_response(400, "Parameter verification failed.", &body.to_string()))
+            }
             ScriptedReply::NoConnection => {
                 Err(TransportError { node, failure: HttpCallError::NoConnection("refused".into()) })
             }

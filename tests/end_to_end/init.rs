@@ -56,7 +56,7 @@ fn run_script(root: &Path, script: &str) -> Output {
     out
 }
 
-async fn run_pitlane_init(site: &TestSite, args: &[&str]) -> (Option<i32>, String, String) {
+pub async fn run_pitlane_init(site: &TestSite, args: &[&str]) -> (Option<i32>, String, String) {
     let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_pitlane"));
     command.args(["--config", "new/pitlane.yaml", "init"]).args(args);
     // If a test wrote this file, it replaces the system's certificate authorities.

@@ -77,6 +77,9 @@ pub struct CephClient {
     timeouts: CephTimeouts,
     /// Allows one call at a time, so as not to add load to a struggling monitor.
     call_permit: Semaphore,
+    /// Allows one change of `noout` at a time. A cluster stop asks for all hosts at once, and their reads would
+    /// otherwise use up the time before the first write.
+    noout_permit: Semaphore,
     map_cache: Mutex<Option<MapCache>>,
     daemon_host_cache: Mutex<Option<DaemonHostCache>>,
     noout_tracker: Mutex<NooutTracker>,
@@ -117,6 +120,7 @@ impl CephClient {
             clock,
             timeouts,
             call_permit: Semaphore::new(1),
+            noout_permit: Semaphore::new(1),
             map_cache: Mutex::new(None),
             daemon_host_cache: Mutex::new(None),
             noout_tracker: Mutex::default(),
@@ -324,6 +328,10 @@ impl CephClient {
         if !command::is_safe_as_argument(host.as_str()) {
             return Err(CephError::InvalidRequest(format!("{:?} is not the name of a host", host.0)));
         }
+
+        // Earlier changes have earlier deadlines, so this wait ends in time.
+        let _mine = self.noout_permit.acquire().await.expect("the semaphore is never closed");
+
         // Every write creates a new OSD map, even if it changes nothing, so skip needless ones.
         if self.has_noout(host, deadline).await? == (state == OnOff::On) {
             return Ok(());

@@ -37,7 +37,7 @@ pub(crate) use verb::HelperVerb;
 use verb::on_off_argument;
 
 /// The version of the script next to this file. It increases with each change that must be installed on the members.
-const VERSION: u64 = 3;
+const VERSION: u64 = 4;
 
 /// How many members are queried in parallel when all of them are asked.
 const MAX_PARALLEL_CALLS: usize = 8;
@@ -65,6 +65,9 @@ struct HelperShowResponse {
     nodes_max: u32,
     #[serde(default)]
     votes_expected: Option<u32>,
+    /// Older helpers omit it, and cannot disarm HA.
+    #[serde(default)]
+    may_disarm_ha: bool,
 }
 
 fn default_nodes_max() -> u32 {
@@ -108,6 +111,11 @@ impl SshHelper {
             match self.run_on_member_capturing_stdout(member, &words, left.min(self.config.call_timeout)).await {
                 Ok(stdout) => return Ok((member, stdout)),
                 Err(error) if error.is_unreachable() => tried.push(error),
+                // A member whose connection broke may have queued the request, so this refusal proves nothing.
+                Err(error) if matches!(verb, HelperVerb::HaArmed(_)) && !tried.is_empty() => {
+                    tried.push(error);
+                    break;
+                }
                 Err(error) => return Err(error),
             }
         }
@@ -199,8 +207,9 @@ impl HelperPort for SshHelper {
                 let quorate = snapshot.quorate == Some(true);
                 let nodes_max = snapshot.nodes_max;
                 let votes_expected = snapshot.votes_expected;
+                let may_disarm_ha = snapshot.may_disarm_ha;
                 let version = snapshot.hand.to_string();
-                Seen::known(HelperView { member, version, quorate, nodes_max, votes_expected }, at)
+                Seen::known(HelperView { member, version, quorate, nodes_max, votes_expected, may_disarm_ha }, at)
             }
             Err(error) => PortError::from(error).into(),
         }
@@ -233,6 +242,15 @@ impl HelperPort for SshHelper {
         let verb = HelperVerb::Maintenance(to, validate_name_as_argument(node.as_str())?);
         self.run_anywhere_returning_member_and_stdout(verb, &BTreeSet::from([node.clone()])).await?;
         Ok(())
+    }
+
+    async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {
+        match self.run_anywhere_returning_member_and_stdout(HelperVerb::HaArmed(to), &BTreeSet::new()).await {
+            Ok(_) => Ok(()),
+            // `ha-manager` may fail after it has queued the request, and a refusal would say that nothing happened.
+            Err(error @ HelperError::Tool { .. }) => Err(PortError::BadResponse(error.to_string())),
+            Err(error) => Err(error.into()),
+        }
     }
 
     async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError> {

@@ -9,6 +9,8 @@ pub(crate) enum HelperVerb<'a> {
     Show,
     /// Switches HA maintenance mode for a node.
     Maintenance(OnOff, &'a str),
+    /// Arms HA, or disarms it in the mode `ignore`.
+    HaArmed(OnOff),
     /// Switches noout for one CRUSH host.
     Noout(OnOff, &'a str),
     FailMgr(&'a str),
@@ -47,6 +49,8 @@ impl<'a> HelperVerb<'a> {
         match self {
             Self::Show => vec!["show"],
             Self::Maintenance(to, node) => vec!["maintenance", on_off_argument(to), node],
+            Self::HaArmed(OnOff::On) => vec!["ha", "arm"],
+            Self::HaArmed(OnOff::Off) => vec!["ha", "disarm"],
             Self::Noout(to, host) => vec!["noout", on_off_argument(to), host],
             Self::FailMgr(name) => vec!["mgr-fail", name],
             Self::ListBackups(storage) => vec!["backups", storage],
@@ -63,7 +67,12 @@ impl<'a> HelperVerb<'a> {
     /// Whether `pitlane-work` runs the verb, rather than `pitlane-hand`.
     fn needs_work_script(self) -> bool {
         match self {
-            Self::Show | Self::Maintenance(..) | Self::Noout(..) | Self::FailMgr(_) | Self::ListBackups(_) => false,
+            Self::Show
+            | Self::Maintenance(..)
+            | Self::HaArmed(_)
+            | Self::Noout(..)
+            | Self::FailMgr(_)
+            | Self::ListBackups(_) => false,
             Self::ReadSoftware
             | Self::Upgrade { .. }
             | Self::Script { .. }
@@ -88,6 +97,8 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::Show,
             HelperVerb::Maintenance(On, "NODE"),
             HelperVerb::Maintenance(Off, "NODE"),
+            HelperVerb::HaArmed(On),
+            HelperVerb::HaArmed(Off),
             HelperVerb::Noout(On, "HOST"),
             HelperVerb::Noout(Off, "HOST"),
             HelperVerb::FailMgr("MGR"),
@@ -104,6 +115,8 @@ impl<'a> HelperVerb<'a> {
             let command = verb.to_args().join(" ");
             let (script, right) = if verb.needs_work_script() {
                 ("pitlane-work", "the forced command of a second key, hand.work_key")
+            } else if matches!(verb, HelperVerb::HaArmed(Off)) {
+                ("pitlane-hand", "the forced command, and the file /etc/pve/priv/pitlane-cluster-stop")
             } else {
                 ("pitlane-hand", "the forced command in root's authorized_keys")
             };

@@ -110,6 +110,7 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         example!(ceph_status(), "Sys.Audit or Datastore.Audit on /"),
         example!(ceph_health(), "Sys.Audit or Datastore.Audit on /"),
         example!(node_status(NODE), AUDIT_NODE),
+        example!(shutdown_node(NODE), "Sys.PowerMgmt on /nodes/NODE"),
         example!(node_version(NODE), ANY_USER),
         example!(package_versions(NODE), AUDIT_NODE),
         example!(node_time(NODE), AUDIT_NODE),
@@ -140,11 +141,13 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
     for guest in [qemu, lxc] {
         all.extend([
             example!(node_guests(guest.node, guest.kind), LIST_GUESTS),
+            example!(node_guest_summaries(guest.node, guest.kind), LIST_GUESTS),
             example!(guest_config(guest), AUDIT_GUEST),
             example!(guest_status(guest), AUDIT_GUEST),
             example!(start_guest(guest), POWER_GUEST),
             example!(resume_guest(guest), POWER_GUEST),
             example!(shutdown_guest(guest, 60), POWER_GUEST),
+            example!(stop_guest(guest, true), POWER_GUEST),
         ]);
     }
     if nine {

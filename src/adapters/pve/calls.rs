@@ -138,6 +138,10 @@ pub(crate) fn ceph_health() -> PveCall<CephHealthResponse> {
 pub fn node_status(node: &str) -> PveCall<NodeStatusResponse> {
     PveCall::on_node(Method::GET, node, &["status"])
 }
+/// Shuts the node down. It begins two seconds later, has no task, and needs no quorum.
+pub(crate) fn shutdown_node(node: &str) -> PveCall<IgnoredResponse> {
+    PveCall::on_node(Method::POST, node, &["status"]).with_param("command", "shutdown")
+}
 pub fn node_version(node: &str) -> PveCall<VersionResponse> {
     PveCall::on_node(Method::GET, node, &["version"])
 }
@@ -205,9 +209,13 @@ pub(crate) fn node_storages(node: &str) -> PveCall<Vec<super::wire::StorageStatu
 pub(crate) fn node_machines(node: &str) -> PveCall<Vec<MachineRow>> {
     PveCall::on_node(Method::GET, node, &["capabilities", "qemu", "machines"])
 }
+/// Lists a node's guests without asking QEMU, so a VM that hangs on its storage does not delay the answer.
+pub(crate) fn node_guest_summaries(node: &str, kind: GuestKind) -> PveCall<Vec<GuestRow>> {
+    PveCall::on_node(Method::GET, node, &[guest_kind_segment(kind)])
+}
 /// Lists a node's guests, with QEMU's own status for each running VM.
 pub fn node_guests(node: &str, kind: GuestKind) -> PveCall<Vec<GuestRow>> {
-    let call = PveCall::on_node(Method::GET, node, &[guest_kind_segment(kind)]);
+    let call = node_guest_summaries(node, kind);
     if kind == GuestKind::Qemu { call.with_param("full", 1) } else { call }
 }
 
@@ -277,9 +285,16 @@ pub fn start_guest(at: GuestOnNode<'_>) -> PveCall<PerlString> {
 pub fn resume_guest(at: GuestOnNode<'_>) -> PveCall<PerlString> {
     at.guest_call(Method::POST, &["status", "resume"])
 }
-/// Asks the guest to shut down. There is deliberately no call that cuts its power.
+/// Asks the guest to shut down, without force.
 pub fn shutdown_guest(at: GuestOnNode<'_>, secs_max: u32) -> PveCall<PerlString> {
     at.guest_call(Method::POST, &["status", "shutdown"]).with_param("timeout", secs_max)
+}
+pub(super) const OVERRULE_SHUTDOWN: &str = "overrule-shutdown";
+/// Cuts the guest's power, which only a cluster stop with a deadline does. A running shutdown task holds the guest's
+/// lock, so the stop fails unless it overrules that task.
+pub(crate) fn stop_guest(at: GuestOnNode<'_>, overrules_shutdown: bool) -> PveCall<PerlString> {
+    at.guest_call(Method::POST, &["status", "stop"])
+        .with_optional_param(OVERRULE_SHUTDOWN, overrules_shutdown.then_some(1))
 }
 
 // --- Tasks ---

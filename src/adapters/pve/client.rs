@@ -1,6 +1,6 @@
 //! Sends a [`PveCall`] to a suitable member of the cluster, and decodes the response.
 //!
-//! The client goes through the allowed endpoints in order; the node under maintenance is never one of them. A node
+//! The client goes through the endpoints that the route allows, in order; an avoided node is never one of them. A node
 //! executes at most two of pitlane's calls at once, so the client first waits for one of these two call slots. It then
 //! makes one attempt, and tries the next endpoint only if the request was certainly not sent. Every call ends within
 //! its deadline.
@@ -61,17 +61,24 @@ pub struct MemberRoute {
     /// If set, only this member is asked. That is used to get a second member's snapshot, and to take all readings of
     /// one observation from one member.
     pub only: Option<String>,
+    /// This member is tried first, even if it has recently refused a connection.
+    pub preferred: Option<String>,
 }
 
 impl MemberRoute {
     /// Allows every member except these nodes.
     pub(crate) fn excluding_nodes<'a>(nodes: impl IntoIterator<Item = &'a NodeName>) -> MemberRoute {
-        MemberRoute { avoid: nodes.into_iter().map(NodeName::to_string).collect(), only: None }
+        MemberRoute { avoid: nodes.into_iter().map(NodeName::to_string).collect(), ..MemberRoute::default() }
+    }
+
+    /// Tries the node's own address, and then every other member. Members that are being switched off cannot forward.
+    pub(crate) fn preferring_node(node: &NodeName) -> MemberRoute {
+        MemberRoute { preferred: Some(node.to_string()), ..MemberRoute::default() }
     }
 
     /// Returns a copy of the route that allows only this member.
     pub(crate) fn restricted_to_node(&self, node: &str) -> MemberRoute {
-        MemberRoute { avoid: self.avoid.clone(), only: Some(node.to_owned()) }
+        MemberRoute { only: Some(node.to_owned()), ..self.clone() }
     }
 
     pub(crate) fn allows_endpoint(&self, endpoint: &PveEndpoint) -> bool {
@@ -283,13 +290,15 @@ impl PveClient {
         Ok(first)
     }
 
-    /// Returns the allowed endpoints. Those that recently refused a connection come last, but are not excluded.
+    /// Returns the allowed endpoints, the preferred one first. Others that recently refused a connection come last, but
+    /// are not excluded.
     pub(super) fn ordered_endpoints(&self, route: &MemberRoute) -> Vec<PveEndpoint> {
         let now = Instant::now();
         let mut endpoints: Vec<PveEndpoint> =
             self.endpoints().iter().filter(|e| route.allows_endpoint(e)).cloned().collect();
         let unreachable = self.unreachable.lock_ignoring_poison();
         endpoints.sort_by_key(|e| unreachable.get(&e.base).is_some_and(|until| *until > now));
+        endpoints.sort_by_key(|e| route.preferred.as_ref() != Some(&e.node));
         endpoints
     }
 

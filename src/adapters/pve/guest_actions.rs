@@ -1,4 +1,4 @@
-//! The actions on guests: migrate, cancel a migration, start and shut down.
+//! The actions on guests: migrate, cancel a migration, start, shut down and stop by force.
 //!
 //! A request without a response may have been accepted, so its task is looked up and the request is never repeated; the
 //! next turn observes again. Success here only means "accepted": Proxmox answers 200 even to a start of a locked guest
@@ -6,7 +6,7 @@
 
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::locks::MutexExt;
-use pitlane_model::observed::{GuestKind, PowerState};
+use pitlane_model::observed::{GuestKind, GuestLiveState, PowerState};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::PortError;
 use pitlane_ports::MigrationRequest;
@@ -146,16 +146,9 @@ impl ProxmoxAdapter {
         node: &NodeName,
         avoided_node: &NodeName,
     ) -> Result<(), PortError> {
-        // The guest's own node has to answer anyway, and of two nodes it may be the only one left.
-        let route = MemberRoute::excluding_nodes((avoided_node != node).then_some(avoided_node));
         let guest_on_node = GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
-        let current = self
-            .client
-            .send_call(&calls::guest_status(guest_on_node), &route)
-            .await
-            .map_err(port_error_for_unsent_request)?
-            .value;
-        let live = detail::live_state(kind, &current);
+        let (live, route) = self.read_state_and_choose_route(guest_on_node, node, avoided_node).await?;
+
         match (live.power, live.qemu.as_deref()) {
             (PowerState::Running, Some("paused" | "postmigrate" | "suspended" | "prelaunch")) => {
                 self.submit_task(calls::resume_guest(guest_on_node), &route).await
@@ -173,18 +166,52 @@ impl ProxmoxAdapter {
         node: &NodeName,
         avoided_node: &NodeName,
     ) -> Result<(), PortError> {
-        let route = MemberRoute::excluding_nodes([avoided_node]);
         let guest_on_node = GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
-        let current = self
-            .client
-            .send_call(&calls::guest_status(guest_on_node), &route)
-            .await
-            .map_err(port_error_for_unsent_request)?
-            .value;
-        match detail::live_state(kind, &current).power {
+        let (live, route) = self.read_state_and_choose_route(guest_on_node, node, avoided_node).await?;
+
+        match live.power {
             PowerState::Stopped => Ok(()),
             _ => self.submit_task(calls::shutdown_guest(guest_on_node, SHUTDOWN_SECS_MAX), &route).await,
         }
+    }
+
+    pub(super) async fn request_forced_stop(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        node: &NodeName,
+    ) -> Result<(), PortError> {
+        let route = MemberRoute::preferring_node(node);
+        let guest_on_node = GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
+
+        match self.client.send_call(&calls::stop_guest(guest_on_node, true), &route).await {
+            Ok(_) => Ok(()),
+            // Proxmox rejects the parameter for a guest that HA controls, and passes a plain stop on to HA.
+            Err(PveError::BadParameters { errors, .. }) if errors.contains_key(calls::OVERRULE_SHUTDOWN) => {
+                self.submit_task(calls::stop_guest(guest_on_node, false), &route).await
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// The returned route begins with the member that has answered, so that a silent address is waited for only once.
+    async fn read_state_and_choose_route(
+        &self,
+        guest_on_node: GuestOnNode<'_>,
+        node: &NodeName,
+        avoided_node: &NodeName,
+    ) -> Result<(GuestLiveState, MemberRoute), PortError> {
+        // The guest's own node has to answer anyway, and it may be the only one left.
+        let route = if avoided_node == node {
+            MemberRoute::preferring_node(node)
+        } else {
+            MemberRoute::excluding_nodes([avoided_node])
+        };
+
+        let call = calls::guest_status(guest_on_node);
+        let answer = self.client.send_call(&call, &route).await.map_err(port_error_for_unsent_request)?;
+        let live = detail::live_state(guest_on_node.kind, &answer.value);
+        Ok((live, MemberRoute { preferred: Some(answer.via), ..route }))
     }
 
     async fn submit_task(&self, call: PveCall<PerlString>, route: &MemberRoute) -> Result<(), PortError> {

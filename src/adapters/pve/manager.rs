@@ -1,7 +1,7 @@
 //! Converts the HA manager's status of nodes and guests to the model's types, without any I/O.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{HaNode, HaNodeState, HaService, HaView, LrmMode};
+use pitlane_model::observed::{HaDisarmament, HaNode, HaNodeState, HaService, HaView, LrmMode};
 use pitlane_model::seen::PortError;
 
 use super::views::{guest_id_from_sid, is_flag_set, time_from_secs};
@@ -20,7 +20,8 @@ pub fn ha_view_from_status(status: ManagerStatusResponse) -> Result<HaView, Port
     }
     let manager_state = status.manager_status;
     let mut view = HaView {
-        armed: !manager_state.disarm,
+        armed: manager_state.disarm.is_none(),
+        disarmament: manager_state.disarm.as_ref().map(parse_disarmament),
         master: manager_state.master_node.map(node_name),
         crm_at: time_from_secs(manager_state.timestamp),
         ..HaView::default()
@@ -62,6 +63,14 @@ fn service_from_status(status: RawServiceStatus) -> Option<HaService> {
         command: status.cmd,
         maintenance_node: status.maintenance_node.map(node_name),
     })
+}
+
+fn parse_disarmament(disarm: &serde_json::Value) -> HaDisarmament {
+    match (disarm["mode"].as_str(), disarm["state"].as_str()) {
+        (Some("ignore"), Some("disarmed")) => HaDisarmament::Complete,
+        (Some("ignore"), _) => HaDisarmament::UnderWay,
+        _ => HaDisarmament::Frozen,
+    }
 }
 
 fn parse_node_state(text: &str) -> HaNodeState {

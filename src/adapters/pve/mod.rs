@@ -35,6 +35,7 @@ mod member_choice;
 mod migration_network;
 mod monitor;
 mod network;
+mod node_activity;
 mod observe;
 mod observe_details;
 mod package_versions;

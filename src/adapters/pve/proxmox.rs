@@ -13,8 +13,8 @@ use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    BackupJob, Guest, GuestKind, GuestSetup, NetworkAndServices, NodeCapabilities, NodeSurvey, PartInventory, PveTask,
-    PveView, ReplicationJob, TaskLog,
+    BackupJob, Guest, GuestKind, GuestSetup, NetworkAndServices, NodeActivity, NodeCapabilities, NodeSurvey,
+    PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
@@ -384,5 +384,18 @@ impl PvePort for ProxmoxAdapter {
         avoid: &NodeName,
     ) -> Result<(), PortError> {
         self.request_guest_shutdown(guest, kind, on, avoid).await
+    }
+
+    async fn force_guest_off(&self, guest: GuestId, kind: GuestKind, on: &NodeName) -> Result<(), PortError> {
+        self.request_forced_stop(guest, kind, on).await
+    }
+
+    async fn read_node_activity(&self, node: &NodeName) -> Result<NodeActivity, PortError> {
+        super::node_activity::read_node_activity(&self.client, node).await
+    }
+
+    async fn shut_down_node(&self, node: &NodeName) -> Result<(), PortError> {
+        self.client.send_call(&calls::shutdown_node(node.as_str()), &MemberRoute::preferring_node(node)).await?;
+        Ok(())
     }
 }

@@ -11,7 +11,8 @@ use super::views::is_flag_set;
 use super::wire::{BackupJobRow, PerlBool, PerlString, RawGuestConfig};
 
 pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> GuestSetup {
-    let order = |part: &str| part.trim_start_matches("order=").parse().ok();
+    let startup = || config.get("startup").unwrap_or_default().split(',');
+    let startup_secs = |prefix: &str| startup().find_map(|part| part.strip_prefix(prefix)?.parse::<u32>().ok());
     let network = config.numbered_keys_and_values("net").chain(config.numbered_keys_and_values("ipconfig"));
     let mut setup = GuestSetup {
         identity: super::identity::identity_from_config(kind, config),
@@ -25,7 +26,9 @@ pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> Gue
             .numbered_keys_and_values("unused")
             .map(|(_, value)| DriveSetting::parse(value).volume.to_owned())
             .collect(),
-        start_order: config.get("startup").and_then(|startup| startup.split(',').find_map(order)),
+        start_order: startup().find_map(|part| part.trim_start_matches("order=").parse().ok()),
+        start_delay_secs: startup_secs("up="),
+        shutdown_secs: startup_secs("down="),
         network: network.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
         tags: config.get("tags").iter().flat_map(|tags| tags.split([';', ',', ' '])).map(str::to_lowercase).collect(),
         customer: config.get("description").and_then(parse_customer_id_from_notes),
@@ -103,6 +106,19 @@ mod tests {
             [("rootfs", 8, true, true), ("mp0", 9, false, true), ("mp1", 1, true, true)]
         );
         assert_eq!((ct.network_option_values("ip").collect(), ct.devices.len()), (vec!["192.0.2.7/24"], 1));
+    }
+
+    #[test]
+    fn the_startup_option_gives_the_order_and_both_times() {
+        for (json, expected) in [
+            (r#"{"startup":"order=1,up=5,down=20"}"#, (Some(1), Some(5), Some(20))),
+            (r#"{"startup":"down=600,3"}"#, (Some(3), None, Some(600))),
+            (r#"{"startup":"up=30"}"#, (None, Some(30), None)),
+            ("{}", (None, None, None)),
+        ] {
+            let setup = parse_guest_setup(GuestKind::Qemu, &serde_json::from_str(json).expect(json));
+            assert_eq!((setup.start_order, setup.start_delay_secs, setup.shutdown_secs), expected, "{json}");
+        }
     }
 
     #[test]

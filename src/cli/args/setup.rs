@@ -104,6 +104,9 @@ pub struct InitArgs {
     /// reboot the nodes, and show their pending packages.
     #[arg(long, conflicts_with = "undo")]
     pub update_key: bool,
+    /// Let `pitlane cluster stop` disarm HA and switch the nodes off. This gives the token Sys.PowerMgmt on /nodes.
+    #[arg(long, conflicts_with = "undo")]
+    pub cluster_stop: bool,
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,

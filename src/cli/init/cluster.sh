@@ -5,6 +5,8 @@ LC_ALL=C
 export LC_ALL
 ROOT=${PITLANE_INIT_ROOT:-}
 PVE=$ROOT/etc/pve
+# shellcheck disable=SC2034 # the scripts that follow use it
+CLUSTER_STOP_MARKER=$PVE/priv/pitlane-cluster-stop
 
 say() { printf 'pitlane: %s\n' "$*" >&2; }
 fail() { say "$*"; exit 1; }

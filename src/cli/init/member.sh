@@ -13,6 +13,7 @@
 #   HERE=NAME     the machine that pitlane runs on
 #   ID=HEX        tells this installation of pitlane from others
 #   MAINTENANCE=1 also a role with Sys.Modify on /, for HA maintenance through the API; empty: none
+#   CLUSTER_STOP=1  also a role with Sys.PowerMgmt on /nodes, and the file that lets the helper disarm HA; empty: as it is
 #   KEY=LINE      the public SSH key
 #   HELPER=TEXT   the helper script
 #   RESTORE_KEY=LINE  the public SSH key of the restore script; empty: no such script
@@ -33,9 +34,21 @@ if [ -n "$MAINTENANCE" ]; then
     role PitlaneMaintenance Sys.Modify
     echo granted | answer maintenance-api
 fi
+# What was allowed earlier must reach a new token, too. If the operator has revoked a part, only a request brings it back.
+if [ -e "$CLUSTER_STOP_MARKER" ] && pveum acl list --output-format json | grep -q '"PitlanePower"'; then
+    CLUSTER_STOP=1
+fi
+if [ -n "$CLUSTER_STOP" ]; then
+    say "role PitlanePower, with Sys.PowerMgmt on /nodes, and $CLUSTER_STOP_MARKER, which lets the helper disarm HA"
+    # A role on a deeper path replaces the inherited ones.
+    role PitlanePower "$AUDIT,Sys.PowerMgmt"
+    echo "While this file exists, pitlane-hand may disarm HA." >"$CLUSTER_STOP_MARKER"
+    echo granted | answer cluster-stop
+fi
 grant_roles() { # --users|--tokens name
     pveum acl modify / "$1" "$2" --roles PitlaneAudit
     pveum acl modify /vms "$1" "$2" --roles PitlaneDrain
+    [ -z "$CLUSTER_STOP" ] || pveum acl modify /nodes "$1" "$2" --roles PitlanePower
     # Without propagation, the privilege does not reach the nodes' own settings.
     [ -z "$MAINTENANCE" ] || pveum acl modify / "$1" "$2" --roles PitlaneMaintenance --propagate 0
 }

@@ -54,6 +54,9 @@ key's rights and its scripts, and creates what is missing. Your configuration st
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
 With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could
 destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";
+const CLUSTER_STOP_CONFIRMATION_TEXT: &str = "
+With --cluster-stop the token also gets Sys.PowerMgmt on /nodes, and the helper may disarm HA. A thief could switch all
+nodes off with that: docs/reference/permissions.md#stop-the-cluster";
 /// The API token's name; its user is `pitlane@pve`.
 const TOKEN_NAME: &str = "ctl";
 
@@ -83,7 +86,9 @@ pub(crate) async fn run_init(
     match (&args.member, &args.answer) {
         (Some(member), None) => {
             let intro = if is_set_up_already(global) { UPGRADE_CONFIRMATION_TEXT } else { CONFIRMATION_TEXT };
-            let more = if args.maintenance_api { MAINTENANCE_CONFIRMATION_TEXT } else { "" };
+            let maintenance = if args.maintenance_api { MAINTENANCE_CONFIRMATION_TEXT } else { "" };
+            let cluster_stop = if args.cluster_stop { CLUSTER_STOP_CONFIRMATION_TEXT } else { "" };
+            let more = [maintenance, cluster_stop].concat();
             let scripts = [(UPDATE_SCRIPT, update_key), (RESTORE_SCRIPT, restore_key)]
                 .map(|(script, is_requested)| script.describe_for_confirmation(is_requested, dir));
             let question =
@@ -137,7 +142,7 @@ async fn perform_setup(
 ) -> CliResult {
     let is_upgrade = is_set_up_already(global);
     let key = read_or_generate_ssh_public_key(config_dir, "secrets/hand", "pitlane").await?;
-    let variables = setup_script_variables(&key, !config_dir.has_file("secrets/proxmox"), args.maintenance_api);
+    let variables = setup_script_variables(&key, !config_dir.has_file("secrets/proxmox"), args);
     let variables = variables + &RESTORE_SCRIPT.build_script_variables(args.restore_key, config_dir).await?;
     let variables = variables + &UPDATE_SCRIPT.build_script_variables(args.update_key, config_dir).await?;
     let script = assemble_script(MEMBER_SCRIPT, &variables);
@@ -210,8 +215,15 @@ async fn perform_setup(
     let discovered = GlobalArgs { config: written.file, ..global.clone() };
     warn_about_pin_expiry(&discovered, backend, printer).await;
     let verdicts = check::compute_verdicts_without_service(&discovered, None, backend).await?;
-    let summary =
-        summary::SetupSummary { global, found: &found, ready: &ready, verdicts: &verdicts, config_dir, is_upgrade };
+    let summary = summary::SetupSummary {
+        global,
+        found: &found,
+        ready: &ready,
+        verdicts: &verdicts,
+        config_dir,
+        is_upgrade,
+        may_stop_cluster: sections.contains_key("cluster-stop"),
+    };
     summary.print(args, token.as_deref(), printer);
     Ok(CliExit::Done)
 }
@@ -261,15 +273,16 @@ fn quote_verbatim(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 
-fn setup_script_variables(ssh_public_key: &str, needs_token: bool, maintenance_api: bool) -> String {
-    let maintenance = if maintenance_api { "1" } else { "" };
+fn setup_script_variables(ssh_public_key: &str, needs_token: bool, args: &InitArgs) -> String {
+    let maintenance = if args.maintenance_api { "1" } else { "" };
+    let cluster_stop = if args.cluster_stop { "1" } else { "" };
     let token = if needs_token { TOKEN_NAME } else { "" };
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let here: String = host.trim().chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
     // Derive the id of this pitlane installation from its public SSH key, because host names need not be unique.
     let id = hex::encode(&Sha256::digest(ssh_public_key)[..4]);
     format!(
-        "TOKEN={token}\nHERE={}\nID={id}\nMAINTENANCE={maintenance}\nKEY={}\nHELPER={}\n",
+        "TOKEN={token}\nHERE={}\nID={id}\nMAINTENANCE={maintenance}\nCLUSTER_STOP={cluster_stop}\nKEY={}\nHELPER={}\n",
         quote_verbatim(&here),
         quote_verbatim(ssh_public_key),
         quote_verbatim(HELPER_SCRIPT)
@@ -422,6 +435,15 @@ mod tests {
                 "{privilege}: {found:?}"
             );
         }
+    }
+
+    #[test]
+    fn the_role_for_a_cluster_stop_is_not_reported_as_dangerous() {
+        let added = MEMBER_SCRIPT.lines().find_map(|line| line.trim().strip_prefix("role PitlanePower \"$AUDIT,"));
+        let added: Vec<&str> = added.expect("it repeats the audit role").trim_end_matches('"').split(',').collect();
+
+        assert_eq!(added, ["Sys.PowerMgmt"]);
+        assert_eq!(rights_for_grants(&added, &[]).too_much, Vec::<String>::new());
     }
 
     #[test]

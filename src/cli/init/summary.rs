@@ -21,6 +21,8 @@ pub(super) struct SetupSummary<'a> {
     pub config_dir: &'a ConfigDir,
     /// An earlier run has connected the cluster, so a node may be in maintenance.
     pub is_upgrade: bool,
+    /// This run or an earlier one had `--cluster-stop`.
+    pub may_stop_cluster: bool,
 }
 
 impl SetupSummary<'_> {
@@ -47,6 +49,9 @@ impl SetupSummary<'_> {
             printer.print_hint(format!("\n{text}"));
         }
         optional_scripts::print_next_steps(self.global, self.ready, !is_brief, printer);
+        if self.may_stop_cluster {
+            printer.print_hint(message!("[pitlane cluster stop] may disarm HA and switch the nodes off."));
+        }
         if let Some(file) = token_file.filter(|_| !is_brief) {
             printer.print_hint(format!("\nYour token for the service is in {}.", file.display()));
         }

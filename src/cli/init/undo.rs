@@ -4,7 +4,6 @@
 use std::io::Write as _;
 
 use pitlane_config::StoreLocation;
-use pitlane_model::api::views::OwedView;
 use pitlane_model::message::message;
 
 use super::config_dir::ConfigDir;
@@ -100,14 +99,7 @@ async fn fail_if_debts_remain(global: &GlobalArgs, backend: &dyn LocalBackend) -
         )
     };
     let archive = backend.open_archive(&state).await.map_err(unknown_error)?;
-    let cases = archive.list_cases(CASES_MAX).await.map_err(unknown_error)?;
-    if !OwedView::list_for(
-        &cases,
-        &archive.list_test_copies().await.map_err(unknown_error)?,
-        &archive.list_outages().await.map_err(unknown_error)?,
-    )
-    .is_empty()
-    {
+    if !archive.list_debts(CASES_MAX).await.map_err(unknown_error)?.is_empty() {
         return Err(CliError::new(
             CliExit::Refused,
             message!(

@@ -2,7 +2,7 @@
 # Takes back what `pitlane init` made on this Proxmox VE cluster. Run it as root on one member. Run twice, it changes nothing more.
 #
 # It removes the user pitlane@pve with its API tokens, its roles, the Ceph key client.pitlane, the SSH keys that may run the
-# helper, pitlane-work and pitlane-restore, and these scripts on every member.
+# helper, pitlane-work and pitlane-restore, these scripts on every member, and the file that lets the helper disarm HA.
 set -eu
 left=
 
@@ -15,7 +15,7 @@ if pveum user list --output-format json | grep -q '"pitlane@pve"'; then
     done
     pveum user delete pitlane@pve
 fi
-for role in PitlaneAudit PitlaneDrain PitlaneBackups PitlaneMaintenance; do
+for role in PitlaneAudit PitlaneDrain PitlaneBackups PitlaneMaintenance PitlanePower; do
     pveum role list --output-format json | grep -q "\"$role\"" || continue
     if pveum acl list --output-format json | grep -q "\"$role\""; then
         say "the role $role stays: somebody else has it"
@@ -24,6 +24,10 @@ for role in PitlaneAudit PitlaneDrain PitlaneBackups PitlaneMaintenance; do
         pveum role delete "$role"
     fi
 done
+if [ -e "$CLUSTER_STOP_MARKER" ]; then
+    say "permission to disarm HA"
+    rm "$CLUSTER_STOP_MARKER"
+fi
 
 if [ -e "$PVE/ceph.conf" ]; then
     if ! timeout 15 ceph auth get client.admin >/dev/null 2>&1; then

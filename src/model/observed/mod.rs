@@ -90,9 +90,12 @@ pub struct HelperVersion {
 }
 
 impl HelperVersion {
+    /// Later versions only add the verbs of a cluster stop, and `init --cluster-stop` installs those.
+    const NEEDED_BY_EVERY_SITE: u64 = 3;
+
     /// Whether the installed helper may lack commands that this pitlane uses. A newer helper supports all of them.
     pub fn is_outdated(self) -> bool {
-        self.installed < self.brought
+        self.installed < Self::NEEDED_BY_EVERY_SITE
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::{PerlInt, PerlMap, PerlString};
+use super::{PerlBool, PerlInt, PerlMap, PerlStat, PerlString};
 
 /// A row of `/nodes/N/qemu` or `/nodes/N/lxc`, or the response of `/nodes/N/{qemu,lxc}/ID/status/current`. It does not
 /// lag, because the node itself answers.
@@ -14,6 +14,10 @@ pub struct GuestRow {
     /// QEMU's own status, such as `running`, `paused`, `postmigrate`, `inmigrate` or `prelaunch`.
     pub qmpstatus: Option<PerlString>,
     pub lock: Option<PerlString>,
+    pub template: Option<PerlBool>,
+    /// The seconds since the guest started.
+    #[serde(default)]
+    pub uptime: PerlStat,
     #[serde(rename = "running-machine")]
     pub running_machine: Option<PerlString>,
 }

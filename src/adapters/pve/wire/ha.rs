@@ -36,9 +36,9 @@ pub struct RawManagerState {
     /// The HA services, keyed by IDs such as `vm:101` or `ct:200`.
     #[serde(default)]
     pub service_status: PerlMap<RawServiceStatus, SmolStr>,
-    /// Whether HA is disarmed. Proxmox sends the disarm mode here, and only its presence matters.
-    #[serde(default, deserialize_with = "deserialize_is_non_null")]
-    pub disarm: bool,
+    /// Present while HA is disarmed, such as `{"mode":"ignore","state":"disarming"}`. A value of any other form also
+    /// means that HA is not armed.
+    pub disarm: Option<serde_json::Value>,
 }
 
 #[derive(Debug, Clone, Deserialize)]

@@ -1,0 +1,45 @@
+//! Tests `pitlane init --cluster-stop` with the stubs of `init.rs`.
+
+use std::fs;
+
+use pitlane::model::ids::NodeName;
+
+use super::init::{create_member_root, run_on_member, run_pitlane_init};
+use super::site::{TestSite, small_cluster};
+
+const GRANT: &str = "acl modify /nodes --users pitlane@pve --roles PitlanePower";
+const SUMMARY: &str = "may disarm HA and switch the nodes off";
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
+async fn a_cluster_stop_is_allowed_on_request_and_until_it_is_revoked() {
+    let mut world = small_cluster(1);
+    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
+    let site = TestSite::new(world, 1.0).await;
+    let root = site.path("member");
+    create_member_root(&root, &site.api.ca_pem);
+    let endpoint = &site.api.endpoints[&NodeName::from("pve1")];
+    let marker = root.join("etc/pve/priv/pitlane-cluster-stop");
+
+    // Says whether this run granted the role, whether the marker exists, and whether the summary tells of them.
+    let set_up = async |options: &[&str]| {
+        site.write_file("member/asked", "");
+        let script = run_pitlane_init(&site, &[&["--print"], options].concat()).await.1;
+        site.write_file("answer", &run_on_member(&root, &script));
+        let (code, _, told) = run_pitlane_init(&site, &["--endpoint", endpoint, "--answer", "answer"]).await;
+        assert_eq!(code, Some(0), "{told}");
+
+        let asked = fs::read_to_string(root.join("asked")).expect("there");
+        [asked.contains(GRANT), marker.exists(), told.contains(SUMMARY)]
+    };
+
+    assert_eq!(set_up(&[]).await, [false; 3]);
+    assert_eq!(set_up(&["--cluster-stop"]).await, [true; 3]);
+    assert_eq!(set_up(&[]).await, [true; 3], "a later run keeps it");
+
+    fs::remove_file(root.join("acl.PitlanePower")).expect("it was granted");
+    assert_eq!(set_up(&[]).await, [false, true, false], "a revoked role does not come back unasked");
+
+    run_on_member(&root, &run_pitlane_init(&site, &["--undo", "--print"]).await.1);
+    assert!(!marker.exists() && !root.join("role.PitlanePower").exists());
+}
