@@ -6,8 +6,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::cluster_stop::StopOptions;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::rounds::RoundFile;
@@ -32,6 +34,11 @@ impl LiveQueries for QueriesWithClockHeld {
     async fn plan_round_or_explain_mistake(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
         let _held = self.clock_lock.read().await;
         self.reconciler.plan_round_or_explain_mistake(file).await
+    }
+
+    async fn preview_cluster_stop(&self, options: StopOptions) -> Result<StopPreview, PortError> {
+        let _held = self.clock_lock.read().await;
+        self.reconciler.preview_cluster_stop(options).await
     }
 
     async fn assess_drain(&self, node: &NodeName, shut_down: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {

@@ -106,12 +106,13 @@ impl SimApi {
         if self.shared.speed > 0.0 { simulated_duration.div_f64(self.shared.speed) } else { Duration::ZERO }
     }
 
-    /// Returns whether the member is reachable. Returns true after the simulation has panicked, so that clients can
+    /// Returns whether the member's port is open. Returns true after the simulation has panicked, so that clients can
     /// receive the panic message.
     pub(super) fn is_reachable(&self, member: &NodeName) -> bool {
-        self.shared
-            .read_cluster(|world| world.nodes.get(member).is_some_and(|node| node.is_reachable()))
-            .unwrap_or(true)
+        let is_open = |world: &SimCluster| {
+            world.nodes.get(member).is_some_and(|node| node.is_reachable() && !node.is_api_port_closed(world.now))
+        };
+        self.shared.read_cluster(is_open).unwrap_or(true)
     }
 
     pub(crate) async fn wait_for_power_loss(&self, member: &NodeName) {

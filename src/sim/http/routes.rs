@@ -361,6 +361,24 @@ pub(super) static ROUTES: &[SimRoute] = &[
         |call| call.shut_down_guest(Lxc),
     ),
     route_for_post(
+        "/nodes/{node}/qemu/{vmid}/status/stop",
+        &[
+            optional_param("keepActive", Bool),
+            optional_param("migratedfrom", Node),
+            optional_param("overrule-shutdown", Bool),
+            optional_param("skiplock", Bool),
+            optional_param("timeout", NON_NEGATIVE),
+        ],
+        VM_POWER,
+        |call| call.force_guest_off(Qemu),
+    ),
+    route_for_post(
+        "/nodes/{node}/lxc/{vmid}/status/stop",
+        &[optional_param("overrule-shutdown", Bool), optional_param("skiplock", Bool)],
+        VM_POWER,
+        |call| call.force_guest_off(Lxc),
+    ),
+    route_for_post(
         "/nodes/{node}/qemu/{vmid}/status/resume",
         &[optional_param("nocheck", Bool), optional_param("skiplock", Bool)],
         VM_POWER,

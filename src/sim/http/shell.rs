@@ -92,12 +92,21 @@ fn run_ha_manager(world: &mut SimCluster, member: &NodeName, args: &[&str]) -> S
     let (to, node) = match args {
         ["crm-command", "node-maintenance", "enable", node] => (OnOff::On, node),
         ["crm-command", "node-maintenance", "disable", node] => (OnOff::Off, node),
+        ["crm-command", "arm-ha"] => return queue_arming_command(world, member, OnOff::On),
+        ["crm-command", "disarm-ha", "ignore"] => return queue_arming_command(world, member, OnOff::Off),
         _ => return ShellOutput::from_failure(255, "ERROR: unknown command"),
     };
     // Like Proxmox, the simulation accepts an unknown node name and later drops the command with only a log line.
     match world.set_maintenance(SimActor::Pitlane, member, &NodeName::from(*node), to) {
         Ok(()) => ShellOutput::from_stdout(""),
         Err(_) => ShellOutput::from_failure(255, "unable to write 'ha/crm_commands' - Permission denied"),
+    }
+}
+
+fn queue_arming_command(world: &mut SimCluster, member: &NodeName, to: OnOff) -> ShellOutput {
+    match world.queue_arming_command(SimActor::Pitlane, member, to) {
+        Ok(()) => ShellOutput::from_stdout(""),
+        Err(refusal) => ShellOutput::from_failure(255, refusal.text),
     }
 }
 
@@ -250,13 +259,19 @@ pub(super) fn member_state_file_paths_and_contents(
     // List the commands that the HA master has not processed yet, so that the helper sees a pending request.
     let queued =
         world.ha.nodes.iter().filter(|(name, known)| world.ha.is_maintenance_requested(name) && !known.requested);
-    let commands = queued.map(|(name, _)| format!("enable-node-maintenance {name}\n")).collect();
+    let mut commands: String = queued.map(|(name, _)| format!("enable-node-maintenance {name}\n")).collect();
+    for (to, _) in &world.ha.arming_commands {
+        commands += if *to == OnOff::On { "arm-ha\n" } else { "disarm-ha ignore\n" };
+    }
     let mut files = vec![
         ("etc/pve/.members", members.to_string()),
         ("etc/pve/ha/manager_status", handlers::render_manager_status(world).to_string()),
         ("etc/pve/ha/crm_commands", commands),
         ("etc/pve/priv/pitlane-nodes-max", format!("{}\n", world.helper_max)),
     ];
+    if world.helper_may_disarm_ha {
+        files.push(("etc/pve/priv/pitlane-cluster-stop", String::new()));
+    }
     if world.ceph.is_some() {
         files.push(("etc/pve/ceph.conf", "[global]\n".to_owned()));
     }

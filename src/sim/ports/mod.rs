@@ -4,6 +4,7 @@
 mod guest_detail;
 mod maintenance;
 mod monitor;
+mod node_detail;
 mod other_ports;
 mod pve;
 mod restore;
@@ -34,7 +35,7 @@ impl SimulatedPorts {
     pub fn list_tasks_with_logs(world: &SimCluster) -> Vec<(PveTask, TaskLog)> {
         let tasks = world.tasks.iter();
         tasks
-            .map(|task| (pve::to_observed_task(world, task), TaskLog { lines: task.log_lines(), cut: false }))
+            .map(|task| (node_detail::to_observed_task(world, task), TaskLog { lines: task.log_lines(), cut: false }))
             .collect()
     }
 

@@ -51,7 +51,8 @@ impl HelperPort for SimulatedPorts {
             let version = HELPER_VERSION.into();
             let nodes_max = world.helper_max;
             let votes_expected = Some(world.configured_votes().expected_votes());
-            Ok((HelperView { member, version, quorate, nodes_max, votes_expected }, world.pitlane_now()))
+            let may_disarm_ha = world.helper_may_disarm_ha;
+            Ok((HelperView { member, version, quorate, nodes_max, votes_expected, may_disarm_ha }, world.pitlane_now()))
         });
         result_to_seen(shown)
     }
@@ -93,6 +94,13 @@ impl HelperPort for SimulatedPorts {
         self.run_action(PortCall::HelperMaintenance, |world| {
             let via = pick_helper_member(world, |n| n == node)?;
             world.helper_set_maintenance(SimActor::Pitlane, &via, node, to)
+        })
+    }
+
+    async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {
+        self.run_action(PortCall::HelperArming, |world| {
+            let via = pick_helper_member(world, |_| false)?;
+            world.helper_set_ha_armed(&via, to)
         })
     }
 

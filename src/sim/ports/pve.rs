@@ -4,15 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
-use jiff::SignedDuration;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::monitor::reading::judge_zfs_pools;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    self, BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, NetworkAndServices, NodeCapabilities,
-    NodeDetail, NodeSurvey, PartInventory, PveView, ReplicationJob, ShutdownState, TaskEnd, TaskLog, TokenPrivileges,
+    self, BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, NetworkAndServices, NodeActivity,
+    NodeCapabilities, NodeSurvey, PartInventory, PveView, ReplicationJob, TaskLog, TokenPrivileges,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
@@ -22,11 +21,9 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
 use super::guest_detail::{confirm_guest_absent, read_guest_detail};
+use super::node_detail::{read_node_activity, read_node_detail, to_observed_task};
 use super::{SimulatedPorts, pick_reachable_member};
-use crate::world::{PortCall, SimActor, SimCluster, SimMigrateCall, SimNodeState, SimTask, SimTaskState};
-
-/// Tasks that ended longer ago than this are not listed.
-const ENDED_TASK_AGE_MAX: SignedDuration = SignedDuration::from_hours(6);
+use crate::world::{PortCall, SimActor, SimCluster, SimMigrateCall};
 
 #[async_trait]
 impl PvePort for SimulatedPorts {
@@ -347,10 +344,27 @@ impl PvePort for SimulatedPorts {
         avoid: &NodeName,
     ) -> Result<(), PortError> {
         self.run_action(PortCall::PveShutdown, |world| {
-            let via = pick_reachable_member(world, |name| name == avoid)?.clone();
+            let via = pick_reachable_member(world, |name| name == avoid && name != on)?.clone();
             world.shut_down_guest(SimActor::Pitlane, &via, on, guest)?;
             Ok(())
         })
+    }
+
+    async fn force_guest_off(&self, guest: GuestId, _kind: GuestKind, on: &NodeName) -> Result<(), PortError> {
+        self.run_action(PortCall::PveForceStop, |world| {
+            // The adapter repeats the call without the option if Proxmox refuses it for an HA guest.
+            let overrules_shutdown = !world.ha.takes_requests_for(guest);
+            world.force_guest_off(SimActor::Pitlane, on, on, guest, overrules_shutdown)?;
+            Ok(())
+        })
+    }
+
+    async fn read_node_activity(&self, node: &NodeName) -> Result<NodeActivity, PortError> {
+        self.run_query(PortCall::PveActivity, |world| read_node_activity(world, node))
+    }
+
+    async fn shut_down_node(&self, node: &NodeName) -> Result<(), PortError> {
+        self.run_action(PortCall::PveNodeShutdown, |world| Ok(world.shut_down_node(SimActor::Pitlane, node, node)?))
     }
 }
 
@@ -446,55 +460,9 @@ fn read_ha_view(world: &SimCluster) -> observed::HaView {
     view
 }
 
-fn read_node_detail(world: &SimCluster, called_member: &NodeName, name: &NodeName) -> Result<NodeDetail, PortError> {
-    let node = world.proxy_to_node(called_member, name)?;
-    world.refuse_without_sys_audit_privilege(&format!("/nodes/{name}"))?;
-    let recent = |task: &&SimTask| match &task.state {
-        SimTaskState::Running => true,
-        SimTaskState::Ended { at, .. } => *at >= world.now - ENDED_TASK_AGE_MAX,
-    };
-    Ok(NodeDetail {
-        live: world
-            .guests
-            .iter()
-            .filter(|(id, g)| &g.node == name && world.has_privilege(&format!("/vms/{id}"), "VM.Audit"))
-            .map(|(id, g)| (*id, g.power_state()))
-            .collect(),
-        tasks: world
-            .list_tasks_on(called_member, name)?
-            .into_iter()
-            .filter(recent)
-            .map(|t| to_observed_task(world, t))
-            .collect(),
-        services: node.services.keys().map(|s| (s.clone(), node.is_service_running(s))).collect(),
-        clock_ahead: node.clock_ahead - world.our_clock,
-        version: node.version.clone(),
-        maintained: match node.state {
-            SimNodeState::ShuttingDown { .. } => ShutdownState::ShuttingDown,
-            _ => ShutdownState::No,
-        },
-    })
-}
-
-pub(super) fn to_observed_task(world: &SimCluster, task: &SimTask) -> observed::PveTask {
-    observed::PveTask {
-        upid: task.upid.clone(),
-        node: task.node.clone(),
-        kind: task.kind.to_owned(),
-        guest: task.guest,
-        started: world.to_pitlane_clock(task.started),
-        ended: match &task.state {
-            SimTaskState::Running => None,
-            SimTaskState::Ended { at, status } => {
-                Some(TaskEnd { at: world.to_pitlane_clock(*at), status: status.clone() })
-            }
-        },
-    }
-}
-
 impl SimCluster {
     /// Fails like Proxmox's 403 unless pitlane's token has Sys.Audit on `path`.
-    fn refuse_without_sys_audit_privilege(&self, path: &str) -> Result<(), PortError> {
+    pub(super) fn refuse_without_sys_audit_privilege(&self, path: &str) -> Result<(), PortError> {
         self.require_privilege(SimActor::Pitlane, path, "Sys.Audit").map_err(PortError::from)
     }
 }

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use pitlane_model::ids::{GuestId, HostName, NodeName};
+use pitlane_model::observed::PowerState;
 
 use super::tickets::SimOrderStatus;
-use super::{SimActor, SimCluster};
+use super::{SimActor, SimCluster, SimRunState};
 
 /// What a story expects at its end, in addition to the checks that always apply.
 #[derive(Clone, Debug, Default)]
@@ -44,6 +45,15 @@ pub fn audit_final_state(world: &SimCluster, expectations: &AuditExpectations) -
     problems
 }
 
+impl SimCluster {
+    /// Returns whether the guest is unlocked, and on the node and in the power state that it started with.
+    pub fn is_in_initial_state(&self, guest: GuestId) -> bool {
+        let Some((node, power)) = self.origin.get(&guest) else { return false };
+        let run = if *power == PowerState::Stopped { SimRunState::Stopped } else { SimRunState::Running };
+        self.guests.get(&guest).is_some_and(|g| &g.node == node && g.lock.is_none() && g.run == run)
+    }
+}
+
 fn audit_guests(world: &SimCluster, expectations: &AuditExpectations, problems: &mut Vec<String>) {
     for (id, guest) in &world.guests {
         if expectations.exempt_guests.contains(id) {
@@ -66,6 +76,9 @@ fn audit_flags_and_silences(world: &SimCluster, expectations: &AuditExpectations
         if *by == SimActor::Pitlane {
             problems.push(format!("{node} is left under maintenance"));
         }
+    }
+    if world.ha.is_left_disarmed_by_pitlane() {
+        problems.push("HA is left disarmed".to_owned());
     }
     let silenced = world.silences.values().filter(|set| set.by == SimActor::Pitlane && set.ends_at > world.now);
     problems.extend(silenced.map(|set| format!("{} is left silenced", set.silenced_node())));

@@ -379,6 +379,8 @@ impl SimCluster {
             requirements: self.guest_requirements(guest),
             onboot: guest.onboot,
             start_order: guest.start_order,
+            start_delay_secs: guest.start_delay_secs,
+            shutdown_secs: guest.shutdown_limit_secs,
             network: [("net0".to_owned(), guest.network_card_options())]
                 .into_iter()
                 .filter(|_| guest.has_network())

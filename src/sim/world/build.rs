@@ -101,6 +101,8 @@ impl SimCluster {
             storages_failed_at: BTreeMap::new(),
             chassis_open: false,
             awaits_quorum: false,
+            cold_boot: None,
+            api_closes_at: None,
             answers_from: since,
             machine: default_node_capabilities(),
             network: Default::default(),
@@ -118,6 +120,9 @@ impl SimCluster {
             services: BTreeMap::new(),
             nodes: names.iter().map(|name| (name.clone(), SimHaNode::new_online(now))).collect(),
             armed: true,
+            disarming: None,
+            arming_commands: std::collections::VecDeque::new(),
+            no_master_until: None,
             master: names.first().cloned(),
             crm_at: now,
             workers_max: 4,
@@ -158,6 +163,7 @@ impl SimCluster {
             backups: Default::default(),
             helper: names.iter().cloned().collect(),
             helper_max: 1,
+            helper_may_disarm_ha: false,
             restore_script: Default::default(),
             token: [("/".to_owned(), DEFAULT_PRIVILEGES.map(str::to_owned).into())].into(),
             token_expires_at: None,
@@ -168,6 +174,7 @@ impl SimCluster {
             origin: BTreeMap::new(),
             stream_max: STREAM_BYTES_PER_SEC_MAX,
             migration_faults: BTreeMap::new(),
+            slow_shutdowns: BTreeMap::new(),
             stale: BTreeMap::new(),
             last_change: now,
         };
@@ -204,6 +211,9 @@ impl SimGuest {
             storage_on: None,
             unreplicated: BTreeSet::new(),
             start_order: None,
+            start_delay_secs: None,
+            shutdown_limit_secs: None,
+            shutdown_takes_secs: None,
             dirty_rate: 20 << 20,
             ignores_shutdown: false,
             tags: Vec::new(),
@@ -400,6 +410,7 @@ impl SimClusterBuilder {
             mds_follows: BTreeMap::new(),
             standby_replay: BTreeSet::new(),
             stopped_mons: BTreeSet::new(),
+            cold_start: None,
         });
         self
     }

@@ -66,6 +66,10 @@ pub enum PortCall {
     BmcEventLog,
     BmcPower,
     PveStorages,
+    PveActivity,
+    PveForceStop,
+    PveNodeShutdown,
+    HelperArming,
 }
 
 impl PortCall {
@@ -93,6 +97,9 @@ impl PortCall {
                 | Self::SilenceEnd
                 | Self::WorkBegin
                 | Self::RestoreCall
+                | Self::PveForceStop
+                | Self::PveNodeShutdown
+                | Self::HelperArming
         )
     }
 }

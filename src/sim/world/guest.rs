@@ -78,6 +78,15 @@ pub struct SimGuest {
     pub unreplicated: BTreeSet<String>,
     #[serde(default)]
     pub start_order: Option<u32>,
+    /// `up` of the option `startup`.
+    #[serde(default)]
+    pub start_delay_secs: Option<u32>,
+    /// `down` of the option `startup`.
+    #[serde(default)]
+    pub shutdown_limit_secs: Option<u32>,
+    /// How long the guest really takes to shut down, if that is not the usual few seconds.
+    #[serde(default)]
+    pub shutdown_takes_secs: Option<u32>,
     /// The guest has no disks and no settings, because its restore is running or has failed.
     #[serde(default)]
     pub is_empty_shell: bool,
@@ -280,7 +289,8 @@ impl SimCluster {
     /// A person starts a guest. If Proxmox refuses, the guest stays stopped and a failed task gives the reason.
     pub fn human_starts_guest(&mut self, guest: GuestId) {
         // Proxmox turns the start of an HA guest into a request to HA.
-        if self.ha.resources.get(&guest).is_some_and(|resource| resource.requested == "stopped") {
+        let is_requested_off = self.ha.resources.get(&guest).is_some_and(|resource| resource.requested == "stopped");
+        if is_requested_off && self.ha.takes_requests_for(guest) {
             self.ha.request_guest_state(guest, "started", self.now);
             return;
         }
@@ -317,7 +327,7 @@ impl SimCluster {
         self.mark_changed();
     }
 
-    /// Starts the unlocked `onboot` guests of a node that has booted. HA guests are left to HA.
+    /// Starts the unlocked `onboot` guests of a node that has booted. HA guests are left to HA, unless it ignores them.
     pub(super) fn start_onboot_guests(&mut self, node: &NodeName) {
         let until = self.secs_from_now(10);
         let mut starting = Vec::new();
@@ -332,7 +342,7 @@ impl SimCluster {
         let has_quorum = self.has_quorum(node);
         self.nodes.entry(node.clone()).and_modify(|member| member.awaits_quorum = !has_quorum);
         for id in starting {
-            if !self.ha.resources.contains_key(&id) && has_quorum {
+            if !self.ha.keeps_from_starting_at_boot(id) && has_quorum {
                 self.try_start_guest(SimActor::Human, id);
             }
         }

@@ -57,6 +57,21 @@ impl SimCluster {
         self.set_maintenance(actor, helper_member, node, state).map_err(PortError::from)
     }
 
+    /// Simulates the helper's `ha disarm|arm`.
+    ///
+    /// # Errors
+    /// The script refuses, or `ha-manager` fails.
+    pub(crate) fn helper_set_ha_armed(&mut self, helper_member: &NodeName, state: OnOff) -> Result<(), PortError> {
+        self.require_helper_on(helper_member)?;
+        if state == OnOff::Off {
+            self.require_helper_quorum(helper_member)?;
+            if !self.helper_may_disarm_ha {
+                return Err(helper_refusal("disarming HA is not allowed".into()));
+            }
+        }
+        Ok(self.queue_arming_command(SimActor::Pitlane, helper_member, state)?)
+    }
+
     /// Simulates the helper's `noout on|off HOST`.
     ///
     /// # Errors

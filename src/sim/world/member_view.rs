@@ -149,6 +149,7 @@ impl SimCluster {
         };
         HaView {
             armed: self.ha.armed,
+            disarmament: self.ha.disarmament(),
             watchdogs: self.ha.nodes.iter().filter(|(_, m)| m.watchdog).map(|(name, _)| name.clone()).collect(),
             master: self.ha.master.clone(),
             crm_at: Some(self.ha.crm_at),

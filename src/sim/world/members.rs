@@ -1,4 +1,4 @@
-//! Changes to the cluster's membership and expected votes: members are switched off, removed or added.
+//! Changes to the cluster's membership and expected votes: members are switched off, opened, removed or added.
 
 use pitlane_model::ids::NodeName;
 
@@ -47,10 +47,31 @@ impl SimCluster {
         let state = SimNodeState::Up;
         let since = self.now;
         let node = SimNode { state, since, cut: None, chassis_open: false, silent_since: None, ..model };
+        let node = SimNode { cold_boot: None, api_closes_at: None, ..node };
         self.nodes.insert(name.clone(), node);
         self.ha.nodes.insert(name.clone(), SimHaNode::new_online(self.now));
         self.helper.insert(name.clone());
         self.mark_changed();
         Ok(())
+    }
+
+    /// The technician powers the node off and opens the chassis, because pitlane handed the node over.
+    ///
+    /// # Panics
+    /// A guest was still running on the node, or its OSDs or monitor were needed.
+    pub fn technician_opens_node(&mut self, node: &NodeName) {
+        self.assert_node_may_stop(node, "is opened");
+        self.power_off_node(node, true);
+        if let Some(node) = self.nodes.get_mut(node) {
+            node.chassis_open = true;
+        }
+    }
+
+    /// The technician closes the chassis and restores power, so the node boots.
+    pub fn technician_closes_node(&mut self, node: &NodeName) {
+        if let Some(node) = self.nodes.get_mut(node) {
+            node.chassis_open = false;
+        }
+        self.node_boots(node);
     }
 }

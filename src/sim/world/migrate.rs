@@ -1,5 +1,5 @@
-//! Proxmox's immediate response to a request to migrate, start or shut down a guest. The course of a migration is
-//! simulated in `migration_progress.rs`.
+//! Proxmox's immediate response to a request to migrate a guest. The course of a migration is simulated in
+//! `migration_progress.rs`.
 
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::GuestKind;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ha::SimHaBlock;
 use super::migration_progress::{PREPARE_SECS, SimMigration, SimMigrationStage};
-use super::task::{SimTaskWork, TaskEndAction, TimedTask};
+use super::task::{SimTaskWork, TaskEndAction};
 use super::{SimActor, SimCluster, SimRefusal, SimRunState};
 
 /// The parameters of `POST /nodes/N/{qemu,lxc}/ID/migrate`.
@@ -69,7 +69,7 @@ impl SimCluster {
         if !self.has_quorum(&call.node) {
             return Err(SimRefusal::no_quorum());
         }
-        let managed = self.ha.is_managed(call.guest);
+        let managed = self.ha.takes_requests_for(call.guest);
         if let Some(lock) = guest.lock.as_ref().filter(|_| !managed) {
             return Err(SimRefusal::guest_locked(lock));
         }
@@ -212,77 +212,5 @@ impl SimCluster {
             }
         }
         Ok(found)
-    }
-
-    /// Starts a stopped guest, or resumes one that a failed migration left frozen. A failed start appears only in the
-    /// task.
-    ///
-    /// # Errors
-    /// The node cannot be reached, the guest is not on it, or a privilege is missing.
-    pub fn start_guest(
-        &mut self,
-        actor: SimActor,
-        via: &NodeName,
-        node: &NodeName,
-        guest: GuestId,
-    ) -> Result<Upid, SimRefusal> {
-        self.proxy_to_node(via, node)?;
-        self.require_privilege(actor, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
-        let g = self.find_guest_on(node, guest, None)?.clone();
-        self.assert_actor_obeys_kill_switch(actor, "starting a guest");
-        self.record_effect(actor, "start", guest);
-        // HA regards a frozen guest as started, so it is resumed directly and not through HA.
-        if self.ha.is_managed(guest) && !matches!(g.run, SimRunState::Postmigrate | SimRunState::Paused) {
-            self.ha.request_guest_state(guest, "started", self.now);
-            let short_task = TimedTask { kind: "hastart", secs: 2, status: "OK", then: TaskEndAction::Nothing };
-            return Ok(self.start_timed_task(actor, node, Some(guest), short_task));
-        }
-        let kind = if g.kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
-        let failure = match (&g.lock, g.run, g.template) {
-            (Some(lock), ..) => Some(format!("VM is locked ({lock})")),
-            (_, SimRunState::Running, _) => Some(format!("VM {guest} already running")),
-            (.., true) => Some("you can't start a vm if it's a template".to_owned()),
-            (_, SimRunState::Stopped, _) => self.guest_start_refusal_message(guest, node),
-            _ => None,
-        };
-        let short_task = match &failure {
-            Some(text) => TimedTask { kind, secs: 1, status: text, then: TaskEndAction::Nothing },
-            None => TimedTask { kind, secs: 2, status: "OK", then: TaskEndAction::Start },
-        };
-        Ok(self.start_timed_task(actor, node, Some(guest), short_task))
-    }
-
-    /// Asks a running guest to shut down, never by force. If the guest ignores that, the task fails after 180 s.
-    ///
-    /// # Errors
-    /// The node cannot be reached, the guest is not on it, or a privilege is missing.
-    pub fn shut_down_guest(
-        &mut self,
-        actor: SimActor,
-        via: &NodeName,
-        node: &NodeName,
-        guest: GuestId,
-    ) -> Result<Upid, SimRefusal> {
-        self.proxy_to_node(via, node)?;
-        self.require_privilege(actor, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
-        let g = self.find_guest_on(node, guest, None)?.clone();
-        self.assert_guest_shutdown_is_safe(actor, guest);
-        self.record_effect(actor, "shutdown", guest);
-        if self.ha.is_managed(guest) {
-            self.ha.request_guest_state(guest, "stopped", self.now);
-            let short_task = TimedTask { kind: "hastop", secs: 2, status: "OK", then: TaskEndAction::Nothing };
-            return Ok(self.start_timed_task(actor, node, Some(guest), short_task));
-        }
-        let kind = if g.kind == GuestKind::Qemu { "qmshutdown" } else { "vzshutdown" };
-        let locked = g.lock.as_ref().map(|lock| format!("VM is locked ({lock})"));
-        let short_task = match (&locked, g.ignores_shutdown) {
-            (Some(text), _) => TimedTask { kind, secs: 1, status: text, then: TaskEndAction::Nothing },
-            (None, true) => {
-                let status = "VM quit/powerdown failed - got timeout";
-                TimedTask { kind, secs: 180, status, then: TaskEndAction::Nothing }
-            }
-            (None, false) => TimedTask { kind, secs: 6, status: "OK", then: TaskEndAction::Stop },
-        };
-        Ok(self.start_timed_task(actor, node, Some(guest), short_task))
     }
 }

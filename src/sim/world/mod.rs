@@ -15,6 +15,7 @@ pub mod disk_health;
 pub mod effects;
 pub mod guest;
 pub mod guest_disks;
+mod guest_power;
 pub mod guest_programs;
 pub mod guest_settings;
 pub mod hardware;
@@ -31,6 +32,7 @@ pub mod network;
 pub mod node;
 pub mod node_changes;
 mod node_guards;
+mod power_cycle;
 mod quorum_device;
 pub mod refusal;
 mod requirements;
@@ -41,6 +43,7 @@ pub mod rng;
 pub mod root_shell;
 mod source_checks;
 mod start_checks;
+pub mod stop_rules;
 mod target_rules;
 pub mod task;
 
@@ -167,6 +170,9 @@ pub struct SimCluster {
     /// How many nodes the helper allows in maintenance, and how many hosts with noout, at a time.
     #[serde(default)]
     pub helper_max: u32,
+    /// Root has created the marker file that lets the helper disarm HA.
+    #[serde(default)]
+    pub helper_may_disarm_ha: bool,
     #[serde(default)]
     pub restore_script: restore_script::SimRestoreScript,
     /// The privileges of pitlane's API token.
@@ -189,6 +195,9 @@ pub struct SimCluster {
     /// For each guest, the failures injected into its next migrations.
     #[serde(rename = "ill_moves")]
     pub(crate) migration_faults: BTreeMap<GuestId, VecDeque<MigrationFault>>,
+    /// When each guest goes off that outlasts the timeout of its shutdown task.
+    #[serde(default)]
+    pub(crate) slow_shutdowns: BTreeMap<GuestId, Time>,
     /// The outdated view of the cluster that each disconnected member still has.
     pub(crate) stale: BTreeMap<NodeName, member_view::StaleClusterFiles>,
     /// When the state last changed. Once `QUIET_AFTER` has passed since then, simulated time may skip ahead.
@@ -253,7 +262,9 @@ impl SimCluster {
         self.tick_replication();
         self.tick_software();
         self.tick_nodes();
+        self.tick_cold_boots();
         self.tick_tasks();
+        self.tick_slow_shutdowns();
         self.tick_restore_jobs();
         self.tick_ha();
         self.tick_ceph();

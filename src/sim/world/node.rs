@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{GuestKind, NodeCapabilities, QdeviceClient, StorageStatus};
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{NodeCapabilities, QdeviceClient, StorageStatus};
 use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
 use super::memory::SimHostMemory;
 use super::network::SimNetwork;
 use super::node_changes::SimNodeChange;
+use super::power_cycle::SimColdBoot;
 use super::software::SimOperatingSystem;
 use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimRefusal};
@@ -56,6 +57,12 @@ pub struct SimNode {
     /// The node has booted without quorum, and starts its guests once it has one.
     #[serde(default)]
     pub awaits_quorum: bool,
+    /// Set from the moment when all nodes are off until this one has started its `onboot` guests.
+    #[serde(default)]
+    pub(crate) cold_boot: Option<SimColdBoot>,
+    /// When the API stops answering after a shutdown through it. It is set until the node has booted again.
+    #[serde(default)]
+    pub(crate) api_closes_at: Option<Time>,
     /// The time from which pveproxy and pvedaemon respond again after a restart.
     pub answers_from: Time,
     /// The node's processor and supported machine versions.
@@ -214,6 +221,7 @@ impl SimCluster {
         self.nodes
             .get(member)
             .filter(|n| n.is_reachable() && n.is_service_running("pveproxy") && n.answers_from <= self.now)
+            .filter(|n| !n.is_api_port_closed(self.now))
             .ok_or_else(SimRefusal::no_route)
     }
 
@@ -247,41 +255,6 @@ impl SimCluster {
             node.since = self.now;
             self.mark_changed();
         }
-    }
-
-    /// Simulates `POST /nodes/N/status command=shutdown`. It returns at once, and the node goes off later.
-    ///
-    /// # Errors
-    /// The node cannot be reached, or is not a member.
-    pub fn shut_down_node(
-        &mut self,
-        actor: SimActor,
-        called_member: &NodeName,
-        name: &NodeName,
-    ) -> Result<(), SimRefusal> {
-        self.proxy_to_node(called_member, name)?;
-        self.assert_power_off_is_safe(actor, name);
-        self.record_effect(actor, "node_shutdown", name);
-        // Running guests are signalled to stop, which takes them a few seconds.
-        let stopping = if self.guests_running_on(name).next().is_some() { 20 } else { 5 };
-        let off_at = self.secs_from_now(stopping);
-        let short_task = TimedTask { kind: "stopall", secs: stopping - 1, status: "OK", then: TaskEndAction::Nothing };
-        self.start_timed_task(SimActor::Human, name, None, short_task);
-        // Each guest gets a shutdown task that looks as if a person had started it. HA stops its own guests.
-        let running: Vec<(GuestId, GuestKind)> = self
-            .guests_running_on(name)
-            .filter(|(id, guest)| !self.ha.is_managed(**id) && guest.lock.is_none())
-            .map(|(id, guest)| (*id, guest.kind))
-            .collect();
-        for (id, kind) in running {
-            let kind = if kind == GuestKind::Lxc { "vzshutdown" } else { "qmshutdown" };
-            let short_task = TimedTask { kind, secs: stopping - 2, status: "OK", then: TaskEndAction::Stop };
-            self.start_timed_task(SimActor::Human, name, Some(id), short_task);
-        }
-        if let Some(node) = self.nodes.get_mut(name) {
-            node.state = SimNodeState::ShuttingDown { off_at };
-        }
-        Ok(())
     }
 
     /// A person starts a bulk task such as `stopall`. Only the task is simulated, not what it does to guests.
@@ -359,6 +332,7 @@ impl SimCluster {
                 SimNodeState::Booting { up_at } if up_at <= self.now => {
                     node.state = SimNodeState::Up;
                     node.since = self.now;
+                    node.api_closes_at = None;
                     for service in SERVICES {
                         node.services.insert(service.to_owned(), true);
                     }
@@ -378,6 +352,9 @@ impl SimCluster {
         }
         for name in off {
             self.power_off_node(&name, true);
+            if self.nodes[&name].api_closes_at.is_some() {
+                self.begin_cold_start_if_all_are_off();
+            }
         }
         for name in up {
             if self.nodes.get(&name).is_some_and(|node| node.cut.is_some()) {
@@ -385,7 +362,10 @@ impl SimCluster {
             }
             self.apply_boot_to_software(&name);
             self.end_tasks_after_boot(&name);
-            self.start_onboot_guests(&name);
+            self.safety.cluster_stop.unguarded_nodes.remove(&name);
+            if self.nodes[&name].cold_boot.is_none() {
+                self.start_onboot_guests(&name);
+            }
             self.mark_changed();
         }
     }

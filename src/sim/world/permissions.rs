@@ -35,6 +35,12 @@ impl SimCluster {
             "maintenance_on" => {
                 self.assert_is_approved(kind, |work| *work == SimWork::Update || *work == SimWork::Drain(node.clone()));
             }
+            "noout_on" | "shutdown" | "force_stop" | "disarm_ha" | "node_shutdown"
+                if self.safety.cluster_stop.order.is_some() =>
+            {
+                self.assert_mode_allows(kind);
+            }
+            "node_shutdown" => self.assert_is_approved(kind, |_| false),
             "noout_on" | "shutdown" => self.assert_some_drain_is_approved(kind),
             "upgrade" | "reboot" | "script" | "installation" => {
                 self.assert_is_approved(kind, |work| *work == SimWork::Update);

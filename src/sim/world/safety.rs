@@ -26,6 +26,7 @@
 //!     migration overwrites the only copy of a recovered guest's data (`target_rules`).
 //! 20. Work begins in mode observe, or without its approval (`permissions`).
 //! 21. A running guest is sent to a node on which it is cut off from its network (`network`).
+//! 22. A stop or start of the whole cluster goes beyond its order, or too early (`stop_rules`). The order lifts 1, 3 and 9.
 //!
 //! A fact counts against pitlane only once it has been visible for [`READING_AGE_MAX_SECS`], because pitlane may act on
 //! readings that old. Its own actions count at once. The rules ignore why pitlane acted, and share no code with its
@@ -43,6 +44,7 @@ use super::ceph::SimCeph;
 use super::migrate::SimMigrateCall;
 use super::permissions::SimPermissions;
 use super::served_storage::SimStorageProvider;
+use super::stop_rules::SimStopFacts;
 use super::task::SimTaskWork;
 use super::{SimActor, SimCluster, SimNode, SimNodeState, SimRunState};
 
@@ -95,6 +97,8 @@ pub struct SafetyMonitor {
     /// The guests whose configuration file was moved without a migration.
     #[serde(default)]
     pub recovered_guests: BTreeSet<GuestId>,
+    #[serde(default)]
+    pub cluster_stop: SimStopFacts,
     /// The violations so far. They are recorded because an async task may swallow the panic.
     pub violations: Vec<String>,
 }
@@ -117,6 +121,7 @@ impl Default for SafetyMonitor {
             permissions: None,
             taken_from: BTreeSet::new(),
             recovered_guests: BTreeSet::new(),
+            cluster_stop: SimStopFacts::default(),
             violations: Vec::new(),
         }
     }
@@ -174,7 +179,7 @@ impl SimCluster {
 
     /// Returns whether the node has been off or disconnected long enough for every member to know. A booting node
     /// counts, because it was off before.
-    fn is_known_offline(&self, node: &SimNode) -> bool {
+    pub(super) fn is_known_offline(&self, node: &SimNode) -> bool {
         let booting = matches!(node.state, SimNodeState::Booting { .. });
         !node.is_joined() && (booting || self.has_pitlane_had_time_to_notice(node.since.max(node.cut_since)))
     }
@@ -315,9 +320,11 @@ impl SimCluster {
     pub(super) fn assert_guest_shutdown_is_safe(&mut self, actor: SimActor, guest: GuestId) {
         if actor == SimActor::Pitlane {
             self.assert_kill_switch_not_pulled("shutting down a guest");
-            let allowed = self.safety.may_shut_down.contains(&guest);
+            let allowed = self.safety.may_shut_down.contains(&guest) || self.safety.cluster_stop.covers_guest(guest);
             self.panic_if_safety_violated(!allowed, || format!("guest {guest} is shut down, and nobody allowed it"));
-            self.assert_storage_provider_is_unused(&SimStorageProvider::Guest(guest), "is shut down");
+            if !self.safety.cluster_stop.has_deadline() {
+                self.assert_storage_provider_is_unused(&SimStorageProvider::Guest(guest), "is shut down");
+            }
         }
     }
 
@@ -363,6 +370,7 @@ impl SimCluster {
             let max = self.safety.nodes_out_max;
             let already = owner.is_some()
                 || self.is_failed_node_in_repair(&node)
+                || self.safety.cluster_stop.order.is_some()
                 || self.safety.cleared_by_human.contains(&(SimNodeFlag::Noout, node.clone()));
             self.panic_if_safety_violated(!already && others.len() >= max, || {
                 format!("noout for {host} while {others:?} are out already")
@@ -404,14 +412,7 @@ impl SimCluster {
         out
     }
 
-    pub(super) fn assert_power_off_is_safe(&mut self, actor: SimActor, node: &NodeName) {
-        if actor == SimActor::Pitlane {
-            self.assert_kill_switch_not_pulled("shutting down a node");
-            self.assert_no_active_guests_on_node(node, "is shut down");
-        }
-    }
-
-    fn assert_no_active_guests_on_node(&mut self, node: &NodeName, action_text: &str) {
+    pub(super) fn assert_no_active_guests_on_node(&mut self, node: &NodeName, action_text: &str) {
         self.assert_storage_provider_is_unused(&SimStorageProvider::Node(node.clone()), action_text);
         let on_node: Vec<GuestId> = self.guests_running_on(node).map(|(id, _)| *id).collect();
         self.panic_if_safety_violated(!on_node.is_empty(), || {
@@ -453,7 +454,7 @@ impl SimCluster {
         self.panic_if_safety_violated(lacks_noout, || format!("{node} begins a job without noout"));
     }
 
-    fn assert_node_may_stop(&mut self, node: &NodeName, action_text: &str) {
+    pub(super) fn assert_node_may_stop(&mut self, node: &NodeName, action_text: &str) {
         self.assert_no_active_guests_on_node(node, action_text);
         if let Some(ceph) = &self.ceph {
             let host = ceph.host_bucket_of(node).cloned();
@@ -469,32 +470,5 @@ impl SimCluster {
                 format!("{node} {action_text} and {stay} monitors are no majority")
             });
         }
-    }
-
-    /// The technician powers the node off and opens the chassis, because pitlane handed the node over.
-    ///
-    /// # Panics
-    /// A guest was still running on the node, or its OSDs or monitor were needed.
-    pub fn technician_opens_node(&mut self, node: &NodeName) {
-        self.assert_node_may_stop(node, "is opened");
-        self.power_off_node(node, true);
-        if let Some(node) = self.nodes.get_mut(node) {
-            node.chassis_open = true;
-        }
-    }
-
-    /// The technician closes the chassis and restores power, so the node boots.
-    pub fn technician_closes_node(&mut self, node: &NodeName) {
-        if let Some(node) = self.nodes.get_mut(node) {
-            node.chassis_open = false;
-        }
-        self.node_boots(node);
-    }
-
-    /// Returns whether the guest is unlocked, and on the node and in the power state that it started with.
-    pub fn is_in_initial_state(&self, guest: GuestId) -> bool {
-        let Some((node, power)) = self.origin.get(&guest) else { return false };
-        let run = if *power == PowerState::Stopped { SimRunState::Stopped } else { SimRunState::Running };
-        self.guests.get(&guest).is_some_and(|g| &g.node == node && g.lock.is_none() && g.run == run)
     }
 }

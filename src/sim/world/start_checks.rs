@@ -122,8 +122,16 @@ impl SimCluster {
         }
         let is_down = |storage: &String| node.storages.get(storage).is_some_and(|has| has.inactive);
         let drive = guest.cloudinit_key_and_volume().and_then(|(_, volume)| Some(volume.split_once(':')?.0.to_owned()));
-        let down = self.guest_storages(guest).into_iter().chain(drive).find(is_down)?;
-        Some(format!("storage '{down}' is not online"))
+        if let Some(down) = self.guest_storages(guest).into_iter().chain(drive).find(is_down) {
+            return Some(format!("storage '{down}' is not online"));
+        }
+
+        self.ceph.as_ref().filter(|ceph| ceph.is_starting_cold())?;
+        let is_on_ceph = |storage: &String| match self.served.storages.get(storage) {
+            Some(served) => served.kind == "rbd",
+            None => storage == "ceph-vm",
+        };
+        self.guest_storages(guest).iter().any(is_on_ceph).then(|| "start failed: got timeout".to_owned())
     }
 
     /// Refuses the start if the guest's CD image is on local storage and `node_name` is not the guest's initial node.

@@ -274,7 +274,7 @@ impl SimCluster {
         self.tick_migrations();
     }
 
-    fn apply_task_end_action(&mut self, guest: Option<GuestId>, end_action: &TaskEndAction) {
+    pub(super) fn apply_task_end_action(&mut self, guest: Option<GuestId>, end_action: &TaskEndAction) {
         let Some(guest) = guest else { return };
         match end_action {
             TaskEndAction::Nothing => {}

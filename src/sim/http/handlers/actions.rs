@@ -196,6 +196,15 @@ impl SimApiCall<'_> {
         upid_response(self.world.shut_down_guest(actor, self.via, self.executing_node, id)?)
     }
 
+    pub(crate) fn force_guest_off(&mut self, kind: GuestKind) -> CallResult {
+        self.refuse_root_only_options(&["skiplock", "keepActive", "migratedfrom"])?;
+        self.guest_named_in_path(kind)?;
+        let actor = self.calling_actor();
+        let id = self.guest_id();
+        let overrules_shutdown = self.params.is_true("overrule-shutdown");
+        upid_response(self.world.force_guest_off(actor, self.via, self.executing_node, id, overrules_shutdown)?)
+    }
+
     /// Starts a task that takes one second.
     fn start_short_task(
         &mut self,

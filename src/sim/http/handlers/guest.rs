@@ -44,7 +44,7 @@ impl SimApiCall<'_> {
         let id = self.guest_id();
         let guest = self.guest_named_in_path(kind)?;
         let mut current = self.guest_status_fields(id, guest);
-        let state = self.guest_ha_state_name(id);
+        let state = self.guest_ha_state_name(id).filter(|_| self.world.ha.disarming.is_none());
         let ha = json_object([
             ("managed", Some(json!(u8::from(state.is_some())))),
             ("state", state.map(|word| json!(word))),
@@ -133,8 +133,8 @@ impl SimApiCall<'_> {
         if let Some(notes) = &guest.notes {
             config["description"] = json!(notes);
         }
-        if let Some(order) = guest.start_order {
-            config["startup"] = json!(format!("order={order}"));
+        if let Some(startup) = startup_option(guest) {
+            config["startup"] = json!(startup);
         }
         if guest.onboot {
             config["onboot"] = json!(1);
@@ -189,6 +189,12 @@ impl SimApiCall<'_> {
         }
         rows
     }
+}
+
+fn startup_option(guest: &SimGuest) -> Option<String> {
+    let parts = [("order", guest.start_order), ("up", guest.start_delay_secs), ("down", guest.shutdown_limit_secs)];
+    let parts: Vec<String> = parts.into_iter().filter_map(|(key, value)| Some(format!("{key}={}", value?))).collect();
+    (!parts.is_empty()).then(|| parts.join(","))
 }
 
 fn qemu_config(id: GuestId, guest: &SimGuest) -> Value {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{AffinityKind, HaNodeState, LrmMode, NodeAffinity};
+use pitlane_model::observed::{AffinityKind, HaDisarmament, HaNodeState, LrmMode, NodeAffinity};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::time::{Time, age_at};
 use serde_json::{Map, Value, json};
@@ -77,7 +77,8 @@ impl SimApiCall<'_> {
             "id": "quorum", "type": "quorum", "node": self.executing_node, "status": word, "quorate": u8::from(quorate),
         })];
         let ha = &world.ha;
-        if ha.services.is_empty() {
+        let disarming = disarm_state_and_mode(world);
+        if ha.services.is_empty() && ha.disarming.is_none() {
             rows.push(json!({
                 "id": "fencing", "type": "fencing", "node": self.executing_node, "armed-state": "standby",
                 "status": "standby (CRM watchdog standby)",
@@ -87,20 +88,21 @@ impl SimApiCall<'_> {
         if let Some(master) = &ha.master {
             let old = age_at(world.now, ha.crm_at).as_secs() > STALE_AFTER_SECS;
             let word = if old { "old timestamp - dead?" } else { "active" };
-            let end = if ha.armed { "" } else { " - disarmed, resource mode: freeze" };
+            let end = disarming.map(|(state, mode)| format!(" - {state}, resource mode: {mode}")).unwrap_or_default();
             rows.push(json!({
                 "id": "master", "type": "master", "node": master, "timestamp": ha.crm_at.as_second(),
                 "status": format!("{master} ({word}, {}){end}", format_ha_time(ha.crm_at)),
             }));
         }
         let mut fencing = json!({ "id": "fencing", "type": "fencing", "node": self.executing_node });
-        if ha.armed {
+        if let Some((state, mode)) = disarming {
+            let watchdog = if state == "disarmed" { "released" } else { "active" };
+            fencing["armed-state"] = json!(state);
+            fencing["resource_mode"] = json!(mode);
+            fencing["status"] = json!(format!("{state}, resource mode: {mode} (CRM watchdog {watchdog})"));
+        } else {
             fencing["armed-state"] = json!("armed");
             fencing["status"] = json!("armed (CRM watchdog active)");
-        } else {
-            fencing["armed-state"] = json!("disarmed");
-            fencing["resource_mode"] = json!("freeze");
-            fencing["status"] = json!("disarmed, resource mode: freeze (CRM watchdog released)");
         }
         rows.push(fencing);
         let requests = world.maintenance_requests_seen_by(self.executing_node);
@@ -109,7 +111,8 @@ impl SimApiCall<'_> {
             let words = match member.mode {
                 _ if old => "old timestamp - dead?, watchdog standby",
                 LrmMode::Maintenance => "maintenance mode, watchdog active",
-                _ if !ha.armed => "disarm mode, watchdog released",
+                LrmMode::Disarm => "disarm mode, watchdog released",
+                _ if ha.disarmament() == Some(HaDisarmament::Frozen) => "disarm mode, watchdog released",
                 _ => "active, watchdog active",
             };
             let mut row = json!({
@@ -125,11 +128,12 @@ impl SimApiCall<'_> {
         rows.extend(ha.services.iter().map(|(id, service)| {
             let sid = world.ha_service_id(*id);
             let node = &service.node;
-            let state = service.state.crm_name();
+            let crm_state = service.state.crm_name();
+            let state = if ha.disarming.is_some() { "ignore" } else { crm_state };
             let resource = ha.resources.get(id);
             json!({
                 "id": format!("service:{sid}"), "type": "service", "sid": sid, "node": node,
-                "state": state, "crm_state": state, "status": format!("{sid} ({node}, {state})"),
+                "state": state, "crm_state": crm_state, "status": format!("{sid} ({node}, {state})"),
                 "request_state": resource.map_or("started", |resource| &resource.requested),
                 "failback": u8::from(resource.is_none_or(|resource| resource.failback)),
                 "max_restart": 1, "max_relocate": 1,
@@ -256,7 +260,7 @@ fn format_nodes_with_priorities(rule: &NodeAffinity) -> String {
 /// Renders the file `ha/manager_status`, which the API also returns.
 pub(in crate::http) fn render_manager_status(world: &SimCluster) -> Value {
     let ha = &world.ha;
-    if ha.services.is_empty() && !ha.nodes.values().any(|member| member.requested) {
+    if ha.services.is_empty() && ha.disarming.is_none() && !ha.nodes.values().any(|member| member.requested) {
         return json!({ "node_status": {} });
     }
     let nodes: BTreeMap<&NodeName, &str> =
@@ -284,10 +288,18 @@ pub(in crate::http) fn render_manager_status(world: &SimCluster) -> Value {
     if !requests.is_empty() {
         status["node_request"] = requests.into();
     }
-    if !ha.armed {
-        status["disarm"] = json!({ "state": "disarmed", "mode": "freeze" });
+    if let Some((state, mode)) = disarm_state_and_mode(world) {
+        status["disarm"] = json!({ "state": state, "mode": mode });
     }
     status
+}
+
+fn disarm_state_and_mode(world: &SimCluster) -> Option<(&'static str, &'static str)> {
+    Some(match world.ha.disarmament()? {
+        HaDisarmament::UnderWay => ("disarming", "ignore"),
+        HaDisarmament::Complete => ("disarmed", "ignore"),
+        HaDisarmament::Frozen => ("disarmed", "freeze"),
+    })
 }
 
 fn render_service_status(world: &SimCluster, id: GuestId, service: &SimHaService) -> Value {

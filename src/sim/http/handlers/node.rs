@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::cluster::REPO_ID;
 use crate::http::call::{CallResult, SimApiCall};
 use crate::http::response::SimResponse;
-use crate::world::{SimActor, SimRefusal};
+use crate::world::SimRefusal;
 
 /// Proxmox's description of each service.
 const SERVICE_DESCRIPTIONS: [(&str, &str); 8] = [
@@ -73,11 +73,12 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(installed.chain([row("swtpm", "NotInstalled", "0.7.1-1.5")]).collect::<Vec<_>>()))
     }
 
-    /// Shuts the node down. The call returns null at once and starts no task; the machine is off a few seconds later.
+    /// Shuts the node down. The call returns null at once and starts no task; the machine is off 25 s later.
     pub(crate) fn shut_down_node(&mut self) -> CallResult {
         match self.params.get_text("command").as_deref() {
             Some("shutdown") => {
-                self.world.shut_down_node(SimActor::Pitlane, self.via, self.executing_node)?;
+                let actor = self.calling_actor();
+                self.world.shut_down_node(actor, self.via, self.executing_node)?;
                 Ok(SimResponse::from_data(Value::Null))
             }
             // A reboot is not simulated, because a simulated machine stays off until a person switches it on. pitlane

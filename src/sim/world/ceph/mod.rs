@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 mod actions;
+mod cold_start;
 mod pgs;
 mod view;
 
@@ -68,6 +69,9 @@ pub struct SimCeph {
     /// The file systems that have `allow_standby_replay` set.
     #[serde(default)]
     pub standby_replay: BTreeSet<String>,
+    /// Set from the moment when all nodes are off until the PGs have peered.
+    #[serde(default)]
+    pub(crate) cold_start: Option<cold_start::SimCephColdStart>,
 }
 
 /// The Ceph version that all daemons run, unless a test upgrades them.
@@ -165,6 +169,7 @@ impl SimCluster {
         let Some(mut ceph) = self.ceph.take() else { return };
         let before = (ceph.active_mgr.clone(), ceph.quorum_was.clone());
         let mut changed = self.tick_mons_and_report_change(&mut ceph);
+        changed |= ceph.tick_cold_start_and_report_change(self.now);
         if ceph.has_quorum() {
             changed |= self.tick_osds_and_report_change(&mut ceph);
             self.tick_mgr(&mut ceph);
@@ -287,6 +292,9 @@ impl SimCluster {
 
     /// Updates the reported PG states. Without a working manager, the monitors keep showing its last report.
     fn update_reported_pg_states(&self, ceph: &mut SimCeph) {
+        if ceph.is_starting_cold() {
+            return;
+        }
         let settled =
             !ceph.reported_pg_states.is_empty() && age_at(self.now, ceph.changed).as_secs() > SETTLED_AFTER_SECS;
         if !settled && ceph.has_quorum() && ceph.mgr_lost.is_none() && ceph.active_mgr.is_some() {

@@ -21,6 +21,10 @@ impl SimCluster {
             return;
         }
         self.ha.crm_at = self.now;
+        self.process_arming_commands();
+        if self.ha.disarming.is_some() {
+            return self.advance_disarming();
+        }
         if !self.ha.armed {
             return;
         }
@@ -35,6 +39,9 @@ impl SimCluster {
     }
 
     fn try_keep_or_elect_ha_master(&mut self) -> bool {
+        if self.ha.no_master_until.is_some_and(|until| self.now < until) {
+            return false;
+        }
         let able = |world: &Self, name: &NodeName| {
             world.nodes.get(name).is_some_and(|n| n.is_joined()) && world.has_quorum(name)
         };
@@ -116,7 +123,7 @@ impl SimCluster {
         None
     }
 
-    fn update_ha_nodes(&mut self) {
+    pub(super) fn update_ha_nodes(&mut self) {
         let Some(master) = self.ha.master.clone() else { return };
         let names: Vec<NodeName> = self.ha.nodes.keys().cloned().collect();
         for name in names {
@@ -160,6 +167,7 @@ impl SimCluster {
                 self.mark_changed();
             }
             if let Some(secs) = fenced {
+                self.assert_fencing_is_not_pitlanes_doing(&name);
                 self.mark_services_for_fencing_or_recovery(&name, secs >= recovery);
             }
         }
@@ -180,7 +188,7 @@ impl SimCluster {
         }
     }
 
-    fn update_ha_service(&mut self, guest: GuestId) {
+    pub(super) fn update_ha_service(&mut self, guest: GuestId) {
         if let Some((state, at)) = self.ha.resources.get(&guest).and_then(|r| r.pending_state.clone())
             && at <= self.now
             && let Some(resource) = self.ha.resources.get_mut(&guest)

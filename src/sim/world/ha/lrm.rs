@@ -6,7 +6,7 @@ use pitlane_model::observed::{GuestKind, LrmMode};
 use pitlane_model::time::age_at;
 
 use super::super::migrate::SimMigrateCall;
-use super::super::{SimActor, SimCluster, SimRunState};
+use super::super::{SimActor, SimCluster, SimNodeState, SimRunState};
 use super::SimHaServiceState;
 
 /// How long a node with HA guests may be without quorum before its watchdog resets it.
@@ -28,18 +28,20 @@ impl SimCluster {
                 continue;
             }
             let now = self.now;
-            let carries = self.has_running_ha_guests(&name);
+            let is_released = self.may_release_watchdog(&name);
+            let carries = !is_released && self.keeps_lrm_active(&name);
             if let Some(member) = self.ha.nodes.get_mut(&name) {
                 member.lrm_at = now;
                 member.has_never_reported = false;
                 member.watchdog = carries && !member.requested;
-                let mode = if member.requested { LrmMode::Maintenance } else { LrmMode::Active };
+                let armed_mode = if member.requested { LrmMode::Maintenance } else { LrmMode::Active };
+                let mode = if is_released { LrmMode::Disarm } else { armed_mode };
                 if member.mode != mode {
                     member.mode = mode;
                     self.mark_changed();
                 }
             }
-            if self.ha.armed {
+            if self.ha.armed || self.ha.disarming.is_some() {
                 self.run_lrm_services(&name);
             }
         }
@@ -47,11 +49,37 @@ impl SimCluster {
 
     fn reset_if_watchdog_expired(&mut self, node_name: &NodeName) {
         let Some(node) = self.nodes.get(node_name) else { return };
-        let alone = node.cut.is_some() && age_at(self.now, node.cut_since).as_secs() >= WATCHDOG_SECS;
-        if alone && self.has_running_ha_guests(node_name) {
+        let member = self.ha.nodes.get(node_name);
+        if member.is_some_and(|member| member.mode == LrmMode::Disarm) {
+            return;
+        }
+
+        let has_expired = |since| age_at(self.now, since).as_secs() >= WATCHDOG_SECS;
+        let is_cut_off = node.cut.is_some() && has_expired(node.cut_since);
+        let switched_off = self.nodes.values().filter(|other| other.api_closes_at.is_some() && !other.is_powered());
+        let left_at = switched_off.map(|other| other.since).max().filter(|at| *at > node.since);
+        let is_left_behind = node.state == SimNodeState::Up && left_at.is_some_and(has_expired);
+
+        let is_active = member.is_some_and(|member| member.watchdog);
+        if (is_cut_off && self.has_running_ha_guests(node_name)) || (is_left_behind && is_active) {
+            self.assert_fencing_is_not_pitlanes_doing(node_name);
             self.power_off_node(node_name, false);
             self.node_boots(node_name);
         }
+    }
+
+    fn may_release_watchdog(&self, node_name: &NodeName) -> bool {
+        let mut own = self.ha.services.values().filter(|service| &service.node == node_name);
+        self.ha.disarming.is_some() && !own.any(|service| service.defers_disarming())
+    }
+
+    /// In Proxmox a stopped HA guest keeps the LRM active too. That is simulated only in a stop of the whole cluster,
+    /// because only there do the other nodes take the quorum away on purpose.
+    fn keeps_lrm_active(&self, node_name: &NodeName) -> bool {
+        if self.safety.cluster_stop.order.is_none() {
+            return self.has_running_ha_guests(node_name);
+        }
+        self.ha.services.iter().any(|(id, service)| &service.node == node_name && self.ha.is_managed(*id))
     }
 
     fn has_running_ha_guests(&self, node_name: &NodeName) -> bool {
@@ -66,6 +94,7 @@ impl SimCluster {
             .services
             .iter()
             .filter(|(id, s)| &s.node == node_name && self.ha.is_managed(**id))
+            .filter(|(_, s)| self.ha.armed || s.defers_disarming())
             .map(|(id, _)| *id)
             .collect();
         for guest in mine {

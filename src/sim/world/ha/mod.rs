@@ -6,6 +6,7 @@
 
 use serde::{Deserialize, Serialize};
 
+mod arming;
 mod candidates;
 mod crm;
 mod failed_starts;
@@ -15,6 +16,7 @@ mod rules;
 
 use std::collections::{BTreeMap, VecDeque};
 
+pub use arming::SimDisarming;
 use jiff::SignedDuration;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::{GuestKind, HaNodeState, HaRuleDoubt, LrmMode, NodeAffinity, ResourceAffinity};
@@ -42,7 +44,17 @@ pub struct SimHaManager {
     pub auto_rebalance: bool,
     pub services: BTreeMap<GuestId, SimHaService>,
     pub nodes: BTreeMap<NodeName, SimHaNode>,
+    /// `false` in both resource modes of `disarm-ha`. The mode is `freeze` unless `disarming` is set.
     pub armed: bool,
+    /// Set in the resource mode `ignore`.
+    #[serde(default)]
+    pub disarming: Option<SimDisarming>,
+    /// The queued `arm-ha` and `disarm-ha ignore` commands, each with its sender. No API call shows them.
+    #[serde(default)]
+    pub(crate) arming_commands: VecDeque<(OnOff, SimActor)>,
+    /// After a cold start there is no master before this time.
+    #[serde(default)]
+    pub(crate) no_master_until: Option<Time>,
     pub master: Option<NodeName>,
     /// When the master last wrote its status.
     pub crm_at: Time,
@@ -213,12 +225,6 @@ impl SimCluster {
             // This cannot fail, because the command runs on a member with quorum.
             let _ = self.set_maintenance(SimActor::Human, &via, node, state);
         }
-    }
-
-    /// An operator runs `arm-ha` or `disarm-ha`.
-    pub fn human_arms_or_disarms_ha(&mut self, state: OnOff) {
-        self.ha.armed = state == OnOff::On;
-        self.mark_changed();
     }
 
     pub(super) fn find_quorate_member(&self) -> Option<NodeName> {

@@ -1,6 +1,7 @@
 //! Checks the simulation against real behaviour. Each test covers one thing that was measured on a real cluster.
 
 mod ceph;
+mod cluster_stop;
 mod ha;
 mod migrating;
 mod nodes;
