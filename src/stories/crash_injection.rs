@@ -5,16 +5,13 @@
 //! stored.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use pitlane_model::alert::silence::{DesiredSilence, SilencesView};
-use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::helper_job::HelperJob;
-use pitlane_model::ids::{CaseId, GuestId, HostName, NodeName, RequestId, TicketRef, Upid};
-use pitlane_model::monitor::record::MonitorRecord;
+use pitlane_model::ids::{CaseId, GuestId, HostName, NodeName, TicketRef, Upid};
 use pitlane_model::notice::Notice;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
@@ -22,24 +19,20 @@ use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
     AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, LocateTarget,
-    NetworkAndServices, NodeCapabilities, NodeSurvey, OkToStop, PartInventory, PveTask, PveView, ReplicationJob,
-    SensorReading, TaskLog, WorkOrderView,
+    NetworkAndServices, NodeActivity, NodeCapabilities, NodeSurvey, OkToStop, PartInventory, PveTask, PveView,
+    ReplicationJob, SensorReading, TaskLog, WorkOrderView,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
-use pitlane_model::rates::MeasuredMigration;
-use pitlane_model::record::{Record, RecordFilter, RecordWrite};
 use pitlane_model::recovery::BackupDescription;
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
-use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::state::{StoredState, TurnDecision};
-use pitlane_model::step::{StepId, StepOutcome, WorkOrder};
+use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_model::time::Time;
 use pitlane_ports::{
-    AlarmPort, BmcPort, CephPort, CommitError, HelperPort, IngestCounts, MaintenanceCallError, MigrationRequest,
-    Notifier, PvePort, RecordPort, SensorPort, SilenceSelector, StorePort, TicketPort,
+    AlarmPort, BmcPort, CephPort, HelperPort, MaintenanceCallError, MigrationRequest, Notifier, PvePort, SensorPort,
+    SilenceSelector, TicketPort,
 };
 use pitlane_sim::SimulatedPorts;
 
@@ -49,8 +42,8 @@ use crate::story_store::StoryStore;
 /// Implements all ports, with a crash point before and after every call that changes something.
 pub struct CrashingPorts {
     pub ports: SimulatedPorts,
-    store: Arc<StoryStore>,
-    crashes: Arc<CrashInjector>,
+    pub(crate) store: Arc<StoryStore>,
+    pub(crate) crashes: Arc<CrashInjector>,
     /// The tickets that the loop has reported to the ticket port since the last restart.
     known_tickets: Mutex<BTreeMap<CaseId, TicketRef>>,
 }
@@ -240,6 +233,18 @@ impl PvePort for CrashingPorts {
     ) -> Result<(), PortError> {
         self.with_crash_points(self.ports.shut_down_guest(guest, kind, on, avoid)).await
     }
+
+    async fn force_guest_off(&self, guest: GuestId, kind: GuestKind, on: &NodeName) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.force_guest_off(guest, kind, on)).await
+    }
+
+    async fn read_node_activity(&self, node: &NodeName) -> Result<NodeActivity, PortError> {
+        self.ports.read_node_activity(node).await
+    }
+
+    async fn shut_down_node(&self, node: &NodeName) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.shut_down_node(node)).await
+    }
 }
 
 #[async_trait]
@@ -271,6 +276,10 @@ impl HelperPort for CrashingPorts {
 
     async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError> {
         self.with_crash_points(self.ports.set_maintenance(node, to)).await
+    }
+
+    async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.set_ha_armed(to)).await
     }
 
     async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError> {
@@ -393,96 +402,5 @@ impl TicketPort for CrashingPorts {
 impl Notifier for CrashingPorts {
     async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
         self.with_crash_points(self.ports.send_notice(notice)).await
-    }
-}
-
-#[async_trait]
-impl StorePort for CrashingPorts {
-    async fn load_state(&self) -> Result<StoredState, PortError> {
-        self.store.load_state().await
-    }
-
-    async fn load_state_read_only(&self) -> Result<StoredState, PortError> {
-        self.store.load_state_read_only().await
-    }
-
-    async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
-        self.store.read_change_counter().await
-    }
-
-    async fn load_alert_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
-        self.store.load_alert_episodes(since).await
-    }
-
-    async fn commit_decision(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
-        let writing = async {
-            let written = self.store.commit_decision(decision, at).await;
-            if written.is_ok() {
-                self.store.record_notices(&decision.notices);
-            }
-            written
-        };
-        let written = self.with_crash_points(writing).await;
-        self.ports.advance_secs(self.crashes.commit_stall_secs.load(Ordering::SeqCst));
-        written
-    }
-
-    async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError> {
-        self.store.record_step_outcome(step, at, outcome).await?;
-        if let StepOutcome::Done { ticket: Some(ticket) } = outcome {
-            self.crashes.opened_tickets.lock().expect("unhurt").insert(step.clone(), ticket.clone());
-        }
-        Ok(())
-    }
-
-    async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
-        self.with_crash_points(self.store.ingest_alerts(episodes)).await
-    }
-
-    async fn sync_active_alerts(
-        &self,
-        listed: Vec<ListedAlert>,
-        gone: Vec<EpisodeKey>,
-        at: Time,
-    ) -> Result<IngestCounts, PortError> {
-        self.with_crash_points(self.store.sync_active_alerts(listed, gone, at)).await
-    }
-
-    async fn save_unreadable_alert_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
-        self.store.save_unreadable_alert_delivery(body, why, at).await
-    }
-
-    async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError> {
-        self.with_crash_points(self.store.save_measurements(measured)).await
-    }
-
-    async fn load_measurements(&self) -> Result<Vec<MeasuredMigration>, PortError> {
-        self.store.load_measurements().await
-    }
-
-    async fn submit_request(&self, request: &OperatorRequest) -> Result<(), PortError> {
-        self.store.submit_request(request).await
-    }
-
-    async fn find_reply(&self, id: &RequestId) -> Result<Option<RequestReply>, PortError> {
-        self.store.find_reply(id).await
-    }
-}
-
-#[async_trait]
-impl RecordPort for CrashingPorts {
-    async fn read_records_as_json(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError> {
-        self.store.read_records_as_json(kind, select).await
-    }
-
-    async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError> {
-        self.with_crash_points(self.store.write_records(writes)).await
-    }
-
-    async fn compare_and_write_record(&self, expected: Option<String>, write: RecordWrite) -> Result<bool, PortError> {
-        if write.kind == MonitorRecord::KIND {
-            return self.with_crash_points(self.store.compare_and_write_record(expected, write)).await;
-        }
-        self.store.compare_and_write_record(expected, write).await
     }
 }

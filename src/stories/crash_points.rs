@@ -18,6 +18,8 @@ pub struct CrashInjector {
     crashed: Notify,
     /// Simulated seconds that pass during each commit, as with a hanging disk or a suspended machine.
     pub commit_stall_secs: AtomicU64,
+    /// Simulated seconds for which the process stays down after each crash, as when its host is off.
+    pub downtime_secs: AtomicU64,
     /// The ticket that each recorded step has opened, across all restarts.
     pub(crate) opened_tickets: Mutex<BTreeMap<StepId, TicketRef>>,
 }

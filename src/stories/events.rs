@@ -95,6 +95,10 @@ impl StoryRunner {
                 self.restart_process();
                 Ok(())
             }
+            ["pitlane", "ends", "with", "its", "host"] => {
+                self.stop_progress.ends_with_host = true;
+                Ok(())
+            }
             // The process crashes within a turn, before or after a commit or a call.
             ["pitlane", "crashes", "at", "point", nth] => {
                 self.crashes.crash_at_nth_point(parse_number(nth)? as usize);

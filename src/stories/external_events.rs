@@ -84,8 +84,7 @@ pub(crate) fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Re
         ["dies", node] => world.node_dies(&(*node).into()),
         // A clean shutdown, which stops the node's guests first.
         ["shuts-down", node] => {
-            let node = (*node).into();
-            world.shut_down_node(SimActor::Human, &node, &node).map_err(|refusal| format!("{refusal:?}"))?;
+            world.human_shuts_node_down(&(*node).into()).map_err(|refusal| format!("{refusal:?}"))?;
         }
         ["boots", node] => world.node_boots(&(*node).into()),
         ["cut", node] => world.partition_node(&(*node).into(), PartitionKind::Network),
@@ -238,6 +237,7 @@ pub(crate) fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Re
                 .or_else(|| crate::placement_commands::apply_placement_command(world, other))
                 .or_else(|| crate::cluster_needs_commands::apply_cluster_needs_command(world, other))
                 .or_else(|| crate::ceph_commands::apply_ceph_command(world, other))
+                .or_else(|| crate::cluster_stop::apply_cluster_stop_command(world, other))
                 .unwrap_or_else(|| crate::recovery::apply_recovery_command(world, other));
         }
     }

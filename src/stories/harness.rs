@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
@@ -22,6 +22,7 @@ use pitlane_reconcile::{Ports, Reconciler, TurnError};
 use pitlane_sim::SimulatedPorts;
 
 use crate::claims::{StoryFact, StoryObservations, audit_closed_story};
+use crate::cluster_stop::StopProgress;
 use crate::crash_injection::{CrashInjector, CrashingPorts};
 use crate::script::{EventTime, ScriptEvent, StoryEnd, StoryScript};
 use crate::setup::build_cluster_and_rules;
@@ -59,6 +60,7 @@ pub struct StoryRunner {
     phase_entry_times: BTreeMap<String, Time>,
     /// The phase in which each case was last seen.
     last_phases: BTreeMap<CaseId, String>,
+    pub(crate) stop_progress: StopProgress,
     /// When each fault's alarm began to fire.
     pub firing: BTreeMap<FaultKey, Time>,
     /// When each fault's alarm last began to fire, even if it has resolved since.
@@ -141,6 +143,7 @@ impl StoryRunner {
             events: script.events.clone(),
             phase_entry_times: BTreeMap::new(),
             last_phases: BTreeMap::new(),
+            stop_progress: StopProgress::default(),
             technician_retries: 60,
             awaiting_opening: BTreeSet::new(),
             dead_until: began,
@@ -179,6 +182,7 @@ impl StoryRunner {
         Box::pin(async move {
             for _ in 0..MAX_TURNS {
                 self.play_due_events().await?;
+                self.follow_own_host();
                 let pace = match age_at(self.dead_until, self.now()) {
                     Duration::ZERO => self.run_turn().await?,
                     dead => dead,
@@ -188,12 +192,13 @@ impl StoryRunner {
                 let spent = age_at(now, self.began);
                 let done = match until {
                     StoryEnd::At(end) => spent >= *end,
+                    StoryEnd::Phase(phase) => self.phase_entry_times.contains_key(phase),
                     StoryEnd::Closed => self.is_story_finished().await?,
                 };
                 if done {
                     return Ok(());
                 }
-                if spent > MAX_STORY_DURATION && matches!(until, StoryEnd::Closed) {
+                if spent > MAX_STORY_DURATION && !matches!(until, StoryEnd::At(_)) {
                     return Err("the story does not end".to_owned());
                 }
                 let mut next = time_after(now, pace.max(Duration::from_secs(1)));
@@ -248,12 +253,17 @@ impl StoryRunner {
             () = crashes.wait_for_crash() => None,
         };
         let pace = match turned {
-            Some(Ok(pace)) => pace.0,
+            Some(Ok(pace)) => {
+                self.record_stop_phase();
+                pace.0
+            }
             Some(Err(failed)) => {
                 self.remarks.push((self.now(), format!("(the turn failed: {failed})")));
                 Duration::from_secs(5)
             }
             None => {
+                let downtime = Duration::from_secs(crashes.downtime_secs.load(Ordering::SeqCst));
+                self.dead_until = time_after(self.now(), downtime);
                 self.restart_process();
                 Duration::from_secs(1)
             }
@@ -278,15 +288,18 @@ impl StoryRunner {
             if self.last_phases.insert(case.id, phase.clone()).as_ref() == Some(&phase) {
                 continue;
             }
-            for entry in [phase.clone(), format!("case-{}:{phase}", case.id)] {
-                let again = (2..).map(|n| format!("{entry}-{n}"));
-                let free =
-                    std::iter::once(entry.clone()).chain(again).find(|e| !self.phase_entry_times.contains_key(e));
-                self.phase_entry_times.extend(free.map(|entry| (entry, now)));
-            }
+            self.record_phase_entry(&phase);
+            self.record_phase_entry(&format!("case-{}:{phase}", case.id));
         }
         self.observations.record_changed_waits(now, &cases);
         Ok(pace)
+    }
+
+    pub(crate) fn record_phase_entry(&mut self, entry: &str) {
+        let now = self.now();
+        let again = (2..).map(|n| format!("{entry}-{n}"));
+        let free = std::iter::once(entry.to_owned()).chain(again).find(|e| !self.phase_entry_times.contains_key(e));
+        self.phase_entry_times.extend(free.map(|entry| (entry, now)));
     }
 
     /// Adds the notices and letters delivered since the last call to the history.
@@ -339,7 +352,11 @@ impl StoryRunner {
         if !self.events.is_empty() || cases.iter().any(|case| case.is_open()) {
             return Ok(false);
         }
-        if self.newest_round().await?.map_or(cases.is_empty(), |round| !round.status.has_ended()) {
+        if self.stop_progress.phase.is_some_and(|phase| phase != "started") {
+            return Ok(false);
+        }
+        let has_no_work_begun = cases.is_empty() && self.stop_progress.phase.is_none();
+        if self.newest_round().await?.map_or(has_no_work_begun, |round| !round.status.has_ended()) {
             return Ok(false);
         }
         Ok(self

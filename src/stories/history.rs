@@ -42,10 +42,10 @@ impl StoryRunner {
         Ok(text)
     }
 
-    /// Describes the cases, displaced guests, flags, open work orders and pitlane's actions, one line each.
+    /// Describes an unfinished stop, the cases, displaced guests, flags, open work orders and pitlane's actions, one line each.
     pub async fn describe_final_state(&self) -> Result<String, String> {
         let cases = self.store.cached_cases().await?;
-        let mut text = String::new();
+        let mut text = self.describe_unfinished_stop().await?;
         for case in cases.iter().rev() {
             let wait = case.wait.as_ref().filter(|_| case.is_open()).map_or_else(String::new, |w| format!(" ({w})"));
             let _ = writeln!(text, "case {} {}: {}{wait}", case.id, case.node, case.phase.name());
@@ -69,6 +69,7 @@ impl StoryRunner {
                     .iter()
                     .flat_map(|ceph| ceph.host_noout.iter().map(|(host, (who, _))| format!("noout {host} ({who:?})"))),
             )
+            .chain(world.ha.disarming.map(|disarming| format!("HA disarmed ({:?})", disarming.by)))
             .chain(world.machines.iter().flat_map(|(node, machine)| {
                 let lit = machine.bmc.iter().flat_map(|bmc| &bmc.lit);
                 lit.map(move |(target, who)| format!("locate {node} {target} ({who:?})"))

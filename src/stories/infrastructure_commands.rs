@@ -204,6 +204,7 @@ pub(crate) fn apply_infrastructure_command(world: &mut SimCluster, words: &[Stri
                 .or_else(|| crate::placement_commands::apply_placement_command(world, other))
                 .or_else(|| crate::cluster_needs_commands::apply_cluster_needs_command(world, other))
                 .or_else(|| crate::ceph_commands::apply_ceph_command(world, other))
+                .or_else(|| crate::cluster_stop::apply_cluster_stop_command(world, other))
                 .unwrap_or_else(|| crate::recovery::apply_recovery_command(world, other));
         }
     }

@@ -19,6 +19,7 @@ pub(crate) fn assert_linked_and_explained(notice: &Notice) {
         ("fault" | "bmc-refused", _) => format!("/nodes/{node}"),
         ("outage" | "old-disks" | "never-off", _) => format!("/recovery/{node}"),
         ("red-cards" | "trial" | "restore-test" | "test-copy", _) => "/recovery".to_owned(),
+        ("cluster-stop", _) => "/".to_owned(),
         ("storm" | "blind" | "quorum" | "clock" | "backup" | "token" | "channel" | "configuration", _) => {
             "/".to_owned()
         }

@@ -10,6 +10,7 @@ use pitlane_model::request::{OperatorRequest, RequestKind};
 use pitlane_model::time::{Period, age_at, time_after};
 use pitlane_ports::Clock as _;
 
+use crate::cluster_stop::parse_cluster_request;
 use crate::harness::StoryRunner;
 use crate::script::{EventTime, ScriptEvent};
 use crate::setup::parse_number;
@@ -72,6 +73,7 @@ impl StoryRunner {
     pub(super) async fn submit_request(&mut self, words: &[&str]) -> Result<(), String> {
         let (person, words) = match words {
             ["by", name, rest @ ..] => (Some(*name), rest),
+            ["cluster", .., "as", name] => (Some(*name), &words[..words.len() - 2]),
             rest => (None, rest),
         };
         let (open, words) = match words {
@@ -118,6 +120,7 @@ impl StoryRunner {
             ["retry", guest] => RequestKind::Retry { case: case(), guest: Some(GuestId(parse_number(guest)? as u32)) },
             ["pause", reason] => RequestKind::Pause { reason: (*reason).to_owned() },
             ["resume"] => RequestKind::Resume,
+            ["cluster", request @ ..] => RequestKind::Cluster(parse_cluster_request(request)?),
             other => RequestKind::Conversation { case: case(), action: parse_conversation_action(other)? },
         };
         let technician = match &kind {
@@ -136,6 +139,7 @@ impl StoryRunner {
         match &request.ask {
             RequestKind::Pause { .. } => self.ports.lock_cluster().kill_switch = true,
             RequestKind::Resume => self.ports.lock_cluster().kill_switch = false,
+            RequestKind::Cluster(order) => self.report_cluster_request(order, &request.by),
             _ => {}
         }
         self.ports.lock_cluster().safety.may_shut_down.extend(request.ask.guests_to_shut_down());

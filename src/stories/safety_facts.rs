@@ -4,15 +4,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::{Case, CaseEnding, Phase};
+use pitlane_model::cluster_stop::ClusterRequest;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::recovery::RecoveryRequest;
 use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::RoundRequest;
-use pitlane_model::rules::{AutomationMode, FaultResponse};
+use pitlane_model::rules::{AutomationMode, DeclaredLocation, FaultResponse};
 use pitlane_model::time::{Time, time_after};
+use pitlane_sim::world::backups::guest_mac;
 use pitlane_sim::world::permissions::{SimPermissions, SimWork};
 use pitlane_sim::world::sensor::alert_episode;
+use pitlane_sim::world::stop_rules::SimStopOrder;
 
 use crate::harness::StoryRunner;
 
@@ -20,6 +23,8 @@ use crate::harness::StoryRunner;
 pub(crate) struct GivenApprovals {
     people: BTreeMap<SimWork, BTreeSet<Person>>,
     complete: BTreeSet<SimWork>,
+    /// Who has ordered a stop of the whole cluster since the last start.
+    stop_ordered_by: BTreeSet<Person>,
     /// The story's count of requests when none was last found waiting.
     answered_requests: u64,
 }
@@ -61,7 +66,7 @@ impl StoryRunner {
         if state.requests.is_empty() {
             self.approvals.answered_requests = self.request_count;
         }
-        let has_two_person_rule = self.rules.policies.iter().all(|policy| policy.respond.second_person);
+        let has_two_person_rule = self.has_two_person_rule();
         for request in &state.requests {
             if let RequestKind::Recovery(RecoveryRequest::Begin { node, .. } | RecoveryRequest::Approve { node, .. }) =
                 &request.ask
@@ -78,6 +83,36 @@ impl StoryRunner {
             }
         }
         Ok(())
+    }
+
+    /// Call it when the request is submitted. A start needs no permission, so it counts in the mode observe too.
+    pub(crate) fn report_cluster_request(&mut self, request: &ClusterRequest, by: &Person) {
+        let options = match request {
+            ClusterRequest::Stop(options) => options,
+            ClusterRequest::Start { without } => {
+                self.approvals.stop_ordered_by.clear();
+                return self.ports.lock_cluster().report_start_order(without);
+            }
+        };
+
+        self.approvals.stop_ordered_by.insert(by.clone());
+        let lacks_second_person = self.has_two_person_rule() && self.approvals.stop_ordered_by.len() < 2;
+        if lacks_second_person || self.rules.mode == AutomationMode::Observe {
+            return;
+        }
+
+        let mut world = self.ports.lock_cluster();
+        let own = &self.rules.own;
+        let own_guest = world.guests.iter().find(|(id, guest)| {
+            own.declared == DeclaredLocation::Guest(**id) || own.macs.contains(&guest_mac(**id, guest.kind))
+        });
+        let own_guest = own_guest.map(|(id, _)| *id);
+        let has_deadline = options.within.is_some();
+        world.report_stop_order(SimStopOrder { powers_off: options.power_off, has_deadline, own_guest });
+    }
+
+    fn has_two_person_rule(&self) -> bool {
+        self.rules.policies.iter().all(|policy| policy.respond.second_person)
     }
 
     /// The nodes with a firing alarm whose policy drains, each with the time at which that policy confirms it.

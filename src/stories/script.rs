@@ -7,7 +7,7 @@
 //! - `mode act`; also `observe` and `approve`.
 //! - `at 10m alarm pve2 FAN3`: an alarm starts to fire.
 //! - `after handed-over 5m …`: an event that long after the phase was first entered.
-//! - `until closed`; also `until 2h`.
+//! - `until closed`; also `until 2h`, and `until cluster-stopped` for a phase of the cluster's stop.
 //! - `expect guest 101 runs on pve2`: a claim, see [`crate::claims`].
 
 use std::time::Duration;
@@ -15,6 +15,7 @@ use std::time::Duration;
 use pitlane_model::time::Period;
 
 use crate::claims::{StoryClaim, parse_claim};
+use crate::cluster_stop::PHASE_PREFIX;
 
 #[derive(Clone, Debug, Default)]
 pub struct StoryScript {
@@ -44,6 +45,8 @@ pub enum StoryEnd {
     #[default]
     Closed,
     At(Duration),
+    /// When the named phase is first entered.
+    Phase(String),
 }
 
 /// Parses a script; `#` starts a comment.
@@ -66,6 +69,7 @@ pub fn parse_story_script(text: &str) -> Result<StoryScript, String> {
             Some("until") => {
                 script.until = match words.get(1).map(String::as_str) {
                     Some("closed") => StoryEnd::Closed,
+                    Some(phase) if phase.starts_with(PHASE_PREFIX) => StoryEnd::Phase(phase.to_owned()),
                     _ => StoryEnd::At(parse_duration(words.get(1)).ok_or_else(|| wrong("until when?"))?),
                 };
             }

@@ -1,5 +1,8 @@
 //! How fast the simulation is, in simulated days per CPU second: `cargo bench --bench simulation`.
+//!
+//! With `-- --cluster-stop` it measures how long the stop of a large cluster takes in simulated time instead.
 
+mod cluster_stop;
 mod own_cpu_time;
 
 use own_cpu_time::cpu_seconds;
@@ -10,6 +13,10 @@ use pitlane_stories::story_folders;
 const CLUSTER: &str = "nodes 3\nceph 2\nvm 101 on pve1\nvm 201 on pve2 ha\nct 301 on pve3\n";
 
 fn main() {
+    if std::env::args().any(|argument| argument == "--cluster-stop") {
+        return cluster_stop::measure_cluster_stop();
+    }
+
     println!("| what | simulated days | turns | CPU seconds | days per CPU second | µs a turn |");
     println!("|---|---|---|---|---|---|");
     print_row("nothing happens", &[format!("{CLUSTER}until 30d\n")]);

@@ -74,6 +74,16 @@ fn every_form_can_be_true_and_false() {
         &play(include_str!("round-stopped-guest-starts-at-boot/script")),
         "round 1 is finished | round 1 is open\nrounds 1 | rounds 0\nnothing held | did reboot 0",
     );
+    assert_true_and_false(
+        &play(
+            "nodes 3\ncluster-stop allowed\nvm 101 on pve1 ha noboot\nat 10s ask cluster stop power-off\n\
+             after cluster-stopped 1s power returns pve1 pve2\nuntil 6m",
+        ),
+        "cluster is stopped | cluster is started
+        cluster waits node-rebooted | cluster waits nodes-missing
+        ha is disarmed | ha is armed
+        node pve3 is off | node pve1 is off",
+    );
 }
 
 #[test]

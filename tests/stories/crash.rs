@@ -1,6 +1,8 @@
 //! Crashes pitlane at every crash point, at every pair of them, and at random points while reads fail at random. The
 //! end state must always be the same.
 
+#[path = "crash_cluster_stop.rs"]
+mod cluster_stop;
 #[path = "crash_restores.rs"]
 mod restores;
 

@@ -18,6 +18,7 @@ use pitlane_sim::world::guest_disks::{SimDisk, SimDiskData};
 use serde_json::{Value, json};
 
 use super::facts::{FactKind, StoryFact, flatten_fields};
+use crate::cluster_stop::name_of_phase;
 use crate::harness::StoryRunner;
 use crate::listed_volumes::{volumes_listed_as_kept, volumes_listed_as_outdated};
 
@@ -143,9 +144,11 @@ impl StoryObservations {
     }
 
     fn record_final_cluster(&mut self, world: &SimCluster) {
-        for node in world.nodes.keys() {
-            self.record(world.now, FactKind::Node, &json!({"node": node}));
+        for (name, node) in &world.nodes {
+            let power = if node.is_powered() { "on" } else { "off" };
+            self.record(world.now, FactKind::Node, &json!({"node": name, "power": power}));
         }
+        self.record(world.now, FactKind::Cluster, &json!({"ha": if world.ha.armed { "armed" } else { "disarmed" }}));
         for (id, guest) in &world.guests {
             let state = format!("{:?}", guest.run).to_lowercase();
             let changed = world.origin.contains_key(id) && !world.is_in_initial_state(*id);
@@ -199,6 +202,9 @@ impl StoryRunner {
             let wait = if case.is_open() { case.wait.as_ref() } else { None };
             let phase = case.phase.name().to_string();
             seen.record(now, FactKind::Case, &json!({"id": case.id, "phase": phase, "wait": wait}));
+        }
+        if let Some(stop) = self.read_cluster_stop().await? {
+            seen.record(now, FactKind::Cluster, &json!({"phase": name_of_phase(&stop), "wait": stop.wait}));
         }
         for (index, round) in self.rounds_oldest_first().await?.iter().enumerate() {
             let state = round.status.round_end().map_or_else(|| json!("open"), |end| json!(end.how));

@@ -25,6 +25,8 @@ pub(super) enum FactKind {
     // The other kinds describe the end of the story.
     Guest,
     Node,
+    /// The phase of the cluster's stop, and whether HA is armed.
+    Cluster,
     Case,
     Round,
     Request,

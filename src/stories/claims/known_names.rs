@@ -8,7 +8,7 @@ use super::facts::{FactFields, FactKind, FactPattern, StoryFact, flatten_fields}
 const ACTIONS: &str = "cancel_task check close_work_order comment fail_mgr installation locate_off locate_on \
     maintenance_off maintenance_on migrate node_shutdown noout_off noout_on open_work_order power_off power_on reboot \
     refresh reopen_work_order restore_cancel restore_job script shutdown silence_off silence_on silence_renewed start \
-    upgrade";
+    upgrade arm_ha disarm_ha force_stop";
 
 // The model's tests ensure that these files have an example of every variant.
 static WAITS: LazyLock<Vec<FactFields>> = LazyLock::new(|| read_examples("waits.txt"));
@@ -51,7 +51,7 @@ fn is_known_field(pattern: &FactPattern, key: &str, value: &str, facts: &[StoryF
             let is_on = |actions: &str| actions.split(' ').any(|action| has_field(&pattern.fields, "action", action));
             let is_on_id = is_on("cancel_task close_work_order comment open_work_order reopen_work_order")
                 || is_on("restore_cancel restore_job");
-            if is_on("migrate shutdown start") { is_guest } else { is_node && !is_on_id }
+            if is_on("force_stop migrate shutdown start") { is_guest } else { is_node && !is_on_id }
         }
         (FactKind::Migrate, "guest") => is_guest,
         (FactKind::Migrate, "from" | "to") | (FactKind::Paged | FactKind::Told | FactKind::Shown, "node") => is_node,

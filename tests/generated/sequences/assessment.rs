@@ -39,6 +39,9 @@ impl AssessmentWatch {
             return;
         }
         let assessment = turn.assessment_at(now);
+        if turn.state.stop_in_force().is_some() {
+            return self.judge_stopped_cluster(&assessment, findings);
+        }
         self.update_open_pages(teller, &turn);
         let names_person = assessment
             .concerns
@@ -61,6 +64,16 @@ impl AssessmentWatch {
                 "nobody is needed, but quorum is lost".to_owned()
             });
         }
+    }
+
+    /// Guests and quorum are meant to be gone, so the assessment only has to say that.
+    fn judge_stopped_cluster(&mut self, assessment: &ClusterAssessment, findings: &mut SequenceFindings) {
+        self.unnoticed_since.clear();
+        self.without_quorum_since = None;
+
+        let is_shown = assessment.concerns.iter().any(|concern| concern.kind == ConcernKind::ClusterStopped);
+        findings
+            .record_check(SequenceProperty::StatusIsTrue, is_shown, || "the cluster's stop is not shown".to_owned());
     }
 
     fn judge_guests(&mut self, world: &SimCluster, assessment: &ClusterAssessment, findings: &mut SequenceFindings) {

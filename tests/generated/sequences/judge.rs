@@ -43,6 +43,10 @@ pub(super) fn judge_moment(run: &mut SequenceRun) {
     if !run.turn_snapshot().is_loop_alive(now) {
         return;
     }
+    // While the cluster is stopped, guests are meant to be down, and no alarm is shown.
+    if run.turn_snapshot().state.stop_in_force().is_some() {
+        return;
+    }
     for (property, text, is_wrong) in collect_observations(run) {
         let key = (property, text);
         let since = earlier.get(&key).copied().unwrap_or(now);
@@ -93,7 +97,7 @@ fn could_be_taken_back(world: &SimCluster, id: GuestId) -> bool {
     };
     let has_worked = |node| world.has_quorum(node) && world.nodes[node].since < task.started;
     // A guest that was shut down on request stays off until its node returns.
-    let is_shutdown = |kind: &str| kind.ends_with("shutdown") || kind == "hastop";
+    let is_shutdown = |kind: &str| kind.ends_with("shutdown") || matches!(kind, "hastop" | "qmstop" | "vzstop");
     let mut later_tasks = world.tasks.iter().filter(|later| later.guest == Some(id) && later.started > task.started);
     if later_tasks.any(|later| later.by == SimActor::Pitlane && is_shutdown(later.kind)) {
         return false;

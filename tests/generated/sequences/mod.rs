@@ -4,11 +4,12 @@
 //! features, in `agreement`, `forecasts`, `advice` and `endless`. `PITLANE_SEQUENCES=2000` sets the number of seeds,
 //! `PITLANE_SEQUENCES_FROM` the first, and `PITLANE_SEQUENCE=17,40` runs only those. One failure of each kind is shrunk
 //! and printed as a story script; `PITLANE_SCRIPTS` sets how many at most. The script and the history of every failure
-//! are saved in `target/tmp/sequences`.
+//! are saved in `target/tmp/sequences`. With `PITLANE_CLUSTER_STOP=1`, every sequence ends with a stop of the cluster.
 
 mod advice;
 mod agreement;
 mod assessment;
+mod cluster_stop;
 mod damage;
 mod endless;
 mod events;
@@ -71,6 +72,8 @@ enum SequenceProperty {
     MovedGuestRuns,
     OnlyCopyIsKept,
     Progress,
+    /// Only the sequences that end with a stop of the cluster exercise this.
+    StoppedClusterIsIdle,
     /// Few sequences restore a guest, so only a long run must exercise these.
     Restore(RestoreProperty),
 }

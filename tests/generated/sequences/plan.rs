@@ -1,5 +1,6 @@
 //! What a seed stands for: a difficult cluster, pitlane's configuration, and a list of events.
 
+use super::cluster_stop::draw_cluster_stop;
 use super::damage::{NodeDamage, draw_damage};
 use super::pairs::ACTIVITIES;
 use crate::clusters::cluster::GeneratedCluster;
@@ -109,6 +110,8 @@ pub(super) struct SequencePlan {
     pub damage: Option<NodeDamage>,
     /// For what people choose after the last event.
     pub closing_rng: RandomStream,
+    /// Set if the sequence ends with a stop and a start of the whole cluster.
+    pub cluster_stop_rng: Option<RandomStream>,
 }
 
 impl SequencePlan {
@@ -135,7 +138,8 @@ impl SequencePlan {
             let troubles = random_subset(troubles, rng.stream("troubles"));
             draw_events(&work, &troubles, &[EventKind::Cooperation, EventKind::Cooperation, EventKind::Relief], rng)
         };
-        Self { cluster, events, compares_answers, damage, closing_rng: rng.stream("closing") }
+        let cluster_stop_rng = draw_cluster_stop(rng);
+        Self { cluster, events, compares_answers, damage, closing_rng: rng.stream("closing"), cluster_stop_rng }
     }
 
     pub(super) fn setup_lines(&self) -> String {
@@ -147,6 +151,10 @@ impl SequencePlan {
 
     /// Removes every event and setup line that the failure does not need.
     pub(super) fn shrink(mut self, still_fails: impl Fn(&Self) -> bool) -> Self {
+        let without_stop = Self { cluster_stop_rng: None, ..self.clone() };
+        if self.cluster_stop_rng.is_some() && still_fails(&without_stop) {
+            self = without_stop;
+        }
         for index in (0..self.events.len()).rev() {
             let mut smaller = self.clone();
             smaller.events.remove(index);

@@ -78,6 +78,9 @@ fn find_unfinished_work(run: &SequenceRun) -> Option<String> {
     if world.ha.maintenance_by.values().chain(noout).any(|(by, _)| *by == SimActor::Pitlane) {
         return Some("HA maintenance or noout stays set".to_owned());
     }
+    if world.ha.is_left_disarmed_by_pitlane() {
+        return Some("HA stays disarmed".to_owned());
+    }
     if !world.test_copy_ids().is_empty() || world.restore_script.has_running_job() {
         return Some("a test copy or a restore job is left".to_owned());
     }

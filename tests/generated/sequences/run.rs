@@ -19,7 +19,9 @@ use pitlane_stories::script::{self, StoryEnd};
 use super::assessment::AssessmentWatch;
 use super::damage::{NodeDamage, check_damaged_node_stays_out};
 use super::plan::{EventGap, SequencePlan};
-use super::{SequenceFindings, advice, agreement, endless, events, forecasts, judge, pairs, people, progress};
+use super::{
+    SequenceFindings, advice, agreement, cluster_stop, endless, events, forecasts, judge, pairs, people, progress,
+};
 use crate::random::RandomStream;
 
 /// Possible delays between events, chosen to fall within a step, within a drain, and after a node's update.
@@ -100,6 +102,12 @@ impl SequenceRun<'_> {
         self.rng = self.plan.closing_rng.clone();
         progress::check_progress(self).await?;
         judge::check_recoveries(self).await;
+
+        if let Some(rng) = &self.plan.cluster_stop_rng {
+            self.rng = rng.clone();
+            cluster_stop::stop_and_start_cluster(self).await?;
+            progress::check_progress(self).await?;
+        }
         Ok(())
     }
 

@@ -103,7 +103,11 @@ pub(super) async fn fail_calls(run: &mut SequenceRun<'_>, node: &NodeName) -> Re
         let silence = format!("restore script unreachable on {node}");
         return run.play_trouble(&silence, &format!("restore script works on {node}")).await;
     }
-    let call = run.pick_word(&CALLS);
+    fail_one_of_calls(run, &CALLS).await
+}
+
+pub(super) async fn fail_one_of_calls(run: &mut SequenceRun<'_>, calls: &[&'static str]) -> Result<(), String> {
+    let call = run.pick_word(calls);
     let how = run.pick_word(&["unreachable", "refused", "nonsense", "slow", "answer-lost"]);
     let secs = run.pick_word(&["5", "30", "120"]);
     run.play_line(&format!("spoil {call} {how} for {secs}")).await
