@@ -32,6 +32,8 @@ class Task:
     node: str
     kind: str
     guest: int
+    # In seconds since 1970.
+    began: int = dataclasses.field(repr=False)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -146,7 +148,8 @@ class Cluster:
         """The tasks of these kinds since `ignore_past_tasks`, including those seen on a node that is off by now."""
         self.observe()
         fields = (upid.split(":") for upid in sorted(self.known_tasks - self.older_tasks))
-        return [Task(node=field[1], kind=field[5], guest=int(field[6])) for field in fields if field[5] in kinds]
+        return [Task(node=field[1], kind=field[5], guest=int(field[6]), began=int(field[4], 16))
+                for field in fields if field[5] in kinds]
 
     def describe_last_failed_task(self) -> str | None:
         """Of those that were seen since `ignore_past_tasks`."""
@@ -169,10 +172,13 @@ class Cluster:
         self.run_site_command("power_off", node)
         wait_until(f"{node} has lost its power", lambda: not self.read_state(node))
 
-    def power_on(self, node: str) -> None:
-        self.run_site_command("power_on", node)
-        self.powered_off.discard(node)
-        self.wait_for_member(node)
+    def power_on(self, *nodes: str) -> None:
+        """All get their power first, because one node alone may have no quorum."""
+        for node in nodes:
+            self.run_site_command("power_on", node)
+            self.powered_off.discard(node)
+        for node in nodes:
+            self.wait_for_member(node)
 
     def cut_network(self, node: str) -> None:
         self.cut_off.add(node)

@@ -75,6 +75,7 @@ class OperatorHost:
         self.alert_token = ""
         # The service, or a command that works without it.
         self.process: subprocess.Popen[bytes] | None = None
+        self.started: list[subprocess.Popen[bytes]] = []
 
     def attempt(self, *words: object) -> subprocess.CompletedProcess[str]:
         try:
@@ -112,11 +113,26 @@ class OperatorHost:
 
     def start(self, *words: object) -> None:
         """Runs a command in the background, until `kill`."""
+        self.process = self.start_beside_service(*words)
+
+    def start_beside_service(self, *words: object) -> subprocess.Popen[bytes]:
+        """Runs a command in the background that `kill` leaves alone. It ends with its story."""
         narrate(format_command(words) + " &")
         with self.log_file.open("a") as output:
             print(f"--- {self.story}: {format_command(words)}", file=output, flush=True)
-            self.process = subprocess.Popen([self.program, *map(str, words)], env=self.environment, stdin=subprocess.DEVNULL,
-                                            stdout=output, stderr=output, start_new_session=True)
+            self.started.append(subprocess.Popen([self.program, *map(str, words)], env=self.environment, stdin=subprocess.DEVNULL,
+                                                 stdout=output, stderr=output, start_new_session=True))
+        return self.started[-1]
+
+    def expect_command_to_succeed(self) -> None:
+        wait_until("the command has ended", lambda: self.process and self.process.poll() is not None)
+        expect("it has succeeded; see pitlane.log", self.process and self.process.returncode == 0)
+
+    def stop_everything(self) -> None:
+        self.stop()
+        while self.started:
+            self.started[-1].kill()
+            self.started.pop().wait()
 
     def kill(self) -> None:
         """As with `kill -9`, the programs that pitlane has started run on."""
@@ -147,7 +163,7 @@ class OperatorHost:
         self.start_service()
 
     def list_init_words(self, login: str) -> list[str]:
-        return ["init", login, "--yes", "--runs-on", "outside", "--restore-key", "--update-key"]
+        return ["init", login, "--yes", "--runs-on", "outside", "--restore-key", "--update-key", "--cluster-stop"]
 
     def init(self, login: str) -> None:
         if not self.has_access:

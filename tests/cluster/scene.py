@@ -18,6 +18,7 @@ class Guest:
     home: str
     # Of the data that the guest must have.
     checksum: str = ""
+    ignores_shutdown: bool = False
 
 
 class Scene:
@@ -54,7 +55,8 @@ class Scene:
             if guest.is_container:
                 guest.checksum = self.cluster.call(guest.home, "create_container", **settings)
             else:
-                guest.checksum = self.cluster.call(guest.home, "create_vm", use_kvm=self.survey.has_virtualization, **settings)
+                settings |= {"use_kvm": self.survey.has_virtualization, "ignores_shutdown": guest.ignores_shutdown}
+                guest.checksum = self.cluster.call(guest.home, "create_vm", **settings)
             if guest.has_ha:
                 self.cluster.call(guest.home, "add_to_ha", guest=guest.id)
 

@@ -82,11 +82,10 @@ class Suite:
 
     def reset_cluster(self) -> None:
         """Every node is on, whole and without guests afterwards. Volumes without a guest stay until the end."""
-        self.pitlane.stop()
+        self.pitlane.stop_everything()
         for node in sorted(self.cluster.cut_off):
             self.cluster.restore_network(node)
-        for node in sorted(self.cluster.powered_off):
-            self.cluster.power_on(node)
+        self.cluster.power_on(*sorted(self.cluster.powered_off))
         # A rolling update may be rebooting one.
         for node in set(self.cluster.nodes) - {node for node, state in self.cluster.observe().nodes.items() if state.online}:
             self.cluster.wait_for_member(node)

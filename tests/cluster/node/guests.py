@@ -19,6 +19,8 @@ BOOT_SECTOR = bytes.fromhex(
     "ba0006 ed f6c401 74f6"  # sleep again unless port 0x600 shows the event
     "ba0406 b80020 ef ebed"  # power off: write 0x2000 to port 0x604
 ).ljust(510, b"\0") + b"\x55\xaa"
+# It only sleeps.
+DEAF_BOOT_SECTOR = bytes.fromhex("fb f4 ebfc").ljust(510, b"\0") + b"\x55\xaa"
 CONTAINER_INIT = "#!/bin/sh\ntrap exit PWR TERM\nwhile :; do /bin/sleep 3600 & wait; done\n"
 
 
@@ -26,9 +28,10 @@ def create_pool() -> None:
     run("pveum", "pool", "add", NAME, "--comment", "made and removed by tests/cluster/run")
 
 
-def create_vm(guest: int, storage: str, bridge: str | None, use_kvm: bool) -> str:
+def create_vm(guest: int, storage: str, bridge: str | None, use_kvm: bool, ignores_shutdown: bool) -> str:
     """Starts it, and returns the checksum of its disk."""
-    data = BOOT_SECTOR + os.urandom(DISK_BYTES - len(BOOT_SECTOR))
+    boot_sector = DEAF_BOOT_SECTOR if ignores_shutdown else BOOT_SECTOR
+    data = boot_sector + os.urandom(DISK_BYTES - len(boot_sector))
     with tempfile.NamedTemporaryFile(suffix=".raw") as image:
         pathlib.Path(image.name).write_bytes(data)
         network = ["--net0", f"virtio,bridge={bridge}"] if bridge else []
@@ -59,6 +62,15 @@ def create_container(guest: int, storage: str, bridge: str | None) -> str:
             "--ostype", "unmanaged", "--rootfs", f"{storage}:0.0625", "--unprivileged", 1, *network)
     run("pct", "start", guest)
     return hashlib.sha256(data).hexdigest()
+
+
+def configure_vm(guest: int, options: dict[str, object]) -> None:
+    run("qm", "set", guest, *(word for name, value in options.items() for word in (f"--{name}", value)))
+
+
+def switch_vm_off_for_good(guest: int) -> None:
+    configure_vm(guest, {"onboot": 0})
+    run("qm", "stop", guest)
 
 
 def add_to_ha(guest: int) -> None:

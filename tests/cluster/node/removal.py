@@ -9,6 +9,7 @@ import signal
 from .state import (
     find_guest_processes,
     is_container,
+    is_ha_armed,
     list_configs,
     list_guests_with_running_task,
     list_ha_resources,
@@ -21,6 +22,9 @@ from .system import APT_SOURCE, FILES, JOB_RECORDS, NAME, NODE, PVE, is_ours, re
 
 
 def release_guests_from_ha() -> None:
+    if not is_ha_armed():
+        run("ha-manager", "crm-command", "arm-ha")
+        wait_for("HA is armed", is_ha_armed)
     for rule in list_ha_rules():
         run("ha-manager", "rules", "remove", rule)
     for resource in list_ha_resources():

@@ -133,6 +133,14 @@ def is_ha_settled() -> bool:
     return manager.get("state") == "active" and all(states.get(name, {}).get("running") for name in list_ha_resources())
 
 
+def is_ha_armed() -> bool:
+    return "disarm" not in read_json(PVE / "ha/manager_status")
+
+
+def can_disarm_ha() -> bool:
+    return "disarm-ha" in run("ha-manager", "help", may_fail=True)
+
+
 def list_ha_resources() -> list[str]:
     resources = re.findall(r"^(vm|ct): *(\d+)", read_file(PVE / "ha/resources.cfg"), re.MULTILINE)
     return [f"{kind}:{guest}" for kind, guest in resources if is_ours(guest)]

@@ -3,7 +3,7 @@ from collections.abc import Callable
 
 from scene import Scene
 
-from . import drains, ha_rules, recoveries, replication, returns, updates
+from . import drains, ha_rules, power_work, recoveries, replication, returns, updates
 
 BY_NAME: dict[str, Callable[[Scene], None]] = {
     "first-drain": drains.first_drain,
@@ -18,5 +18,7 @@ BY_NAME: dict[str, Callable[[Scene], None]] = {
     "dead-node": recoveries.dead_node,
     "cut-off-node": recoveries.cut_off_node,
     "zfs-replication": replication.zfs_replication,
+    "cluster-stop": power_work.cluster_stop,
+    "ups-stop": power_work.ups_stop,
     "undo": drains.undo,
 }

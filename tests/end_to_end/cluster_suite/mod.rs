@@ -93,7 +93,7 @@ fn ctrl_c_in_a_drain_leaves_nothing() {
         assert!(Command::new("kill").args(["-INT", &pid]).status().await.expect("it starts").success());
 
         let output = CliOutput::from(suite.wait_with_output().await.expect("it ends"));
-        assert!(output.code == 130 && output.out.contains("0 passed, 0 failed, 13 not run"), "{output:?}");
+        assert!(output.code == 130 && output.out.contains("0 passed, 0 failed, 15 not run"), "{output:?}");
         assert_nothing_is_left(&cluster);
     });
 }
