@@ -49,9 +49,10 @@ pub(super) async fn read_whole_cluster(
     let mut nodes: BTreeSet<&NodeName> =
         state.stop_in_force().iter().flat_map(|stop| stop.scope.nodes.keys()).collect();
     nodes.extend(cluster.iter().flat_map(|cluster| cluster.nodes.keys().filter(|node| cluster.is_online(node))));
+
+    let nobody = BTreeSet::new();
     let mut activities = Vec::new();
     let mut storages = Vec::new();
-    let nobody = BTreeSet::new();
     for node in nodes {
         activities.push(reader.read_of_node(node, ports.pve.read_node_activity(node)));
         if reads.for_start {

@@ -16,6 +16,8 @@ use super::context::StopContext;
 /// HA's manager reads its commands every 10 s, and its queue cannot be observed.
 const HA_SETTLE_TIME: Duration = Duration::from_secs(30);
 const CEPH_SETTLE_TIME: Duration = Duration::from_secs(5);
+/// Ceph takes about a second for each flag, and sets them one after the other. A turn must not eat up a deadline.
+const NOOUTS_PER_TURN_MAX: usize = 8;
 /// How long a call can take that began at its last moment.
 const CALL_TIME_MAX: Duration = Duration::from_secs(20);
 /// How long after its node's boot an OSD is waited for. Then Ceph may heal without it: disks die at power cycles.
@@ -109,7 +111,7 @@ pub(super) fn keep_noout_set(context: &mut StopContext) -> Result<(), Wait> {
     drop_debts_of_foreign_noout(context, ceph);
 
     let lacking = hosts_lacking_noout(ceph);
-    for host in &lacking {
+    for host in lacking.iter().take(NOOUTS_PER_TURN_MAX) {
         context.stop.owed_noout.insert(host.clone());
         if context.plan_call_if_due(noout_action(host, OnOff::On), CEPH_SETTLE_TIME) {
             context.record_event(HoldEvent::NooutAsked { host: host.clone() });

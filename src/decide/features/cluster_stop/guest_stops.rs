@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{StartDebt, StartRank, StopAction, StopGuest};
+use pitlane_model::cluster_stop::{SHUTDOWN_TIME_DEFAULT, StartDebt, StartRank, StopAction, StopGuest};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::StopEvent;
 use pitlane_model::observed::{GuestActivity, NodeActivity, PveTask};
@@ -16,8 +16,6 @@ use crate::view::Reading;
 
 /// How long a request may take to show as a task. Through HA, that is two rounds of its daemons.
 const TASK_SHOWS_WITHIN: Duration = Duration::from_secs(20);
-/// A guest that is still booting misses the first press of its power button.
-const SHUTDOWNS_MAX: u32 = 2;
 /// How long the next rank waits for a guest that is being stopped by force. A locked one cannot be stopped at all.
 const FORCE_TAKES: Duration = Duration::from_secs(10);
 
@@ -169,10 +167,18 @@ fn shut_down_rank(context: &mut StopContext, rank: StartRank, guests: &[&Running
     Err(first_obstacle.unwrap_or(StopWait::GuestsShuttingDown { guests }.into()))
 }
 
+/// Each task waits for the default time, so a slow guest takes several. One more is for a guest that was still booting,
+/// and has missed the first press of its power button.
+fn is_last_shutdown_sent(context: &StopContext, guest: &RunningGuest, action: &StopAction) -> bool {
+    let shutdown_secs = context.stop.scope.guests[&guest.id].shutdown_time.0.as_secs();
+    let tasks_needed = shutdown_secs.div_ceil(SHUTDOWN_TIME_DEFAULT.0.as_secs()).max(1);
+    u64::from(context.accepted_count(action)) > tasks_needed
+}
+
 /// A guest that somebody has started again after a successful shutdown is asked anew.
 fn has_used_up_shutdowns(context: &StopContext, guest: &RunningGuest, action: &StopAction) -> bool {
     let last_end = guest.node_activity.latest_shutdown_of(guest.id).and_then(|task| task.ended.as_ref());
-    context.accepted_count(action) >= SHUTDOWNS_MAX && last_end.is_some_and(|end| !end.is_success())
+    is_last_shutdown_sent(context, guest, action) && last_end.is_some_and(|end| !end.is_success())
 }
 
 /// Why a person may have to help this guest down. With a deadline, force does that.
@@ -187,8 +193,8 @@ fn find_obstacle(context: &StopContext, guest: &RunningGuest, action: &StopActio
 
     let why = if has_used_up_shutdowns(context, guest, action) {
         node_activity.latest_shutdown_of(*id)?.ended.as_ref()?.status.clone()
-    } else if context.accepted_count(action) >= SHUTDOWNS_MAX {
-        "it still runs after the first request".to_owned()
+    } else if is_last_shutdown_sent(context, guest, action) {
+        "it still runs after its time for a shutdown".to_owned()
     } else {
         return None;
     };
