@@ -228,6 +228,21 @@ paths:
       responses:
         "200": {description: Cases with changes to undo, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Owed"}}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/cluster-stop:
+    get:
+      summary: The last stop of the whole cluster, and how to start the cluster without pitlane
+      responses:
+        "200": {description: As it is stored, content: {application/json: {schema: {$ref: "#/components/schemas/ClusterStop"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/cluster-stop/plan:
+    get:
+      summary: What a stop of the whole cluster would do now. Reads the cluster again, which may take 50 s
+      parameters:
+        - {name: power_off, in: query, schema: {type: boolean, default: false}}
+        - {name: within, in: query, schema: {$ref: "#/components/schemas/Span"}, description: "The deadline, from 3m to 24h"}
+      responses:
+        "200": {description: "The plan, or why no stop can begin", content: {application/json: {schema: {$ref: "#/components/schemas/StopPreview"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/observed:
     get:
       summary: Everything that the last poll read, for `pitlane explain`
@@ -575,7 +590,7 @@ components:
             required: [kind, headline, detail, guests_down, actor, choices]
             properties:
               kind:
-                enum: [lost-quorum, paused, unreadable, may-run-twice, node-failed, down-during-update, question, approval, blocked,
+                enum: [cluster-stopped, lost-quorum, paused, unreadable, may-run-twice, node-failed, down-during-update, question, approval, blocked,
                   guest-down, fault-before-date, overdue, update-stuck, customers-object, node-in-repair, upcoming-update, alert,
                   channel-fails, node-offline, stalled, work, waiting]
               headline: {type: string}
@@ -619,7 +634,7 @@ components:
       required: [node, condition, needs, actor]
       properties:
         node: {type: string}
-        condition: {enum: [failed, out, disk-change, not-seen, waits, watched, in-service]}
+        condition: {enum: [failed, cluster-stopped, out, disk-change, not-seen, waits, watched, in-service]}
         case: {type: [integer, "null"]}
         actor: {enum: [operator, technician, pitlane, nobody]}
         unreachable_guests: {type: array, description: The guests on a node that is offline and does not count as failed yet, items: {type: integer}}
@@ -1237,12 +1252,41 @@ components:
       type: object
       required: [case, node, owed, shell]
       properties:
-        case: {type: integer, description: "0 for a restore test, and for a recovery without a case"}
+        case: {type: integer, description: "0 for a restore test, a stop of the cluster, and a recovery without a case"}
         node: {type: string}
         owed: {type: object}
         shell: {type: array, items: {type: string}}
         test_copy: {type: integer, description: The ID of the copy that a restore test has to remove}
         parked_guest: {type: integer, description: "The guest whose configuration file a recovery has parked, and has to replace or put back"}
+        cluster_stop: {type: boolean, description: "The whole cluster has to be started. `node` is then any of its nodes"}
+    ClusterStop:
+      type: object
+      required: [stop, first_order, safe_to_power_off, by_hand, turn_at]
+      properties:
+        stop:
+          description: Null if the cluster was never stopped. The form of its other fields may change
+          type: [object, "null"]
+          properties:
+            phase: {type: object, properties: {name: {enum: [stopping, powering-off, stopped, interrupted, starting, started]}}}
+            wait: {anyOf: [{$ref: "#/components/schemas/Wait"}, {type: "null"}]}
+        first_order: {type: [object, "null"], description: An order that has no second person yet}
+        safe_to_power_off: {type: boolean, description: "The stop is complete, and the last poll found no running guest but pitlane's own"}
+        by_hand: {type: array, items: {type: string}, description: The shell commands and comments that start the cluster without pitlane}
+        turn_at: {$ref: "#/components/schemas/Time"}
+    StopPreview:
+      description: It has one of the two fields
+      type: object
+      properties:
+        refused: {$ref: "#/components/schemas/Wait"}
+        plan:
+          type: object
+          properties:
+            scope: {type: object, description: The nodes and guests. Its form may change}
+            noout: {type: array, items: {type: string}}
+            obstacles: {type: array, items: {$ref: "#/components/schemas/Wait"}, description: Only a stop with a deadline begins despite them}
+            running_work: {type: array, items: {$ref: "#/components/schemas/Wait"}, description: Obstacles that end by themselves}
+            warnings: {type: array, items: {type: string}}
+            needs_second_person: {type: boolean}
     WebhookReport:
       type: object
       required: [source, key, state]
@@ -1307,7 +1351,7 @@ components:
       type: object
       required: [ask]
       properties:
-        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor]}
+        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor, cluster]}
         recovery: {enum: [begin, "off", power-off, power-on, approve, retry, failback, stop, done, failed, choose, skip, close, tried, test]}
         backup: {type: string, description: "The volume ID of the chosen backup, or auto"}
         storages: {type: array, items: {type: string}}
@@ -1326,7 +1370,10 @@ components:
         next: {type: [string, "null"]}
         next_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         delivered: {type: boolean}
-        do: {enum: [start, reschedule, replan, approve, pause, resume, stop, skip, again, save-schedule, remove-schedule, say, log-work, answer, read, tick, check-serial, new-link], description: What is asked about a rolling update or in a conversation}
+        do: {enum: [start, reschedule, replan, approve, pause, resume, stop, skip, again, save-schedule, remove-schedule, say, log-work, answer, read, tick, check-serial, new-link], description: "What is asked about a rolling update, about the cluster (stop or start), or in a conversation"}
+        power_off: {type: boolean, description: The cluster's stop also switches the nodes off. The reply to a stop may take 40 s}
+        within: {$ref: "#/components/schemas/Span", description: "The deadline of the cluster's stop, from 3m to 24h. It implies power_off"}
+        without: {type: array, items: {type: string}, description: The nodes that the cluster's start does not wait for. They must be off}
         report: {enum: [more-damage, cannot-finish, wrong-machine, null]}
         photos: {type: array, items: {type: string}}
         then: {enum: [stop, go-on, null]}

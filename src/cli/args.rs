@@ -20,6 +20,7 @@ pub use setup::{AuditCommand, ConfigCommand, DiscoverArgs, PolicyCommand, StoreC
 
 use super::cancel::CancelArgs;
 use super::case_ref::CaseRef;
+use super::cluster_stop::ClusterCommand;
 use super::complete;
 use super::customers::CustomersCommand;
 use super::demo::DemoCommand;
@@ -312,6 +313,11 @@ pub enum CliCommand {
     /// Without a subcommand it shows the recovery status of each guest, the worst first. That, `plan`, `trial` and
     /// `report` only read. `approve`, `retry`, `failback`, `test`, `power-off` and `power-on` change the cluster. See docs/how-to/disaster-recovery.md.
     Recovery(RecoveryArgs),
+    /// Stop the whole cluster for power work, and start it again.
+    ///
+    /// See docs/how-to/stop-the-cluster.md.
+    #[command(subcommand)]
+    Cluster(ClusterCommand),
     /// Record what a vendor has promised for a case, and by when.
     Vendor(VendorArgs),
     /// Customer emails about planned maintenance, and the answers.

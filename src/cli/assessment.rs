@@ -3,9 +3,15 @@
 use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind};
 use pitlane_model::message::{Message, message};
 
-/// Lists what an operator has to act on, the worst first.
+/// Lists a stop of the whole cluster, and what an operator has to act on, the worst first.
 pub(crate) fn format_assessment(assessment: &ClusterAssessment) -> Message {
-    assessment.operator_concerns().map(format_concern).collect()
+    format_cluster_stop(assessment) + assessment.operator_concerns().map(format_concern).collect::<Message>()
+}
+
+/// Empty unless a stop is in force.
+pub(crate) fn format_cluster_stop(assessment: &ClusterAssessment) -> Message {
+    let Some(concern) = assessment.find_cluster_stop() else { return Message::new() };
+    message!("{}.\n", concern.headline) + format_detail_and_choices(concern)
 }
 
 fn format_concern(concern: &Concern) -> Message {
@@ -13,7 +19,7 @@ fn format_concern(concern: &Concern) -> Message {
     let headline = message!("OPERATOR NEEDED: {}.\n", concern.headline);
     match concern.kind {
         // The status has lines of its own for these.
-        Kind::Paused | Kind::Unreadable | Kind::Stalled => Message::new(),
+        Kind::ClusterStopped | Kind::Paused | Kind::Unreadable | Kind::Stalled => Message::new(),
         // The lines about the node say the rest.
         Kind::MayRunTwice
         | Kind::NodeFailed

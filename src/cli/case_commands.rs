@@ -12,7 +12,7 @@ use super::case_ref::CaseRef;
 use super::client::ServiceClient;
 use super::command_loop::{LookAt, WithoutService};
 use super::exit::{CliError, CliExit, CliResult};
-use super::{Printer, cancel, cases, check, done, drain, nodes, plan, request, show, status};
+use super::{Printer, cancel, cases, check, cluster_stop, done, drain, nodes, plan, request, show, status};
 
 /// How the command begins if no service runs; `None` if it is not one of these commands, or needs the service.
 pub(crate) fn find_way_without_service(command: &CliCommand) -> Option<WithoutService> {
@@ -40,6 +40,7 @@ pub(crate) fn find_way_without_service(command: &CliCommand) -> Option<WithoutSe
         CliCommand::Pause { update: None, .. } | CliCommand::Resume { update: None } => {
             WithoutService::request_at_once()
         }
+        CliCommand::Cluster(command) => command.way_without_service(),
         _ => return None,
     })
 }
@@ -79,6 +80,7 @@ pub(crate) async fn run_case_command(client: &ServiceClient, command: &CliComman
         CliCommand::Retry { case, guest } => {
             submit(case, &|case| RequestKind::Retry { case, guest: guest.map(GuestId) }).await
         }
+        CliCommand::Cluster(command) => cluster_stop::run_cluster_command(client, command, printer).await,
         CliCommand::Pause { update, reason } => {
             let reason = reason.clone();
             let request = match update.clone() {

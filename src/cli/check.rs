@@ -26,7 +26,9 @@ pub(crate) async fn run_check(client: &ServiceClient, node: Option<&str>, all: b
         return Ok(print_verdict_table(&verdicts, situations, &[], printer));
     };
     let situation = situations.iter().find(|situation| &situation.node == node);
-    let is_in_service = situation.is_none_or(|it| it.condition != NodeCondition::Out && it.failure.is_none());
+    let is_in_service = situation.is_none_or(|it| {
+        !matches!(it.condition, NodeCondition::Out | NodeCondition::ClusterStopped) && it.failure.is_none()
+    });
     let case = if printer.json { None } else { node_state::fetch_open_case(client, node).await };
     let has_plan_to_show = is_in_service
         && (one.verdict.is_clear() || case.as_ref().is_some_and(|view| view.case.approvable_plan().is_some()));
@@ -106,6 +108,9 @@ fn add_node_state(verdict: &Verdict, checks: Message, situation: Option<&NodeSit
                 "{node} is already in maintenance, in case {case}. The checks for a drain {passes}.\n{below_headline}\
                  Whether it is safe to power off: [pitlane show {case}]\n"
             )
+        }
+        Some(NodeSituation { condition: NodeCondition::ClusterStopped, .. }) => {
+            message!("{checks}No node can be drained before [pitlane cluster start]\n")
         }
         Some(NodeSituation { condition: NodeCondition::NotSeen, .. }) => {
             message!("{checks}{node} does not answer. If it has failed: [pitlane recovery {node}]\n")

@@ -1,6 +1,8 @@
 //! Commands that also work without the service. They then ask a loop that runs in their own process, or in that of
 //! another command.
 
+use std::time::Duration;
+
 use async_trait::async_trait;
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::message;
@@ -45,6 +47,8 @@ pub enum LoopTask {
     Requests,
     /// Also lets the case of this node go on.
     Work(NodeName),
+    /// Lets the stop or the start of the whole cluster go on, instead of a case.
+    ClusterStop,
 }
 
 /// What a look has to read beyond the cluster's state.
@@ -77,16 +81,18 @@ pub(crate) struct WithoutService {
     pub first_task: LoopTask,
     /// Refuse to use a service.
     pub is_standalone: bool,
+    /// How long a response may take, if that is unusually long.
+    pub response_timeout: Option<Duration>,
 }
 
 impl WithoutService {
     pub(crate) fn look_at(subject: LookAt) -> Self {
-        Self { first_task: LoopTask::Look(subject), is_standalone: false }
+        Self { first_task: LoopTask::Look(subject), is_standalone: false, response_timeout: None }
     }
 
     /// For a request that needs no look first, and must not wait for one.
     pub(crate) fn request_at_once() -> Self {
-        Self { first_task: LoopTask::Requests, is_standalone: false }
+        Self { first_task: LoopTask::Requests, is_standalone: false, response_timeout: None }
     }
 }
 

@@ -194,6 +194,7 @@ pub(crate) async fn dispatch_command(
         | CliCommand::Accept { .. }
         | CliCommand::Heal { .. }
         | CliCommand::Retry { .. }
+        | CliCommand::Cluster(_)
         | CliCommand::Pause { .. }
         | CliCommand::Resume { .. } => case_commands::run_case_command(&client()?, command, printer).await,
     }

@@ -8,6 +8,7 @@ mod names;
 mod privileges;
 mod proxmox_api;
 mod restore_script;
+mod unattended_stop;
 mod update_script;
 
 use std::path::Path;
@@ -49,7 +50,8 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
     let config = service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
     let status = async { ServiceClient::new(global)?.get_json::<ServiceStatus>("/api/v1/status").await };
     let mut findings = DoctorFindings::default();
-    let (status, update_scripts) = tokio::join!(status, add_external_system_findings(config, backend, &mut findings));
+    let (status, (update_scripts, may_power_off)) =
+        tokio::join!(status, add_external_system_findings(config, backend, &mut findings));
     let members = status.as_ref().map(|status| status.members.clone()).unwrap_or_default();
     if status.is_ok() && is_service_a_demo(global).await {
         findings.works.push(DEMO_FINDING.into());
@@ -59,6 +61,9 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
     if status.is_ok() {
         add_hardware_findings(global, &mut findings).await;
         update_script::add_findings_for_stored_updates(&update_scripts, global, &mut findings).await;
+    }
+    if may_power_off {
+        unattended_stop::add_unattended_stop_finding(global, backend, &mut findings).await;
     }
     if status.is_ok() || is_service_expected(global, backend) {
         findings
@@ -153,12 +158,13 @@ fn find_running_service_problems(status: Result<ServiceStatus, CliError>) -> Vec
     missing
 }
 
-/// Checks every external system that the configuration names. Returns the answers of `pitlane-work` for further checks.
+/// Checks every external system that the configuration names. For further checks, it returns the answers of
+/// `pitlane-work`, and whether the token may switch nodes off.
 async fn add_external_system_findings(
     config: &ClusterConfig,
     backend: &dyn LocalBackend,
     findings: &mut DoctorFindings,
-) -> Vec<UpdateScriptAnswer> {
+) -> (Vec<UpdateScriptAnswer>, bool) {
     let Diagnosis {
         systems,
         reachability: answers,
@@ -191,6 +197,7 @@ async fn add_external_system_findings(
         backups::add_backup_findings(checks, config, findings);
     }
     let lists_backups = backup_checks.as_ref().is_none_or(backups::is_any_list_left_to_proxmox);
+    let may_power_off = granted.as_ref().is_some_and(privileges::may_switch_nodes_off);
     let DoctorFindings { works, missing, expiring, too_much, could_be_added, .. } = findings;
     match rights {
         Some(Ok(found)) => {
@@ -264,7 +271,7 @@ async fn add_external_system_findings(
         Some(Err(why)) => missing.push(message!("prometheus: {why}")),
         None => {}
     }
-    update_scripts
+    (update_scripts, may_power_off)
 }
 
 /// Describes how the policies in `dir` differ from the shipped ones. A directory that an earlier version of pitlane

@@ -17,6 +17,7 @@ mod case_runner;
 mod cases;
 mod check;
 mod client;
+mod cluster_stop;
 mod command_loop;
 mod complete;
 mod connection_check;
@@ -95,6 +96,7 @@ pub use backend::{
 };
 pub use cancel::CancelArgs;
 pub use case_ref::CaseRef;
+pub use cluster_stop::{ClusterCommand, StartArgs, StopArgs};
 pub use command_loop::{CommandLoop, LookAt, LoopCaller, LoopRoute, LoopTask};
 pub use complete::handle_completion_request;
 pub use discover::{DiscoveredCeph, DiscoveredCluster, DiscoveryError};

@@ -4,6 +4,7 @@ use pitlane_model::api::views::NodeSummary;
 use pitlane_model::message::{Message, message};
 use pitlane_model::node_state::{NextActor, NodeCondition};
 
+use super::assessment::format_cluster_stop;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::screen::{render_table, table_with_header};
@@ -11,15 +12,16 @@ use super::{Printer, node_state, text};
 
 pub(crate) async fn list_nodes(client: &ServiceClient, printer: Printer) -> CliResult {
     let nodes: Vec<NodeSummary> = client.get_json("/api/v1/nodes").await?;
-    if nodes.is_empty() {
+    let status = client.fetch_status().await?;
+    let stop = format_cluster_stop(&status.assessment);
+    if nodes.is_empty() && stop.is_empty() {
         return Err(CliError::new(
             CliExit::Unseen,
             message!("pitlane cannot read the cluster; `[pitlane status]` says why"),
         ));
     }
-    let status = client.fetch_status().await?;
     printer.print_prose(&nodes, || {
-        let to_do = Message::from(text::format_firing_faults(&status.faults)) + node_state::format_node_lines(&status);
+        let to_do = stop + text::format_firing_faults(&status.faults) + node_state::format_node_lines(&status);
         Message::from(format_node_table(&nodes)) + if to_do.is_empty() { "" } else { "\n" } + &to_do
     });
     if !status.ready {
@@ -54,6 +56,7 @@ pub(crate) fn format_node_table(nodes: &[NodeSummary]) -> String {
 fn describe_condition(condition: NodeCondition) -> &'static str {
     match condition {
         NodeCondition::Failed => "failed",
+        NodeCondition::ClusterStopped => "cluster stopped",
         NodeCondition::Out => "in maintenance",
         NodeCondition::DiskChange => "disk change",
         NodeCondition::NotSeen => "not reachable",

@@ -58,12 +58,7 @@ async fn read_owed_from_database(
 ) -> Result<Vec<OwedView>, CliError> {
     let unknown_error = |error: PortError| CliError::new(CliExit::Unseen, error.to_string());
     let archive = backend.open_archive(location).await.map_err(unknown_error)?;
-    let cases = archive.list_cases(CASES_MAX).await.map_err(unknown_error)?;
-    Ok(OwedView::list_for(
-        &cases,
-        &archive.list_test_copies().await.map_err(unknown_error)?,
-        &archive.list_outages().await.map_err(unknown_error)?,
-    ))
+    archive.list_debts(CASES_MAX).await.map_err(unknown_error)
 }
 
 #[derive(Serialize)]

@@ -292,11 +292,12 @@ pub(crate) fn format_owed(debts_by_case: &[OwedView]) -> String {
     let mut out = String::new();
     for view in debts_by_case {
         let owner = match (view.test_copy, view.parked_guest) {
-            (Some(_), _) => "restore test".to_owned(),
-            (None, Some(guest)) => format!("recovery of guest {guest}"),
-            (None, None) => format!("case {}", view.case),
+            _ if view.cluster_stop => "stop of the whole cluster".to_owned(),
+            (Some(_), _) => format!("restore test, {}", view.node),
+            (None, Some(guest)) => format!("recovery of guest {guest}, {}", view.node),
+            (None, None) => format!("case {}, {}", view.case, view.node),
         };
-        out.push_str(&format!("# {owner}, {}\n", view.node));
+        out.push_str(&format!("# {owner}\n"));
         for line in &view.shell {
             out.push_str(line);
             out.push('\n');

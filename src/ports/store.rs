@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
-use pitlane_model::api::views::UnreadableDeliveries;
+use pitlane_model::api::views::{OwedView, UnreadableDeliveries};
 use pitlane_model::case::Case;
+use pitlane_model::cluster_stop::ClusterStop;
 use pitlane_model::ids::{CaseId, RequestId};
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::rates::MeasuredMigration;
@@ -111,6 +112,15 @@ pub trait ArchivePort: Send + Sync {
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError>;
     /// Lists the outages that are not finished, oldest first.
     async fn list_outages(&self) -> Result<Vec<Outage>, PortError>;
+    /// The last stop of the whole cluster, which may have ended.
+    async fn find_cluster_stop(&self) -> Result<Option<ClusterStop>, PortError>;
+    /// Lists everything that is owed. A stop comes first, because nothing else can be undone while the nodes are off.
+    async fn list_debts(&self, cases_max: usize) -> Result<Vec<OwedView>, PortError> {
+        let stop = self.find_cluster_stop().await?;
+        let cases = self.list_cases(cases_max).await?;
+        let others = OwedView::list_for(&cases, &self.list_test_copies().await?, &self.list_outages().await?);
+        Ok(stop.iter().filter_map(OwedView::from_cluster_stop).chain(others).collect())
+    }
     async fn find_case(&self, id: CaseId) -> Result<Option<Case>, PortError>;
     /// Reads the journal entries after `after_sequence` with their sequence numbers, oldest first. If `case` is `None`,
     /// the entries of all cases are read.

@@ -8,8 +8,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
 use pitlane_adapters::bmc::BmcAdapter;
+use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::cluster_stop::StopOptions;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::notice::ChannelName;
@@ -196,6 +198,10 @@ impl LeaderTerm {
 
 #[async_trait]
 impl LiveQueries for Leadership {
+    async fn preview_cluster_stop(&self, options: StopOptions) -> Result<StopPreview, PortError> {
+        self.reconciler_for_queries().preview_cluster_stop(options).await
+    }
+
     async fn plan_round_or_explain_mistake(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
         self.reconciler_for_queries().plan_round_or_explain_mistake(file).await
     }

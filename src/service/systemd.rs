@@ -58,6 +58,9 @@ impl LoopMetrics for WatchdogMetrics {
 
 /// The status line that `systemctl status` shows.
 fn systemd_status_line(snapshot: &TurnSnapshot) -> String {
+    if let Some(stop) = snapshot.display.assessment.find_cluster_stop() {
+        return stop.headline.clone();
+    }
     match (snapshot.cluster_read_error(), snapshot.state.cases.len()) {
         (Some(why), _) => format!("the cluster cannot be read: {}", why.metric_label()),
         (None, 1) => "1 open case".to_owned(),

@@ -54,6 +54,7 @@ pub struct ServiceMetrics {
     last_turn: Gauge,
     leads: IntGauge,
     blind: IntGauge,
+    cluster_stopped: IntGauge,
     looks: IntCounterVec,
     readings: GaugeVec,
     steps: IntCounterVec,
@@ -102,6 +103,7 @@ impl ServiceMetrics {
         metrics.registry.unregister(Box::new(metrics.last_turn.clone()))?;
         metrics.registry.unregister(Box::new(metrics.leads.clone()))?;
         metrics.registry.unregister(Box::new(metrics.blind.clone()))?;
+        metrics.registry.unregister(Box::new(metrics.cluster_stopped.clone()))?;
         Ok(metrics)
     }
 
@@ -161,7 +163,11 @@ impl ServiceMetrics {
                 "pitlane_leads",
                 "1 while this instance is the leader for the cluster, 0 while it is on standby.",
             )?,
-            blind: gauge("pitlane_blind", "1 while the cluster cannot be read.")?,
+            blind: gauge("pitlane_blind", "1 while the cluster cannot be read, unless it is stopped.")?,
+            cluster_stopped: gauge(
+                "pitlane_cluster_stopped",
+                "1 from the order to stop the whole cluster until it is started.",
+            )?,
             readings,
             looks: counters("pitlane_looks_total", "Polls of each source by outcome.", &["source", "outcome"])?,
             steps: counters("pitlane_steps_total", "Steps taken by outcome.", &["action", "outcome"])?,
@@ -264,6 +270,13 @@ impl ServiceMetrics {
                 out.insert(case.node.as_str());
             }
         }
+        let stop = snapshot.state.stop_in_force();
+        if let Some(stop) = stop {
+            owed[1].1 += stop.owed_noout.len() as i64;
+            owed[2].1 += stop.scope.owed_guests().count() as i64;
+            out.extend(stop.scope.nodes.keys().map(|node| node.as_str()));
+        }
+        self.cluster_stopped.set(i64::from(stop.is_some()));
         for phase in PhaseName::ALL.iter().filter(|phase| **phase != PhaseName::Closed) {
             let count = phases.get(phase).copied().unwrap_or(0);
             self.cases.with_label_values(&[&phase.to_string()]).set(count);
@@ -297,7 +310,7 @@ impl ServiceMetrics {
         for situation in &situations {
             self.conditions.with_label_values(&[situation.node.as_str(), situation.condition.name()]).set(1);
         }
-        self.blind.set(i64::from(snapshot.cluster_read_error().is_some()));
+        self.blind.set(i64::from(snapshot.unexpected_read_error().is_some()));
         let seen = &snapshot.observed;
         for (source, at) in [
             (ReadingSource::Cluster, seen.pve.first.observed_at()),

@@ -77,9 +77,9 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
         mode: web_state.rules.mode,
         site: web_state.rules.site_features(),
         lacks_alert_source: !crate::hardware::has_alert_source(web_state),
-        ready: turns && snapshot.failing.is_none() && snapshot.cluster_read_error().is_none(),
+        ready: turns && snapshot.failing.is_none() && snapshot.unexpected_read_error().is_none(),
         turns,
-        blind: snapshot.cluster_read_error().map(|why| why.to_string()),
+        blind: snapshot.unexpected_read_error().map(|why| why.to_string()),
         failing: snapshot.failing.clone(),
         led_by: snapshot.led_by.clone(),
         members: snapshot.member_names(),
@@ -368,15 +368,10 @@ pub(crate) async fn get_journal(
     Ok(Json(lines.into_iter().map(JournalLine::from).collect()))
 }
 
-/// Lists the debts of the cases. It reads the archive instead of the last turn, so that debts are reported even if the
+/// Lists the debts. It reads the archive instead of the last turn, so that debts are reported even if the
 /// loop is stuck.
 pub(crate) async fn get_debts(State(web_state): State<WebState>) -> JsonResult<Vec<OwedView>> {
-    let cases = web_state.archive.list_cases(LIST_MAX).await?;
-    Ok(Json(OwedView::list_for(
-        &cases,
-        &web_state.archive.list_test_copies().await?,
-        &web_state.archive.list_outages().await?,
-    )))
+    Ok(Json(web_state.archive.list_debts(LIST_MAX).await?))
 }
 
 pub(crate) async fn get_last_recorded_turn(State(web_state): State<WebState>) -> JsonResult<RecordedTurn> {

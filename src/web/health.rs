@@ -31,7 +31,7 @@ pub(crate) async fn get_readiness(State(web_state): State<WebState>) -> (StatusC
     if snapshot.led_by.is_some() {
         return (StatusCode::OK, "ok; another instance manages the cluster\n".to_owned());
     }
-    match snapshot.cluster_read_error() {
+    match snapshot.unexpected_read_error() {
         Some(why) => no(format!("the cluster cannot be read ({}); see `pitlane status`", why.metric_label())),
         // The service is ready even if its Proxmox token has missing or excessive privileges. The details appear only
         // in the authenticated status.

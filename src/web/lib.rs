@@ -8,6 +8,7 @@ mod api;
 mod api_errors;
 mod auth;
 mod client_certificates;
+mod cluster_stop;
 mod console;
 mod conversation;
 mod customers;
@@ -216,6 +217,7 @@ fn cluster_routes() -> Routes<WebState> {
         .map_router(|router| router.fallback(error::route_not_found).method_not_allowed_fallback(error::method_not_allowed))
         .with_limits(BODY_MAX, RESPONSE_TIMEOUT)
         // The following routes have their own size and time limits.
+        .merge(cluster_stop::cluster_stop_routes())
         .merge(console::upload_routes())
         .merge(conversation::api::conversation_api_routes())
         .merge(rounds::api::round_api_routes())

@@ -92,7 +92,11 @@ pub(crate) fn refresh_old_verdicts(web_state: &WebState, nodes: &[NodeSummary]) 
     let now = web_state.clock.now();
     let old = |line: &&NodeSummary| line.verdict.as_ref().is_none_or(|verdict| age_at(now, verdict.at) > REFRESH_AFTER);
     let there = |line: &&NodeSummary| {
-        !line.out && !matches!(line.situation.condition, NodeCondition::NotSeen | NodeCondition::Failed)
+        !line.out
+            && !matches!(
+                line.situation.condition,
+                NodeCondition::NotSeen | NodeCondition::Failed | NodeCondition::ClusterStopped
+            )
     };
     let mut due: Vec<&NodeSummary> = nodes.iter().filter(old).filter(there).collect();
     due.sort_by_key(|line| line.verdict.as_ref().map(|verdict| verdict.at));

@@ -8,6 +8,7 @@ use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use axum::http::{HeaderMap, StatusCode};
 use pitlane_model::api::views::{ActiveConfig, RequestReceipt, RequestStatus};
+use pitlane_model::cluster_stop::ClusterRequest;
 use pitlane_model::ids::{PlanHash, RequestId};
 use pitlane_model::json::ToJson;
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
@@ -160,6 +161,12 @@ fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
         RequestKind::Approve { hash, .. } => {
             PlanHash::validate_prefix_length(&hash.0).map_err(HttpRefusal::Malformed)?;
             &hash.0
+        }
+        RequestKind::Cluster(ClusterRequest::Stop(options)) => {
+            return options.validate().map_err(|why| HttpRefusal::Malformed(why.into()));
+        }
+        RequestKind::Cluster(ClusterRequest::Start { without }) => {
+            return without.iter().try_for_each(|node| super::api::parse_node_name(node.as_str()).map(drop));
         }
         RequestKind::Heal { .. } | RequestKind::Retry { .. } | RequestKind::Resume => return Ok(()),
     };

@@ -106,6 +106,7 @@ fn api_name_and_form_path(kind: &RequestKind) -> (&'static str, &'static str) {
         RequestKind::Recovery(_) => ("recovery", "/recovery/pve1/off"),
         RequestKind::Vendor { .. } => ("vendor", "/cases/7/vendor"),
         RequestKind::Round(_) => ("round", "/rounds/december/skip"),
+        RequestKind::Cluster(_) => unreachable!("command_pages.md says why it has no form"),
     }
 }
 

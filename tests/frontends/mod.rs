@@ -1,6 +1,7 @@
 //! Tests the real program from outside: its commands, exit codes and messages.
 
 mod channels;
+mod cluster_stop;
 mod configuration_keys;
 mod demo;
 mod documents;

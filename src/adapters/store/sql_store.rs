@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane_model::api::views::UnreadableDeliveries;
 use pitlane_model::case::Case;
+use pitlane_model::cluster_stop::ClusterStop;
 use pitlane_model::ids::{CaseId, RequestId};
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::locks::MutexExt;
@@ -338,6 +339,10 @@ impl ArchivePort for SqlStore {
 
     async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {
         Ok(self.database().run_transaction(TransactionMode::Read, "listing outages", state::list_outages).await?)
+    }
+
+    async fn find_cluster_stop(&self) -> Result<Option<ClusterStop>, PortError> {
+        Ok(self.database().run_transaction(TransactionMode::Read, "reading the stop", state::find_cluster_stop).await?)
     }
 
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError> {

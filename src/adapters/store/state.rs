@@ -169,6 +169,11 @@ pub(super) fn list_outages(tx: &mut dyn SqlTransaction) -> Result<Vec<Outage>, S
     documents.iter().map(|document| from_json::<Outage>("an outage", document)).collect()
 }
 
+pub(super) fn find_cluster_stop(tx: &mut dyn SqlTransaction) -> Result<Option<ClusterStop>, StoreError> {
+    let documents = records::load_documents(tx, ClusterStop::KIND, &RecordFilter::All)?;
+    documents.first().map(|document| from_json::<ClusterStop>("the cluster's stop", document)).transpose()
+}
+
 pub(super) fn list_test_copies(tx: &mut dyn SqlTransaction) -> Result<Vec<TestCopy>, StoreError> {
     let documents = records::load_documents(tx, RestoreTestLedger::KIND, &RecordFilter::All)?;
     let ledger = documents.first().map(|doc| from_json::<RestoreTestLedger>("the restore tests", doc)).transpose()?;

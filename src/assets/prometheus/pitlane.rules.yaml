@@ -38,6 +38,7 @@ groups:
         expr: >-
           sum without (outcome) (increase(pitlane_looks_total{source!="cluster",outcome!~"ok|not_configured|not_yet"}[15m])) > 0
           unless sum without (outcome) (increase(pitlane_looks_total{outcome="ok"}[15m])) > 0
+          unless ignoring (source) pitlane_cluster_stopped == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -163,7 +164,7 @@ groups:
 
       # pitlane itself notifies when a recovery status turns red. This rule is for those that stay red.
       - alert: PitlaneRedCards
-        expr: max_over_time(pitlane_recovery_cards{colour="red"}[15m]) > 0
+        expr: max_over_time(pitlane_recovery_cards{colour="red"}[15m]) > 0 unless ignoring (colour) pitlane_cluster_stopped == 1
         for: 1d
         labels: {severity: warning}
         annotations:
@@ -172,7 +173,7 @@ groups:
           action: "pitlane recovery names each guest and what to do."
 
       - alert: PitlaneCardsOld
-        expr: time() - pitlane_recovery_read_timestamp_seconds > 2 * 3600
+        expr: time() - pitlane_recovery_read_timestamp_seconds > 2 * 3600 unless pitlane_cluster_stopped == 1
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -181,7 +182,7 @@ groups:
           action: "pitlane status and the log say what cannot be read."
 
       - alert: PitlaneRestoreTestsOverdue
-        expr: max_over_time(pitlane_restore_tests_overdue[15m]) > 0
+        expr: max_over_time(pitlane_restore_tests_overdue[15m]) > 0 unless pitlane_cluster_stopped == 1
         for: 1d
         labels: {severity: warning}
         annotations:

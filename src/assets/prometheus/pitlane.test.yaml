@@ -33,6 +33,23 @@ tests:
         eval_time: 10h
         exp_samples: []
 
+  # The cluster is off for two days of power work.
+  - name: the cluster is stopped
+    interval: 1m
+    input_series:
+      - {series: 'up{job="pitlane", instance="a"}', values: '1x3000'}
+      - {series: 'pitlane_cluster_stopped{job="pitlane", instance="a"}', values: '1x3000'}
+      - {series: 'pitlane_looks_total{job="pitlane", instance="a", source="ceph", outcome="unreachable"}', values: '0+4x3000'}
+      - {series: 'pitlane_monitor_source_up{job="pitlane", instance="a", node="pve1", source="smart"}', values: '0x3000'}
+      - {series: 'pitlane_node_maintenance{job="pitlane", instance="a", node="pve1"}', values: '1x3000'}
+      - {series: 'pitlane_recovery_cards{job="pitlane", instance="a", colour="red"}', values: '3x3000'}
+      - {series: 'pitlane_recovery_read_timestamp_seconds{job="pitlane", instance="a"}', values: '0x3000'}
+      - {series: 'pitlane_restore_tests_overdue{job="pitlane", instance="a"}', values: '3x3000'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[48h])
+        eval_time: 48h
+        exp_samples: []
+
   # Every cluster of a fleet has a different problem, and is named after it.
   - name: everything is wrong
     interval: 1m

@@ -53,6 +53,13 @@ pub struct CancelArgs {
 pub(crate) async fn run_cancel(client: &ServiceClient, args: &CancelArgs, printer: Printer) -> CliResult {
     let deadline = WaitDeadline::from_timeout(args.timeout);
     let status = client.fetch_status().await?;
+    if status.assessment.find_cluster_stop().is_some() {
+        let text = message!(
+            "nothing was cancelled, because the whole cluster is stopped. To take that back: [pitlane cluster start]"
+        );
+        return Err(CliError::new(CliExit::Refused, text));
+    }
+
     let cancellation = Cancellation { client, args, printer, deadline, status };
     let named = args.work.as_case().ok();
     if let Some(CaseRef::Node(node)) = named

@@ -64,6 +64,11 @@ impl Endpoint {
         let http = build_http_client(token, TlsTrust::System)?;
         Ok(Self { http, base: url, is_service: false, is_configured_here: false })
     }
+
+    pub(super) fn with_response_timeout(mut self, timeout: Option<Duration>) -> Self {
+        self.http.deadline = timeout.unwrap_or(RESPONSE_TIMEOUT);
+        self
+    }
 }
 
 fn usage_error(text: impl Into<Message>) -> CliError {

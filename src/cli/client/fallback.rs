@@ -28,6 +28,7 @@ pub(super) struct Fallback {
     command_loop: Arc<dyn CommandLoop>,
     /// The most that the command has asked of the loop so far.
     task: Mutex<LoopTask>,
+    response_timeout: Option<Duration>,
 }
 
 impl ServiceClient {
@@ -38,10 +39,11 @@ impl ServiceClient {
     pub(crate) async fn with_fallback(
         global: &GlobalArgs,
         backend: &dyn LocalBackend,
-        WithoutService { first_task, is_standalone }: WithoutService,
+        WithoutService { first_task, is_standalone, response_timeout }: WithoutService,
     ) -> Result<Self, CliError> {
         if !is_standalone && (global.url.is_some() || may_service_listen(global).await) {
-            return Self::new(global);
+            let endpoint = Endpoint::of_cluster(global)?.with_response_timeout(response_timeout);
+            return Ok(Self::from_endpoint(endpoint, global));
         }
         let token = match read_token(global.token_file.as_deref()) {
             Err(error) if global.token_file.is_some() && !is_standalone => return Err(error),
@@ -55,7 +57,8 @@ impl ServiceClient {
         if is_standalone && command_loop.has_service_claim() {
             return Err(CliError::new(CliExit::Failed, "the service runs; leave out --standalone"));
         }
-        let fallback = Fallback { global: global.clone(), command_loop, task: Mutex::new(first_task) };
+        let fallback =
+            Fallback { global: global.clone(), command_loop, task: Mutex::new(first_task), response_timeout };
         match fallback.find_endpoint(&fallback.current_task()).await {
             Ok(endpoint) => Ok(Self { fallback: Some(fallback), ..Self::from_endpoint(endpoint, global) }),
             Err(error) => {
@@ -85,7 +88,9 @@ impl ServiceClient {
     pub(crate) async fn ensure_loop_does(&self, task: LoopTask) -> Result<(), CliError> {
         let Some(fallback) = self.fallback.as_ref().filter(|_| !self.has_service()) else { return Ok(()) };
         let current = fallback.current_task();
-        if current == task || matches!((&current, &task), (LoopTask::Work(_), LoopTask::Requests)) {
+        if current == task
+            || matches!((&current, &task), (LoopTask::Work(_) | LoopTask::ClusterStop, LoopTask::Requests))
+        {
             return Ok(());
         }
         self.replace_endpoint(fallback, task).await
@@ -147,11 +152,12 @@ impl Fallback {
     }
 
     async fn find_endpoint(&self, task: &LoopTask) -> Result<Endpoint, CliError> {
-        match self.command_loop.connect(task).await? {
+        let endpoint = match self.command_loop.connect(task).await? {
             LoopRoute::Command { url, token } => Endpoint::of_command(url, token),
             LoopRoute::Service => Endpoint::of_cluster(&self.global)
                 .map_err(|error| CliError::new(error.exit, message!("the service has the cluster now: {error}"))),
-        }
+        };
+        Ok(endpoint?.with_response_timeout(self.response_timeout))
     }
 }
 

@@ -60,6 +60,10 @@ pub(crate) fn find_lacking_privileges(
     all
 }
 
+pub(super) fn may_switch_nodes_off(privileges: &TokenPrivileges) -> bool {
+    is_granted_at_or_below(privileges, "Sys.PowerMgmt", "/nodes")
+}
+
 /// Whether the configuration requires checking backups before a drain.
 fn requires_backups(config: &ClusterConfig) -> bool {
     config.rules.limits.recovery.required == BackupRequired::Yes

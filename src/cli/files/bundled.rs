@@ -48,6 +48,10 @@ const MONITORING_OBJECTS: [(&str, &str); 2] =
 const CHECKMK_SCRIPT: &str = include_str!("../../assets/monitoring/checkmk-notify-pitlane");
 const ICINGA_SCRIPT: &str = include_str!("../../assets/monitoring/icinga2-notify-pitlane");
 
+const NUT_FILES: [(&str, &str); 3] = assets!("nut/sudoers", "nut/upsmon.conf", "nut/upssched.conf");
+const NUT_SCRIPT: &str = include_str!("../../assets/nut/pitlane-ups");
+const START_UNIT: &str = include_str!("../../assets/pitlane-cluster-start.service");
+
 const DASHBOARD: &str = include_str!("../../assets/grafana/pitlane.json");
 const EXAMPLE: &str = include_str!("../../assets/pitlane.example.yaml");
 const SYSTEMD_UNIT: &str = include_str!("../../assets/pitlane.service");
@@ -143,6 +147,7 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
     let mut all = vec![
         file("pitlane.example.yaml", "An example configuration with the most common keys", EXAMPLE),
         file("pitlane.service", "The systemd unit", SYSTEMD_UNIT),
+        explained(("pitlane-cluster-start.service", START_UNIT)),
         BundledFile { program: true, ..file("pitlane-hand", "The helper for the nodes of the cluster", HELPER_SCRIPT) },
         BundledFile {
             program: true,
@@ -162,7 +167,9 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
     all.extend(CALENDAR_TESTS.into_iter().map(tests));
     all.extend(PROMETHEUS.into_iter().map(explained));
     all.extend(MONITORING_OBJECTS.into_iter().map(explained));
+    all.extend(NUT_FILES.into_iter().map(explained));
     let scripts = [
+        file("nut/pitlane-ups", "The script with which NUT stops the cluster", NUT_SCRIPT),
         file("monitoring/checkmk-notify-pitlane", "The notification script for Checkmk", CHECKMK_SCRIPT),
         file("monitoring/icinga2-notify-pitlane", "The notification script for Icinga 2", ICINGA_SCRIPT),
     ];
@@ -217,6 +224,7 @@ mod tests {
             "src/assets/grafana",
             "src/assets/monitoring",
             "src/assets/notices",
+            "src/assets/nut",
             "src/assets/tickets",
             "src/assets/texts",
         ] {

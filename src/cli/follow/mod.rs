@@ -22,7 +22,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::client::ServiceClient;
 use super::command_loop::LoopTask;
 use super::exit::{CliError, CliExit, CliResult};
-use super::{Printer, next_steps, outcome};
+use super::{Printer, cluster_stop, next_steps, outcome};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long `--wait` tolerates an unreachable service. The service may just be restarting, and a restart loses no
@@ -169,6 +169,7 @@ impl<'a> CaseFollower<'a> {
                 self.last_seen.insert(view).case.node.clone()
             }
         };
+        cluster_stop::give_way_to_cluster_stop(self.client).await?;
         self.client.ensure_loop_does(LoopTask::Work(node)).await?;
         let view: CaseView = self.client.get_json(&format!("/api/v1/cases/{id}?after={}", self.after)).await?;
         self.after = view.story.last().map_or(self.after, |line| line.seq);

@@ -42,6 +42,8 @@ pub struct NodeSituation {
 pub enum NodeCondition {
     /// The node or its storage failed under running guests, and it or they are not back yet.
     Failed,
+    /// The whole cluster is being stopped, is stopped, or is being started. The node may be on or off.
+    ClusterStopped,
     /// The node is, or may soon be, out of service because of its case.
     Out,
     /// The node stays in service while a disk is replaced.
@@ -122,9 +124,11 @@ impl TurnSnapshot {
     pub fn node_situation(&self, node: &NodeName, case: Option<&Case>) -> NodeSituation {
         let is_online = self.observed.pve.first.last_value().map(|cluster| cluster.is_online(node));
         let failure = NodeFailure::find(self, node, case, is_online);
-        let without_quorum = self.observed.pve.first.last_value().filter(|cluster| !cluster.quorate);
+        let is_stopped = self.state.stop_in_force().is_some();
+        let without_quorum = self.observed.pve.first.last_value().filter(|cluster| !cluster.quorate && !is_stopped);
         let condition = match case {
             _ if failure.is_some() => NodeCondition::Failed,
+            _ if is_stopped => NodeCondition::ClusterStopped,
             Some(case) if case.is_holding_node() && case.in_place.is_some() => NodeCondition::DiskChange,
             Some(case) if case.is_holding_node() => NodeCondition::Out,
             _ if is_online != Some(true) || without_quorum.is_some() => NodeCondition::NotSeen,
@@ -133,7 +137,7 @@ impl TurnSnapshot {
             _ => NodeCondition::InService,
         };
         let mut needs = needs::collect_needs(&self.state, node, case, failure.as_ref());
-        if let Some(guest) = silent_ha_worker::find_waiting_guest(&self.observed.pve, node) {
+        if let Some(guest) = silent_ha_worker::find_waiting_guest(&self.observed.pve, node).filter(|_| !is_stopped) {
             needs.push(OperatorNeed::GuestDown { waiting_for_ha: Some(guest) });
             needs.sort_unstable();
         }
@@ -172,6 +176,7 @@ impl NodeCondition {
     pub fn name(self) -> &'static str {
         match self {
             Self::Failed => "failed",
+            Self::ClusterStopped => "cluster-stopped",
             Self::Out => "out",
             Self::DiskChange => "disk-change",
             Self::NotSeen => "not-seen",

@@ -141,7 +141,9 @@ impl CommandLoop for InProcessLoop {
                 LoopHolder::Command(_) if own.as_ref().is_some_and(OwnLoop::is_working) => LoopHolder::Nobody,
                 LoopHolder::Command(Some(other)) if is_process_stopped(other.process) => match task {
                     LoopTask::Look(_) => LoopHolder::Nobody,
-                    LoopTask::Requests | LoopTask::Work(_) => return Err(stopped_command_error(other.process)),
+                    LoopTask::Requests | LoopTask::Work(_) | LoopTask::ClusterStop => {
+                        return Err(stopped_command_error(other.process));
+                    }
                 },
                 holder => holder,
             };
@@ -162,6 +164,10 @@ impl CommandLoop for InProcessLoop {
                         "another command (process {process}) works on {node}, and only the service works on several \
                          nodes at once. Repeat this command when that one has ended"
                     );
+                    return Err(CliError::new(CliExit::Waiting, text));
+                }
+                LoopHolder::Command(Some(RunningCommand { process, advances_cluster_stop: true, .. })) => {
+                    let text = format!("another command (process {process}) stops or starts the whole cluster");
                     return Err(CliError::new(CliExit::Waiting, text));
                 }
                 LoopHolder::Command(_) => {}
@@ -248,6 +254,7 @@ fn is_command_doing(other: &RunningCommand, task: &LoopTask) -> bool {
     match task {
         LoopTask::Look(_) | LoopTask::Requests => true,
         LoopTask::Work(node) => other.node.as_ref() == Some(node),
+        LoopTask::ClusterStop => other.advances_cluster_stop,
     }
 }
 

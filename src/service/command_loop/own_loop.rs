@@ -69,6 +69,7 @@ impl OwnLoop {
             LoopTask::Look(_) => true,
             LoopTask::Requests => self.is_working(),
             LoopTask::Work(node) => self.command.borrow().scope == CommandScope::Node(node.clone()),
+            LoopTask::ClusterStop => self.command.borrow().scope == CommandScope::ClusterStop,
         }
     }
 
@@ -102,16 +103,26 @@ impl OwnLoop {
                 let looked = reconciler.look_at_cluster(*subject == LookAt::Backups).await;
                 return looked.map_err(|error| CliError::new(CliExit::Unseen, error.to_string()));
             }
-            LoopTask::Requests => None,
+            LoopTask::Requests | LoopTask::ClusterStop => None,
             LoopTask::Work(node) => Some(node.clone()),
         };
+        let advances_cluster_stop = *task == LoopTask::ClusterStop;
         if let Some(node) = &node {
             self.command.send_replace(CommandRun { scope: CommandScope::Node(node.clone()), alerts });
+        } else if advances_cluster_stop {
+            self.command.send_replace(CommandRun { scope: CommandScope::ClusterStop, alerts });
+            cluster.context.wake.notify_one();
         }
         // The case's wait is old until a turn has advanced it, and the turn that runs now may have the earlier scope.
         let turns_to_await = if node.is_some() { 2 } else { 0 };
         if let Some(claim) = &mut self.claim {
-            let command = RunningCommand { process: std::process::id(), url, token: token.to_owned(), node };
+            let command = RunningCommand {
+                process: std::process::id(),
+                url,
+                token: token.to_owned(),
+                node,
+                advances_cluster_stop,
+            };
             claim.announce(&command).map_err(|error| command_failed_error("the state", error))?;
         }
         let mut snapshots = cluster.leadership.subscribe_snapshot();

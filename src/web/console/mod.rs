@@ -45,7 +45,7 @@ mod planned_work;
 mod report;
 pub(crate) mod request_result;
 pub(crate) mod roles;
-mod tiles;
+pub(crate) mod tiles;
 pub(crate) mod words;
 
 use axum::http::header;

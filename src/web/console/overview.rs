@@ -9,6 +9,7 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 
+use super::commands::render_command_block;
 use super::concern_list::ConcernList;
 use super::configuration::render_configuration_card;
 use super::layout::{NavTab, PageMeta, render_page};
@@ -80,6 +81,7 @@ pub(crate) async fn show_overview(
         !open.is_empty() || situations.iter().any(|situation| situation.failure.is_some())
     };
     let round = crate::rounds::api::current_round_view(&web_state);
+    let stop = snapshot.state.stop_in_force();
     let main = html! {
         (render_request_result(&web_state, query.request).await?)
         (call.markup)
@@ -96,7 +98,11 @@ pub(crate) async fn show_overview(
                 @if !closed.is_empty() { section.card data-live="done" { (render_recently_closed(&base, &closed, now)) } }
             }
             div { section.card {
-                div data-live="held" { h2 { "Changes to undo" } (words::render_debts(&open, now)) }
+                div data-live="held" {
+                    h2 { "Changes to undo" }
+                    @if let Some(stop) = stop { (render_command_block("To start the cluster without pitlane:", &stop.commands_to_start_by_hand())) }
+                    @if stop.is_none() || !open.is_empty() { (words::render_debts(&open, now)) }
+                }
                 (words::render_manual_undo_commands(&open))
             }
             section.card data-live="cards" { @if status.red_cards > 0 {

@@ -12,6 +12,7 @@ use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::{DrainWait, Wait};
 
+use super::commands::render_command_block;
 use super::lost_quorum::LostQuorumPage;
 use super::marks::StatusMark;
 use super::planned_work::{self, ObjectionsByCase};
@@ -60,6 +61,7 @@ pub(super) fn mark_of_concern(concern: &Concern) -> StatusMark {
         ConcernKind::Work => StatusMark::Working,
         ConcernKind::Waiting => StatusMark::Idle,
         _ if concern.needs_operator() => StatusMark::ActionNeeded,
+        ConcernKind::ClusterStopped => StatusMark::Working,
         _ => StatusMark::Warning,
     }
 }
@@ -77,6 +79,7 @@ impl OverviewFacts<'_> {
     fn concern_banner(&self, concern: &Concern) -> OverviewBanner {
         let case = self.open_cases.iter().find(|case| Some(case.id) == concern.case);
         let special = match concern.kind {
+            ConcernKind::ClusterStopped => Some(self.cluster_stop_banner(concern)),
             ConcernKind::LostQuorum => self.lost_quorum_banner(concern),
             ConcernKind::Paused => self.paused_banner(concern),
             ConcernKind::NodeFailed | ConcernKind::NodeInRepair => self.failure_banner(concern),
@@ -137,6 +140,18 @@ impl OverviewFacts<'_> {
         let objections = concern.case.and_then(|case| self.objections.get(&case)).filter(|all| !all.is_empty());
         let need = self.find_situation(concern).and_then(NodeSituation::customer_need);
         html! { @if let Some((need, objections)) = need.zip(objections) { (planned_work::render_objections(need, objections, self.now)) } }
+    }
+
+    /// The web UI has no form for the start, so the banner shows the command.
+    fn cluster_stop_banner(&self, concern: &Concern) -> OverviewBanner {
+        let text = html! {
+            p {
+                @if let Some(since) = concern.since { "Since " (formatting::render_time_and_age(self.now, since)) ". " }
+                (self.render_detail(concern))
+            }
+            @for choice in &concern.choices { (render_command_block(&format!("{}:", choice.label), choice.command.as_slice())) }
+        };
+        new_banner(mark_of_concern(concern), concern.headline.clone(), text, None)
     }
 
     fn lost_quorum_banner(&self, concern: &Concern) -> Option<OverviewBanner> {

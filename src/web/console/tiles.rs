@@ -51,6 +51,7 @@ pub(crate) fn node_state_mark_and_label(node_summary: &NodeSummary, is_seen: boo
         NodeCondition::Out => {
             (StatusMark::Working, choose_text_by_case_phase(node_summary, "Draining", "Returning", "In maintenance"))
         }
+        NodeCondition::ClusterStopped => (StatusMark::Idle, "Cluster stopped"),
         NodeCondition::DiskChange => (StatusMark::Working, "Disk replacement"),
         NodeCondition::NotSeen => (StatusMark::Unknown, "Unknown"),
         NodeCondition::Waits => (StatusMark::Idle, "Waiting"),
@@ -159,6 +160,9 @@ fn render_failure_readings(failure: &NodeFailure, now: Time) -> Markup {
 }
 
 fn render_whether_node_may_leave(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
+    if node_summary.situation.condition == NodeCondition::ClusterStopped {
+        return StatusMark::Idle.render_inline("Not now");
+    }
     if node_summary.out {
         let has_running_guests = node_summary.load.as_ref().is_some_and(|load| load.guests > load.stopped);
         return StatusMark::Working.render_inline(choose_text_by_case_phase(

@@ -8,7 +8,7 @@ use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 
 use crate::console::marks::StatusMark;
-use crate::console::messages;
+use crate::console::{messages, tiles};
 
 pub(super) fn render_status_banner(
     base_path: &str,
@@ -26,7 +26,7 @@ pub(super) fn render_status_banner(
         .filter_map(|one| Some((&one.node, one.failure.as_ref().filter(|failure| failure.guests_down > 0)?)))
         .collect();
     let assessment = last_turn.assessment_at(now);
-    let hides_guests = |kind| matches!(kind, ConcernKind::LostQuorum | ConcernKind::Unreadable | ConcernKind::Stalled);
+    let hides_guests = |kind| kind == ConcernKind::ClusterStopped || tiles::is_blindness(kind);
     let unseen = assessment.concerns.iter().find(|concern| hides_guests(concern.kind));
     let open = match site.open_incidents().count() {
         0 => None,

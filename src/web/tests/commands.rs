@@ -8,9 +8,11 @@ use async_trait::async_trait;
 use axum::http::{Request, StatusCode, header};
 use clap::CommandFactory as _;
 use http_body_util::BodyExt as _;
+use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::doctor::DoctorFindings;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::cluster_stop::StopOptions;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::record::Record as _;
 use pitlane_model::roles::Role;
@@ -181,6 +183,10 @@ struct RoundPlanner;
 impl LiveQueries for RoundPlanner {
     async fn query_recovery_view(&self, _: &RecoveryQuery) -> Result<RecoveryView, PortError> {
         Ok(RecoveryView::default())
+    }
+
+    async fn preview_cluster_stop(&self, _: StopOptions) -> Result<StopPreview, PortError> {
+        Err(PortError::NotConfigured("stops".into()))
     }
 
     async fn plan_round_or_explain_mistake(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {

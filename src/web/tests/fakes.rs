@@ -8,10 +8,12 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use pitlane_config::policy::minimal_rules;
 use pitlane_model::api::access::KnownToken;
+use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::{ActiveConfig, RefusedConfig, VerdictWithPlan};
 use pitlane_model::case::{Case, Phase};
+use pitlane_model::cluster_stop::StopOptions;
 use pitlane_model::ids::{CaseId, GuestId, NodeName};
 use pitlane_model::machines::MachineDetails;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, NodeStatus, PowerState};
@@ -84,6 +86,10 @@ struct FakeLiveQueries;
 impl LiveQueries for FakeLiveQueries {
     async fn query_recovery_view(&self, _: &RecoveryQuery) -> Result<RecoveryView, PortError> {
         Ok(RecoveryView::default())
+    }
+
+    async fn preview_cluster_stop(&self, _: StopOptions) -> Result<StopPreview, PortError> {
+        Err(PortError::NotConfigured("stops".into()))
     }
 
     async fn plan_round_or_explain_mistake(&self, _: &RoundFile) -> Result<Result<Round, String>, PortError> {

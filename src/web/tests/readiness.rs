@@ -5,11 +5,13 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use axum::http::StatusCode;
+use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::recovery::{
     DataLoss, GuestCard, NextRestoreTest, RecoveryAction, RecoveryInstruction, RecoveryPlan, RecoveryQuery,
     RecoveryView, RestoreTestPlan, RestoreTestSchedule, RestoreTestStage, RunningRestoreTest,
 };
 use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::cluster_stop::StopOptions;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::recovery::{
     AutomaticTestDetails, CardColour, DataState, FindingKind, LastBackup, RecoveryFinding, RestoreMethod, RestorePlan,
@@ -39,6 +41,10 @@ impl LiveQueries for FixedRecovery {
             RestoreTestPlan { guest, name: format!("vm{guest}"), from: "pbs".into(), to: "tank".into(), steps }
         });
         Ok(RecoveryView { trial, ..self.0.clone() })
+    }
+
+    async fn preview_cluster_stop(&self, _: StopOptions) -> Result<StopPreview, PortError> {
+        Err(PortError::NotConfigured("stops".into()))
     }
 
     async fn plan_round_or_explain_mistake(&self, _: &RoundFile) -> Result<Result<Round, String>, PortError> {

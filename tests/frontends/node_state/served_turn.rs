@@ -8,9 +8,11 @@ use pitlane::adapters::store::SqlStore;
 use pitlane::config::policy::minimal_rules;
 use pitlane::config::texts::shipped_texts;
 use pitlane::model::api::access::KnownToken;
+use pitlane::model::api::cluster_stop::StopPreview;
 use pitlane::model::api::job_sheet::JobSheetSettings;
 use pitlane::model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane::model::api::views::VerdictWithPlan;
+use pitlane::model::cluster_stop::StopOptions;
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::machines::MachineDetails;
 use pitlane::model::recovery::{LastBackup, RecoverabilityCard, RestoreTime};
@@ -69,6 +71,10 @@ impl LiveQueries for FixedWorld {
 
     async fn query_recovery_view(&self, _: &RecoveryQuery) -> Result<RecoveryView, PortError> {
         Ok(RecoveryView::default())
+    }
+
+    async fn preview_cluster_stop(&self, _: StopOptions) -> Result<StopPreview, PortError> {
+        Err(PortError::NotConfigured("stops".into()))
     }
 
     async fn plan_round_or_explain_mistake(&self, _: &RoundFile) -> Result<Result<Round, String>, PortError> {

@@ -2,6 +2,7 @@
 
 mod answers;
 mod cancelling;
+mod cluster_stop;
 mod failure_reports;
 mod first_week;
 mod flood;

@@ -46,6 +46,9 @@ pub struct RunningCommand {
     pub token: String,
     /// The node whose case it advances.
     pub node: Option<NodeName>,
+    /// Whether it advances the stop or the start of the whole cluster.
+    #[serde(default)]
+    pub advances_cluster_stop: bool,
 }
 
 /// Who runs the loop.
@@ -184,7 +187,13 @@ mod tests {
         let path = dir.path();
         let mut claim = claim_for_command(path).expect("usable").expect("free");
         assert_eq!(find_loop_holder(path), LoopHolder::Command(None));
-        let command = RunningCommand { process: 7, url: "http://127.0.0.1:1".into(), token: "t".into(), node: None };
+        let command = RunningCommand {
+            process: 7,
+            url: "http://127.0.0.1:1".into(),
+            token: "t".into(),
+            node: None,
+            advances_cluster_stop: false,
+        };
         claim.announce(&command).expect("writable");
         assert_eq!(find_loop_holder(path), LoopHolder::Command(Some(command)));
         assert!(claim_for_command(path).expect("usable").is_none());

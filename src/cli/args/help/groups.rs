@@ -12,9 +12,10 @@ pub(super) const MAIN_GROUP: CommandGroup = CommandGroup {
 };
 
 /// `pitlane help --all` and the reference add these.
-const OTHER_GROUPS: [CommandGroup; 10] = [
+const OTHER_GROUPS: [CommandGroup; 11] = [
     CommandGroup { title: "Look", commands: &["cases", "alerts", "hardware", "patches", "report", "owed"] },
     CommandGroup { title: "Intervene", commands: &["approve", "pause", "resume", "retry", "heal", "accept", "note"] },
+    CommandGroup { title: "Power work", commands: &["cluster"] },
     CommandGroup { title: "Set up", commands: &["demo", "config", "policy", "run", "reload"] },
     CommandGroup { title: "Access", commands: &["token", "session", "calls"] },
     CommandGroup { title: "Stored data", commands: &["store", "audit"] },

@@ -23,6 +23,7 @@ const CANCEL: (&str, &str) = ("pitlane cancel NODE", "Take a drain or a maintena
 const START_UPDATE: (&str, &str) = ("pitlane update start FILE", "Upgrade or reboot the nodes one by one");
 const UPDATE_FILE: (&str, &str) = ("pitlane files round.example.yaml", "Print an example of that file");
 const STOP_UPDATE: (&str, &str) = ("pitlane cancel NAME", "End a rolling update");
+const STOP_CLUSTER: (&str, &str) = ("pitlane cluster stop", "Stop the whole cluster for power work");
 const CASES: (&str, &str) = ("pitlane cases", "List the cases");
 const SHOW: (&str, &str) = ("pitlane show NODE", "Show a case and its log");
 const CHECK: (&str, &str) = ("pitlane check NODE", "Can this node be drained now?");
@@ -42,7 +43,13 @@ pub(super) const TIPS: &[CommandTip] = &[
     top_level_tip("schedule window", &[SCHEDULE, CASES]),
     top_level_tip(
         "reboot restart shutdown poweroff",
-        &[("pitlane drain NODE", "Empty one node; then reboot it yourself"), DONE, START_UPDATE, UPDATE_FILE],
+        &[
+            ("pitlane drain NODE", "Empty one node; then reboot it yourself"),
+            DONE,
+            START_UPDATE,
+            UPDATE_FILE,
+            STOP_CLUSTER,
+        ],
     ),
     top_level_tip("patch rolling rolling-update rollout", &[START_UPDATE, UPDATE_FILE]),
     top_level_tip("undo rollback revert reject deny", &[CANCEL, STOP_UPDATE]),

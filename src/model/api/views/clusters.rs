@@ -28,14 +28,14 @@ pub struct ClusterSummary {
 impl TurnSnapshot {
     /// Whether the loop is running, the store is writable and the cluster can be observed.
     pub fn is_healthy(&self, now: Time) -> bool {
-        self.is_loop_alive(now) && self.failing.is_none() && self.cluster_read_error().is_none()
+        self.is_loop_alive(now) && self.failing.is_none() && self.unexpected_read_error().is_none()
     }
 }
 
 impl ClusterSummary {
     pub fn from_snapshot(name: ClusterName, mode: AutomationMode, snapshot: &TurnSnapshot, now: Time) -> Self {
         let turn_at = (snapshot.turn_at != Time::MIN).then_some(snapshot.turn_at);
-        let text = match (turn_at, &snapshot.failing, snapshot.cluster_read_error()) {
+        let text = match (turn_at, &snapshot.failing, snapshot.unexpected_read_error()) {
             (Some(_), None, _) if snapshot.led_by.is_some() && snapshot.is_loop_alive(now) => {
                 format!("instance {} manages it", snapshot.led_by.as_deref().unwrap_or_default())
             }
@@ -46,6 +46,7 @@ impl ClusterSummary {
             (Some(at), None, _) if !snapshot.is_loop_alive(now) => {
                 format!("polling has stalled; the last poll ended {} ago", Period::secs(age_at(now, at).as_secs()))
             }
+            _ if let Some(stop) = snapshot.display.assessment.find_cluster_stop() => stop.headline.clone(),
             _ if let Some(lost) = &snapshot.display.assessment.lost_quorum => lost.to_concern().headline,
             (Some(_), None, Some(why)) => format!("cannot be read: {why}"),
             (Some(_), None, None) => match &snapshot.state.paused {

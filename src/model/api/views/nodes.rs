@@ -185,6 +185,9 @@ impl TurnSnapshot {
         let line = |name: &NodeName| {
             let case = find_acting_case(open_cases, name);
             let situation = self.node_situation(name, case);
+            // Proxmox goes on listing the guests of a node that was switched off as they were.
+            let is_switched_off = situation.condition == NodeCondition::ClusterStopped
+                && !now_seen.is_some_and(|cluster| cluster.is_online(name));
             NodeSummary {
                 online: now_seen.map(|cluster| cluster.is_online(name)),
                 name: name.clone(),
@@ -194,7 +197,7 @@ impl TurnSnapshot {
                 case: case.map(|case| case.id),
                 phase: case.map(|case| case.phase.name()),
                 updated_in_place: case.is_some_and(Case::is_updated_in_place),
-                load: loads.get(name).cloned(),
+                load: loads.get(name).copied().filter(|_| !is_switched_off),
                 osds: self.count_osds(name),
                 last_fault: find_last_fault(&parts, name),
                 verdict: self
@@ -233,7 +236,7 @@ impl NodeDisplayState {
             _ if situation.needs_operator() => Self::NeedsPerson,
             NodeCondition::Failed if situation.case.is_some() => Self::Out,
             NodeCondition::Failed | NodeCondition::NotSeen => Self::NotSeen,
-            NodeCondition::Out => Self::Out,
+            NodeCondition::Out | NodeCondition::ClusterStopped => Self::Out,
             NodeCondition::DiskChange => Self::DiskChange,
             NodeCondition::Waits => Self::Waits,
             NodeCondition::Watched => Self::Watched,

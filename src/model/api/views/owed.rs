@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::case::Case;
+use crate::cluster_stop::ClusterStop;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::observed::GuestKind;
 use crate::owed::{Owed, undo_commands};
@@ -10,10 +11,10 @@ use crate::recovery::copy_guards::copy_removal_guards;
 use crate::recovery::{CopyMaker, GuestRestore, Outage, TestCopy};
 use crate::text::sanitize::{quote_for_shell, sanitize_name};
 
-/// What one case, restore test or guest's recovery owes, and the shell commands that undo it.
+/// What one case, restore test, guest's recovery or stop of the cluster owes, and the shell commands that undo it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct OwedView {
-    /// 0 for a restore test, and for a recovery without a case.
+    /// 0 for a restore test, a stop of the cluster, and a recovery without a case.
     pub case: CaseId,
     pub node: NodeName,
     pub owed: Owed,
@@ -24,6 +25,9 @@ pub struct OwedView {
     /// The guest whose configuration file a recovery has parked, and has to replace or put back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub parked_guest: Option<GuestId>,
+    /// The whole cluster has to be started. `node` is then any of its nodes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cluster_stop: bool,
 }
 
 impl OwedView {
@@ -43,6 +47,21 @@ impl OwedView {
             shell: undo_commands::commands_to_undo(&case.node, &case.owed),
             test_copy: None,
             parked_guest: None,
+            cluster_stop: false,
+        })
+    }
+
+    /// Returns `None` once the cluster is started.
+    pub fn from_cluster_stop(stop: &ClusterStop) -> Option<Self> {
+        let node = stop.scope.nodes.keys().next().filter(|_| stop.is_in_force())?;
+        Some(Self {
+            case: CaseId(0),
+            node: node.clone(),
+            owed: Owed::default(),
+            shell: stop.commands_to_start_by_hand(),
+            test_copy: None,
+            parked_guest: None,
+            cluster_stop: true,
         })
     }
 
@@ -74,6 +93,7 @@ impl OwedView {
             shell,
             test_copy: None,
             parked_guest: Some(id),
+            cluster_stop: false,
         })
     }
 
@@ -107,6 +127,7 @@ impl OwedView {
             shell,
             test_copy: Some(id),
             parked_guest: None,
+            cluster_stop: false,
         }
     }
 }

@@ -9,6 +9,7 @@ use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
 use pitlane_model::api::views::{UnreadableDeliveries, UnreadableDelivery};
 use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::case::{Case, CaseOrigin, ConversationState, Handover, Phase};
+use pitlane_model::cluster_stop::ClusterStop;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, GuestId, RequestId};
 use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent, PersonEvent, RepairEvent};
@@ -219,6 +220,10 @@ impl ArchivePort for FakeWebStore {
 
     async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {
         Ok(Vec::new())
+    }
+
+    async fn find_cluster_stop(&self) -> Result<Option<ClusterStop>, PortError> {
+        Ok(None)
     }
 
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError> {

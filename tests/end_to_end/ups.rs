@@ -1,0 +1,82 @@
+//! The manual's recipe for a UPS, with Debian's NUT and its driver dummy-ups, the real program and no service.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+
+use pitlane::model::ids::NodeName;
+use pitlane::sim::world::stop_rules::SimStopOrder;
+use pitlane::sim::world::{SimActor, SimNodeState};
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::process::Command;
+
+use crate::end_to_end::pages::blocks::read_doc_blocks;
+use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite, free_port, small_cluster};
+
+const START_TIMEOUT: Duration = Duration::from_secs(240);
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
+async fn the_timer_stops_the_cluster_and_the_unit_starts_it() {
+    play_power_failure("OB").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
+async fn a_low_battery_stops_the_cluster_before_the_host_halts() {
+    play_power_failure("OB LB").await;
+}
+
+/// A site without Ceph and HA whose token may switch nodes off, and whose simulation expects this order.
+pub async fn site_that_expects_stop(order: SimStopOrder) -> TestSite {
+    let mut world = small_cluster(1);
+    let mut privileges = world.token.get("/nodes").or(world.token.get("/")).cloned().unwrap_or_default();
+    privileges.insert("Sys.PowerMgmt".to_owned());
+    world.token.insert("/nodes".to_owned(), privileges);
+    world.report_stop_order(order);
+
+    let site = TestSite::new(world, 4.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\n"));
+    site
+}
+
+pub fn are_all_nodes_off(site: &TestSite) -> bool {
+    site.world.lock().expect("unhurt").nodes.values().all(|node| matches!(node.state, SimNodeState::Off { .. }))
+}
+
+pub fn switch_all_nodes_on(site: &TestSite) {
+    let mut world = site.world.lock().expect("unhurt");
+    world.report_start_order(&BTreeSet::new());
+    for node in world.nodes.keys().cloned().collect::<Vec<NodeName>>() {
+        world.node_boots(&node);
+    }
+}
+
+async fn play_power_failure(ups_status: &str) {
+    let site = site_that_expects_stop(SimStopOrder { powers_off: true, has_deadline: true, own_guest: None }).await;
+    let site_dir = site.path("pitlane.yaml").parent().expect("a directory").to_owned();
+    let setup = read_doc_blocks("how-to/stop-the-cluster.md#With a UPS").remove(0).text;
+    let dir = tempfile::tempdir().expect("a directory");
+
+    let mut command = Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/lab/nut-machine"));
+    command.arg(dir.path()).arg(env!("CARGO_BIN_EXE_pitlane")).arg(site_dir).args([setup.as_str(), ups_status]);
+    command.env("NUT_PORT", free_port().to_string()).stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true);
+    let mut machine = command.spawn().expect("it starts");
+
+    // The script has its own time limits.
+    let mut lines = BufReader::new(machine.stdout.take().expect("piped")).lines();
+    assert_eq!(lines.next_line().await.expect("text").as_deref(), Some("halted"));
+    assert!(are_all_nodes_off(&site), "the UPS would cut the power of a running node");
+    let effects = site.world.lock().expect("unhurt").count_effects_by(SimActor::Pitlane);
+    assert_eq!(effects.get("shutdown"), Some(&6), "{effects:?}");
+
+    // The unit runs before the nodes have booted.
+    machine.stdin.take().expect("piped").write_all(b"\n").await.expect("it reads");
+    switch_all_nodes_on(&site);
+    let status = tokio::time::timeout(START_TIMEOUT, machine.wait()).await.expect("the start ends").expect("ours");
+    assert!(status.success(), "{status}");
+    assert!(site.displaced_guests().is_empty(), "{:?}", site.displaced_guests());
+    assert_eq!(site.api.safety_violation(), None);
+}

@@ -1,0 +1,66 @@
+//! Stops and starts the simulated cluster with the real program.
+
+use std::collections::BTreeSet;
+
+use pitlane::sim::world::stop_rules::SimStopOrder;
+
+use crate::end_to_end::site::{CliOutput, TestSite};
+use crate::end_to_end::ups::{are_all_nodes_off, site_that_expects_stop, switch_all_nodes_on};
+
+const START_BY_HAND: &str = "pvesh create /nodes/pve1/startall --force 1 --vms 101,102,103,104";
+
+async fn run(site: &TestSite, words: &str, expected_code: i32) -> CliOutput {
+    let output = site.run_cli("alice", &words.split(' ').collect::<Vec<_>>()).await;
+    assert_eq!(output.code, expected_code, "pitlane {words}: {output:?}");
+    output
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
+async fn a_stop_needs_consent_and_is_taken_back_without_the_service() {
+    let site = site_that_expects_stop(SimStopOrder::default()).await;
+    assert!(run(&site, "cluster stop --dry-run", 0).await.out.contains("6 running guests on 3 nodes"));
+    assert!(run(&site, "cluster stop", 3).await.err.contains("add --yes"));
+    assert!(site.displaced_guests().is_empty());
+    let doctor = site.run_cli("alice", &["doctor"]).await;
+    assert!(doctor.out.contains("unattended stop of the cluster would work today"), "{doctor:?}");
+
+    let stop = run(&site, "cluster stop --yes", 0).await;
+    assert!(stop.out.contains(START_BY_HAND) && stop.out.contains("safe to power off"), "{stop:?}");
+    assert_eq!(site.displaced_guests().len(), 6);
+    assert!(run(&site, "owed --offline", 0).await.out.contains(START_BY_HAND));
+    assert!(run(&site, "cancel pve1", 3).await.err.contains("cluster start"));
+
+    site.world.lock().expect("unhurt").report_start_order(&BTreeSet::new());
+    run(&site, "cluster start", 0).await;
+    assert!(site.displaced_guests().is_empty(), "{:?}", site.displaced_guests());
+    assert!(run(&site, "owed --offline", 0).await.out.contains("no changes to undo"));
+    assert_eq!(site.api.safety_violation(), None);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
+async fn a_service_that_starts_while_all_nodes_are_off_is_healthy_and_starts_the_cluster() {
+    let mut site = site_that_expects_stop(SimStopOrder { powers_off: true, ..SimStopOrder::default() }).await;
+    site.start_service().await;
+    let stop = run(&site, "cluster stop --power-off --yes", 0).await.out;
+    let (before_power_off, _) = stop.split_once("Switching the nodes off").expect("each phase is printed");
+    assert!(before_power_off.contains(START_BY_HAND) && are_all_nodes_off(&site), "{stop}");
+
+    site.kill_service().await;
+    site.start_service().await;
+    for command in ["status", "nodes"] {
+        let text = run(&site, command, 0).await.out;
+        assert!(text.contains("The cluster is stopped") && text.contains("pitlane cluster start"), "{text}");
+        assert!(!text.contains("BLIND") && !text.contains("OFFLINE"), "{text}");
+    }
+    let metrics = site.api_get("/metrics").await.expect("an answer").to_string();
+    for line in ["pitlane_cluster_stopped 1", "pitlane_blind 0"] {
+        assert!(metrics.contains(&format!("\\n{line}\\n")), "{metrics}");
+    }
+
+    switch_all_nodes_on(&site);
+    run(&site, "cluster start", 0).await;
+    assert!(site.displaced_guests().is_empty(), "{:?}", site.displaced_guests());
+    assert_eq!(site.api.safety_violation(), None);
+}
