@@ -32,7 +32,10 @@ fn snapshot_with_case(wait: Wait) -> TurnSnapshot {
 fn helper_reading(observed_at: Time) -> Seen<HelperView> {
     let member = "pve1".into();
     let version = "1".into();
-    Seen::known(HelperView { member, version, quorate: true, nodes_max: 1, votes_expected: None }, observed_at)
+    Seen::known(
+        HelperView { may_disarm_ha: false, member, version, quorate: true, nodes_max: 1, votes_expected: None },
+        observed_at,
+    )
 }
 
 #[test]
