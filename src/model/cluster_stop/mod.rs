@@ -87,7 +87,7 @@ impl ClusterStop {
     pub fn guests_left_off(&self) -> impl Iterator<Item = (GuestId, &str)> {
         self.scope.guests.iter().filter_map(|(id, guest)| match &guest.debt {
             StartDebt::GivenUp { why } => Some((*id, why.as_str())),
-            StartDebt::None | StartDebt::Owed => None,
+            StartDebt::None | StartDebt::Owed | StartDebt::Paid { .. } => None,
         })
     }
 }

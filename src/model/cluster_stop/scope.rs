@@ -60,9 +60,13 @@ pub struct StopGuest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum StartDebt {
-    /// It was off, or runs again.
+    /// It was off.
     None,
     Owed,
+    /// It was seen running again. If its node boots after that and before the start has ended, it is owed anew.
+    Paid {
+        at: Time,
+    },
     GivenUp {
         why: String,
     },

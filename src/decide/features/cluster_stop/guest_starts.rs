@@ -11,9 +11,13 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{GuestWait, StopWait, Wait};
 
 use super::context::StopContext;
+use crate::rules::ha::commands_to_clear_ha_error;
+use crate::view::Reading;
 
-/// How long a start may take to show as a task. Through HA, that is two rounds of its daemons.
+/// How long a start may take to show as a task.
 const START_SHOWS_WITHIN: Duration = Duration::from_secs(30);
+/// The same through HA. After a cold start, its daemons wait two minutes for their old locks to expire.
+const START_THROUGH_HA_SHOWS_WITHIN: Duration = Duration::from_secs(150);
 /// How many guests of one node start at once. It is the default of Proxmox's own bulk actions.
 const STARTS_PER_NODE_MAX: usize = 4;
 /// A guest may go down a little after its shutdown task has given up.
@@ -29,12 +33,14 @@ struct OwedGuest<'a> {
 
 /// `Ok` means that no guest is left to start before HA is armed. `ceph` says why guests must not use Ceph yet.
 pub(super) fn start_guests(context: &mut StopContext, ceph: Result<(), Wait>) -> Result<(), Wait> {
+    owe_guests_of_rebooted_nodes(context);
+
     let owed: Vec<GuestId> = context.stop.scope.owed_guests().map(|(id, _)| id).collect();
     let mut pending = Vec::new();
     for id in owed {
         let Some(guest) = locate_or_give_up(context, id)? else { continue };
         if is_back_for_good(context, &guest)? {
-            set_debt(context, id, StartDebt::None);
+            set_debt(context, id, StartDebt::Paid { at: context.view.now });
         } else if !(guest.stored.was_stopped_through_ha && is_ha_yet_to_be_armed(context)?) {
             pending.push(guest);
         }
@@ -46,6 +52,25 @@ pub(super) fn start_guests(context: &mut StopContext, ceph: Result<(), Wait>) ->
         ceph?;
     }
     start_rank(context, rank, &pending)
+}
+
+/// Power that has just returned often fails once more.
+fn owe_guests_of_rebooted_nodes(context: &mut StopContext) {
+    let view = context.view;
+    for (id, guest) in &mut context.stop.scope.guests {
+        let StartDebt::Paid { at } = guest.debt else { continue };
+        let has_booted_since = view
+            .node_activity(&guest.node)
+            .is_known_and("the start waits for the node", |node| node.uptime_secs < age_at(view.now, at).as_secs());
+
+        if has_booted_since {
+            guest.debt = StartDebt::Owed;
+            context
+                .stop
+                .attempts
+                .remove(&StopAction::Start { guest: *id, kind: guest.kind, on: guest.node.clone() }.key());
+        }
+    }
 }
 
 /// Returns `None` after giving the guest up, if it is deleted or its node stays away.
@@ -130,7 +155,9 @@ fn start_rank(context: &mut StopContext, rank: StartRank, guests: &[OwedGuest]) 
     let mut newly_asked = Vec::new();
     for guest in idle {
         let starts = starts_by_node.entry(&guest.stored.node).or_default();
-        if let Err(obstacle) = ensure_guest_can_start(context, guest) {
+        if let Some(why) = why_ha_has_given_up(context, guest) {
+            give_up(context, guest.id, why);
+        } else if let Err(obstacle) = ensure_guest_can_start(context, guest) {
             first_obstacle.get_or_insert(obstacle);
         } else if context.accepted_count(&start_action(guest)) >= context.view.rules.limits.migration_tries_max {
             give_up(context, guest.id, describe_failed_start(guest));
@@ -149,7 +176,10 @@ fn start_rank(context: &mut StopContext, rank: StartRank, guests: &[OwedGuest]) 
 
 fn is_start_under_way(context: &StopContext, guest: &OwedGuest) -> bool {
     let action = start_action(guest);
-    let was_just_accepted = context.was_tried_within(&action, START_SHOWS_WITHIN)
+    let is_through_ha = context.view.ha_status().is_known_and("it is tried sooner", |ha| ha.is_controlling(guest.id));
+    let shows_within = if is_through_ha { START_THROUGH_HA_SHOWS_WITHIN } else { START_SHOWS_WITHIN };
+
+    let was_just_accepted = context.was_tried_within(&action, shows_within)
         && context.stop.last_attempt(&action).is_some_and(|attempt| attempt.was_accepted());
     was_just_accepted || guest.node_activity.latest_start_of(guest.id).is_some_and(PveTask::is_running)
 }
@@ -172,6 +202,12 @@ fn ensure_guest_can_start(context: &StopContext, guest: &OwedGuest) -> Result<()
         }
         None => Ok(()),
     }
+}
+
+fn why_ha_has_given_up(context: &StopContext, guest: &OwedGuest) -> Option<String> {
+    let ha = context.view.ha_status().if_known("the start is tried")?;
+    let commands = commands_to_clear_ha_error(guest.id, guest.stored.kind, ha)?;
+    ha.is_controlling(guest.id).then(|| format!("HA has it in the state error; run {commands}"))
 }
 
 fn describe_failed_start(guest: &OwedGuest) -> String {

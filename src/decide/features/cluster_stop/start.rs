@@ -103,7 +103,7 @@ fn ensure_cluster_lists_started_guests(context: &StopContext) -> Result<(), Wait
 /// Keeps only the result, because the record is read in every turn from now on.
 fn finish_start(context: &mut StopContext) {
     context.stop.attempts.clear();
-    context.stop.scope.guests.retain(|_, guest| guest.debt != StartDebt::None);
+    context.stop.scope.guests.retain(|_, guest| matches!(guest.debt, StartDebt::GivenUp { .. }));
 
     let left_off = context.stop.guests_left_off().map(|(id, _)| id).collect();
     context.record_event(StopEvent::ClusterStarted { left_off });
