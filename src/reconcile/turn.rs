@@ -122,7 +122,9 @@ impl Reconciler {
             warn!("the system clock was set {way} by {} s; observation periods start again", secs.unsigned_abs());
         }
         let was_unreadable = self.snapshot.borrow().cluster_read_error().is_some();
+        let is_stopped = self.snapshot.borrow().state.stop_in_force().is_some();
         match observed.cluster_read_error() {
+            Some(_) if !was_unreadable && is_stopped => info!("the stopped cluster no longer answers"),
             Some(why) if !was_unreadable => error!("the cluster cannot be read: {why}"),
             None if was_unreadable => info!("the cluster can be read again"),
             _ => {}

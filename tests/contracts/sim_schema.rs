@@ -68,10 +68,12 @@ const SERVED_CALLS: &[(&str, &str)] = &[
     ("POST", "/nodes/{node}/lxc/{vmid}/status/resume"),
     ("POST", "/nodes/{node}/lxc/{vmid}/status/shutdown"),
     ("POST", "/nodes/{node}/lxc/{vmid}/status/start"),
+    ("POST", "/nodes/{node}/lxc/{vmid}/status/stop"),
     ("POST", "/nodes/{node}/qemu/{vmid}/migrate"),
     ("POST", "/nodes/{node}/qemu/{vmid}/status/resume"),
     ("POST", "/nodes/{node}/qemu/{vmid}/status/shutdown"),
     ("POST", "/nodes/{node}/qemu/{vmid}/status/start"),
+    ("POST", "/nodes/{node}/qemu/{vmid}/status/stop"),
     ("POST", "/nodes/{node}/status"),
     ("PUT", "/cluster/ceph/flags/{flag}"),
 ];

@@ -8,6 +8,7 @@ mod alertmanager_real;
 mod backups;
 mod bmc_power;
 mod bmc_real;
+mod ceph_cold_start;
 mod ceph_key;
 mod ceph_real;
 mod ceph_verdict;

@@ -6,6 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use pitlane::model::ids::NodeName;
+use pitlane::sim::SimCluster;
 use pitlane::sim::world::stop_rules::SimStopOrder;
 use pitlane::sim::world::{SimActor, SimNodeState};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
@@ -31,15 +32,19 @@ async fn a_low_battery_stops_the_cluster_before_the_host_halts() {
 /// A site without Ceph and HA whose token may switch nodes off, and whose simulation expects this order.
 pub async fn site_that_expects_stop(order: SimStopOrder) -> TestSite {
     let mut world = small_cluster(1);
-    let mut privileges = world.token.get("/nodes").or(world.token.get("/")).cloned().unwrap_or_default();
-    privileges.insert("Sys.PowerMgmt".to_owned());
-    world.token.insert("/nodes".to_owned(), privileges);
-    world.report_stop_order(order);
+    allow_and_expect_stop(&mut world, order);
 
     let site = TestSite::new(world, 4.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
     site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\n"));
     site
+}
+
+pub fn allow_and_expect_stop(world: &mut SimCluster, order: SimStopOrder) {
+    let mut privileges = world.token.get("/nodes").or(world.token.get("/")).cloned().unwrap_or_default();
+    privileges.insert("Sys.PowerMgmt".to_owned());
+    world.token.insert("/nodes".to_owned(), privileges);
+    world.report_stop_order(order);
 }
 
 pub fn are_all_nodes_off(site: &TestSite) -> bool {
