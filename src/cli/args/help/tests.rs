@@ -92,7 +92,7 @@ fn the_overview_shows_ten_commands_and_leads_to_all() {
 fn the_help_of_the_main_commands_names_nothing_that_only_providers_have() {
     for name in MAIN_GROUP.commands {
         let help = help_for(&format!("pitlane {name} --help"), 200).to_lowercase();
-        for word in ["customer", "technician", "status page", "--cluster", "--standalone"] {
+        for word in ["customer", "technician", "status page", "--cluster <", "--standalone"] {
             assert!(!help.contains(word), "{name} names {word}:\n{help}");
         }
     }

@@ -11,6 +11,7 @@ use pitlane_model::on_off::OnOff;
 use pitlane_model::time::time_after;
 use pitlane_model::wait::{CephWait, FlagWait, StopWait, Wait};
 
+use super::DISK_START_TIME;
 use super::context::StopContext;
 
 /// HA's manager reads its commands every 10 s, and its queue cannot be observed.
@@ -20,8 +21,6 @@ const CEPH_SETTLE_TIME: Duration = Duration::from_secs(5);
 const NOOUTS_PER_TURN_MAX: usize = 8;
 /// How long a call can take that began at its last moment.
 const CALL_TIME_MAX: Duration = Duration::from_secs(20);
-/// How long after its node's boot an OSD is waited for. Then Ceph may heal without it: disks die at power cycles.
-const OSD_START_TIME: Duration = Duration::from_secs(300);
 
 pub(super) fn keep_ha_disarmed(context: &mut StopContext) -> Result<(), Wait> {
     if !context.stop.scope.disarms_ha {
@@ -167,7 +166,7 @@ fn clear_noout_of_host(context: &mut StopContext, host: HostName, ceph: &CephVie
 
 fn has_host_just_booted(context: &StopContext, host: &HostName, ceph: &CephView) -> bool {
     context.answering_nodes().iter().any(|(node, activity)| {
-        ceph.crush_buckets_of_node(node).any(|bucket| bucket == host) && activity.uptime_secs < OSD_START_TIME.as_secs()
+        ceph.crush_buckets_of_node(node).any(|bucket| bucket == host) && activity.uptime_secs < DISK_START_TIME.as_secs()
     })
 }
 

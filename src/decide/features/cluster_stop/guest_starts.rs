@@ -10,6 +10,7 @@ use pitlane_model::observed::{GuestActivity, NodeActivity, PowerState, PveTask};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{GuestWait, StopWait, Wait};
 
+use super::DISK_START_TIME;
 use super::context::StopContext;
 use crate::rules::ha::commands_to_clear_ha_error;
 use crate::view::Reading;
@@ -196,12 +197,26 @@ fn ensure_guest_can_start(context: &StopContext, guest: &OwedGuest) -> Result<()
         Err(unread) if guest.stored.rank == StartRank::Server && !unread.needs_detailed_read() => return Ok(()),
         Err(unread) => return Err(unread),
     };
-    match guest.stored.storages.intersection(inactive).next() {
+    let is_worth_waiting_for = |storage: &&String| {
+        guest.node_activity.uptime_secs < DISK_START_TIME.as_secs() || !is_active_on_any_node(context, storage)
+    };
+    match guest.stored.storages.intersection(inactive).find(is_worth_waiting_for) {
         Some(storage) => {
             Err(StopWait::StorageMissing { storage: storage.clone(), node: node.clone(), guest: guest.id }.into())
         }
         None => Ok(()),
     }
+}
+
+/// If so, it has no server that is yet to come. The fault is one node's, and must not keep the whole cluster down.
+fn is_active_on_any_node(context: &StopContext, storage: &str) -> bool {
+    let view = context.view;
+    let Some(cluster) = view.cluster().if_known("the storage is waited for") else { return false };
+
+    let mut configured = cluster.nodes.iter().filter(|(_, row)| row.storages.contains_key(storage));
+    configured.any(|(node, _)| {
+        view.inactive_storages(node).is_known_and("the storage is waited for", |inactive| !inactive.contains(storage))
+    })
 }
 
 fn why_ha_has_given_up(context: &StopContext, guest: &OwedGuest) -> Option<String> {

@@ -225,9 +225,9 @@ pub(super) fn lock_wait(
 }
 
 fn note_if_stopped_through_ha(context: &mut StopContext, id: GuestId) {
-    // If unknown, it is assumed for HA's guests. That only makes their start wait until HA is armed.
     let is_through_ha = match context.view.ha_status() {
         Ok(ha) => ha.is_controlling(id),
+        // If unknown, it is assumed for HA's guests. That only makes their start wait until HA is armed.
         Err(_) => context.stop.owes_arming_ha || !context.stop.scope.disarms_ha,
     };
     if let Some(guest) = context.stop.scope.guests.get_mut(&id) {

@@ -14,6 +14,8 @@ mod requests;
 mod start;
 mod stop;
 
+use std::time::Duration;
+
 use context::StopContext;
 use pitlane_model::cluster_stop::{ClusterRequest, ClusterStop, StopPhase};
 use pitlane_model::observation::WholeClusterReads;
@@ -25,6 +27,9 @@ pub(crate) use requests::{StopRecords, awaits_readings};
 
 use crate::gate::ClearedActions;
 use crate::view::{DecisionView, pause_wait};
+
+/// How long after a node's boot its OSDs and storages are waited for. Disks die at power cycles.
+const DISK_START_TIME: Duration = Duration::from_secs(300);
 
 /// What the next turn has to read for a stop. `None` if none is in force or requested, so that other work goes on.
 pub(crate) fn plan_stop_reads(state: &StoredState) -> Option<WholeClusterReads> {

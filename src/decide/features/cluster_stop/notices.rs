@@ -109,7 +109,7 @@ fn page_if_stuck(stop: &ClusterStop, view: &DecisionView) -> Option<NoticeText> 
 fn announce_result(stop: &ClusterStop, view: &DecisionView) -> NoticeText {
     let is_on_online_node = |id| {
         view.cluster().is_known_and("the start has just read it", |cluster| {
-            cluster.guests.get(&id).is_some_and(|guest| cluster.is_online(&guest.node))
+            cluster.guests.contains_key(&id) && cluster.is_online(&stop.scope.guests[&id].node)
         })
     };
     let failed: Vec<_> = stop.guests_left_off().map(|(id, _)| id).filter(|id| is_on_online_node(*id)).collect();

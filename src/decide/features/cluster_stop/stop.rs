@@ -58,6 +58,7 @@ pub(super) fn advance_stop(context: &mut StopContext, idle_since: Option<Time>) 
 
     match shut_guests_down(context).and_then(|()| confirm_nodes_are_idle(context, idle_since)) {
         Ok(()) => context.record_event(StopEvent::AllGuestsDown),
+        // If unknown, or if guests still run, the nodes' own shutdown is better than an empty battery.
         Err(_) if context.is_past(|deadline| deadline.nodes_told_by) => {}
         Err(wait) => return Err(wait),
     }

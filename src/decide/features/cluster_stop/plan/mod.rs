@@ -49,7 +49,7 @@ pub(super) fn plan_stop(options: StopOptions, view: &DecisionView) -> Result<Sto
     let mut scope = find_scope(cluster, &servers, view);
 
     let disarming = obstacles::decide_on_disarming(&scope, view);
-    // What cannot be read now is worth a try later, if a deadline lets the stop begin.
+    // If unknown, disarming is worth a try later, in case a deadline lets the stop begin.
     scope.disarms_ha = matches!(disarming, Ok(true) | Err(Wait::Access(_)));
 
     let checks = [

@@ -28,6 +28,7 @@ impl<'a> Servers<'a> {
         let candidates = cluster.guests.iter().map(|(id, guest)| ServerCandidate {
             id: *id,
             name: &guest.name,
+            // If unknown, the plan lists the guest's configuration as an obstacle.
             addresses: find_setup(*id, view).into_iter().flat_map(GuestSetup::ip_addresses).collect(),
         });
         let address_sets = layout.links.iter().chain(&view.seen.whole_cluster.node_addresses);
