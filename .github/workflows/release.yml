@@ -1,4 +1,5 @@
-# For a version tag: builds the files of a release, installs them in Debian 12 and 13, and attaches them to the tag's release.
+# For a version tag: builds the files of a release for amd64 and arm64, installs them in Debian 12 and 13, and attaches them to the
+# tag's release.
 name: Release
 
 on:
@@ -10,7 +11,12 @@ permissions:
 
 jobs:
   build:
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        include:
+          - {architecture: amd64, runner: ubuntu-24.04}
+          - {architecture: arm64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     container:
       # A program built on Debian 12 runs on Debian 12 and 13.
@@ -33,7 +39,7 @@ jobs:
           tests/lab/package-test --packages target/release-files
       - uses: actions/upload-artifact@v4
         with:
-          name: release-files
+          name: release-files-${{ matrix.architecture }}
           path: target/release-files
           if-no-files-found: error
 
@@ -48,8 +54,18 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v4
         with:
-          name: release-files
-          path: release-files
+          pattern: release-files-*
+          path: built
+      # Each build has the chart, the helper's package and its own checksums; the release has them once.
+      - name: Join the builds
+        run: |
+          mkdir release-files
+          for build in built/*; do
+            (cd "$build" && sha256sum --check SHA256SUMS)
+            cp "$build"/pitlane* release-files
+          done
+          cd release-files
+          sha256sum pitlane* >SHA256SUMS
       - name: Publish
         env:
           GH_TOKEN: ${{ github.token }}
