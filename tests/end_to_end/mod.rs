@@ -29,6 +29,7 @@ mod helper_real;
 mod host_failures;
 pub mod init;
 mod init_cluster_stop;
+mod init_host;
 mod init_monitor;
 mod instances;
 mod kills;

@@ -107,6 +107,13 @@ pub struct InitArgs {
     /// Let `pitlane cluster stop` disarm HA and switch the nodes off. This gives the token Sys.PowerMgmt on /nodes.
     #[arg(long, conflicts_with = "undo")]
     pub cluster_stop: bool,
+    /// Only create the user pitlane, its directories and its systemd unit on this host, unless it has a unit. Without
+    /// the package, `init` offers this at a terminal.
+    #[arg(long, conflicts_with_all = [
+        "member", "print", "answer", "endpoint", "runs_on", "monitor", "bmc", "maintenance_api", "restore_key",
+        "update_key", "cluster_stop", "undo",
+    ])]
+    pub host_only: bool,
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,

@@ -54,7 +54,7 @@ const START_UNIT: &str = include_str!("../../assets/pitlane-cluster-start.servic
 
 const DASHBOARD: &str = include_str!("../../assets/grafana/pitlane.json");
 const EXAMPLE: &str = include_str!("../../assets/pitlane.example.yaml");
-const SYSTEMD_UNIT: &str = include_str!("../../assets/pitlane.service");
+pub(crate) const SYSTEMD_UNIT: &str = include_str!("../../assets/pitlane.service");
 const ROUND_EXAMPLE: &str = include_str!("../../assets/round.example.yaml");
 const RESTORE_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-restore");
 pub(crate) const HELPER_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-hand");

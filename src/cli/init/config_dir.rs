@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use crate::atomic_file;
 use crate::exit::{CliError, CliExit};
 
-/// The system user that the package creates.
+/// The system user that the package or `host.sh` creates.
 const SERVICE_USER: &str = "pitlane";
 
 pub(crate) struct ConfigDir {
@@ -94,8 +94,14 @@ impl ConfigDir {
 
 /// The user and group ID of the service; `None` unless this process runs as root and that user exists.
 pub(crate) fn service_uid_gid() -> Option<(u32, u32)> {
-    fs::metadata("/proc/self").ok().filter(|me| std::os::unix::fs::MetadataExt::uid(me) == 0)?;
+    if !is_running_as_root() {
+        return None;
+    }
     parse_service_uid_gid(&fs::read_to_string("/etc/passwd").ok()?)
+}
+
+pub(super) fn is_running_as_root() -> bool {
+    fs::metadata("/proc/self").is_ok_and(|me| std::os::unix::fs::MetadataExt::uid(&me) == 0)
 }
 
 /// Finds the user and group ID of the service in the text of `/etc/passwd`.

@@ -8,6 +8,7 @@ mod config_dir;
 mod config_output;
 mod dns_names;
 mod first_operator;
+mod host;
 mod monitor;
 mod optional_scripts;
 mod runs_on;
@@ -70,6 +71,10 @@ pub(crate) async fn run_init(
     backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
+    if args.host_only {
+        return host::run_host_setup(global, printer).await;
+    }
+
     let dir = global.config.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     args.member.as_deref().map_or(Ok(()), validate_root_ssh_destination)?;
     if args.undo {
@@ -110,6 +115,12 @@ pub(crate) async fn run_init(
         }
         _ => {}
     }
+
+    // This comes before any file is written, because the files belong to the user that it creates.
+    if !args.yes && !args.print {
+        host::offer_host_setup(global, printer).await?;
+    }
+
     let config_dir = ConfigDir::open(dir)?;
     let args = &InitArgs { restore_key, update_key, ..args.clone() };
     let again = message!(

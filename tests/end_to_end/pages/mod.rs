@@ -28,7 +28,15 @@ const OUTPUT_TIMEOUT: Duration = Duration::from_secs(330);
 /// Configuration that shortens pitlane's intervals for tests.
 const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
 
-/// The usual way: the Debian package, `pitlane init`, the service, and at last its removal.
+/// README's way: one command installs the program, and `pitlane init` creates the user and the unit.
+const FROM_SOURCE: &[&str] = &[
+    "start/install.md#Install from source",
+    "start/quick-start.md",
+    "start/put-into-service.md",
+    "start/install.md#Back up",
+    "start/install.md#Uninstall without the package",
+];
+/// The Debian package, `pitlane init`, the service, and at last its removal.
 const WITH_THE_PACKAGE: &[&str] = &[
     "start/install.md#Build the release files",
     "start/install.md#Install the Debian package",
@@ -39,10 +47,9 @@ const WITH_THE_PACKAGE: &[&str] = &[
     "start/install.md#Upgrade",
     "start/install.md#Uninstall",
 ];
-/// The other way: no package for the program, and access to the cluster set up without `pitlane init`.
+/// The tarball, and access to the cluster set up without `pitlane init`.
 const BY_HAND: &[&str] = &[
     "start/install.md#Build the release files",
-    "start/install.md#Install from source",
     "start/install.md#Install the tarball",
     "start/install.md#Create the user and the unit",
     "reference/permissions.md#Try it with a read-only token",
@@ -65,6 +72,26 @@ fn from_nothing_to_the_service_and_back() {
 
 #[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
+fn from_a_checkout_to_the_service_and_back() {
+    run_in_sandbox(follow_guides(FROM_SOURCE));
+}
+
+#[test]
+#[ignore = "part of the end-to-end tests: tests/run end_to_end.services"]
+fn the_first_drain_of_the_readme_is_that_of_the_guides() {
+    let followed = FROM_SOURCE.iter().flat_map(|place| blocks::read_doc_blocks(place));
+    let followed: String =
+        followed.filter(|block| block.kind == DocBlockKind::Commands).map(|block| block.text).collect();
+    // The guide also asks again before the node is switched off.
+    let followed = followed.replace("pitlane show pve3\n", "");
+
+    let readme = blocks::read_doc_blocks("../README.md#Use it");
+
+    assert!(followed.starts_with(&readme[0].text), "README:\n{}\nthe guides:\n{followed}", readme[0].text);
+}
+
+#[test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn access_by_hand() {
     run_in_sandbox(follow_guides(BY_HAND));
 }
@@ -72,7 +99,7 @@ fn access_by_hand() {
 #[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn every_command_block_of_the_start_pages_is_run() {
-    let followed = WITH_THE_PACKAGE.iter().chain(BY_HAND).flat_map(|place| blocks::read_doc_blocks(place));
+    let followed = [FROM_SOURCE, WITH_THE_PACKAGE, BY_HAND].concat().into_iter().flat_map(blocks::read_doc_blocks);
     let followed: BTreeSet<String> = followed.map(|block| block.location).collect();
     let pages = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/start")).expect("the start pages");
     let not_run: Vec<String> = pages
@@ -81,7 +108,7 @@ fn every_command_block_of_the_start_pages_is_run() {
         .filter(|block| block.kind != DocBlockKind::File && !followed.contains(&block.location))
         .map(|block| block.location)
         .collect();
-    assert!(not_run.is_empty(), "add the sections of these blocks to WITH_THE_PACKAGE or BY_HAND: {not_run:?}");
+    assert!(not_run.is_empty(), "add the sections of these blocks to one of the lists above: {not_run:?}");
 }
 
 /// Executes and checks the guides' code blocks from top to bottom.
@@ -150,7 +177,7 @@ fn guide_cluster() -> SimCluster {
 }
 
 impl SandboxCluster {
-    /// Runs the commands in a terminal, answers up to two prompts with "y", and returns the output.
+    /// Runs the commands in a terminal, answers up to three prompts with "y", and returns the output.
     async fn run_in_terminal(&self, at: &str, commands: &str) -> String {
         let script =
             format!("stty cols 160\nset -eu -o pipefail\ntrap 'echo \"in line $((LINENO - 3))\"' ERR\n{commands}");
@@ -160,7 +187,7 @@ impl SandboxCluster {
         shell.env("NO_COLOR", "1").env("TERM", "dumb");
         let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("script, of util-linux");
         let mut stdin = shell.stdin.take().expect("piped");
-        stdin.write_all(b"y\ny\n").await.expect("it listens");
+        stdin.write_all(b"y\ny\ny\n").await.expect("it listens");
         let out = tokio::time::timeout(BLOCK_TIMEOUT, shell.wait_with_output()).await;
         drop(stdin);
         let out = out.unwrap_or_else(|_| panic!("{at}: this does not end:\n{commands}")).expect("it started");
