@@ -166,7 +166,8 @@ fn clear_noout_of_host(context: &mut StopContext, host: HostName, ceph: &CephVie
 
 fn has_host_just_booted(context: &StopContext, host: &HostName, ceph: &CephView) -> bool {
     context.answering_nodes().iter().any(|(node, activity)| {
-        ceph.crush_buckets_of_node(node).any(|bucket| bucket == host) && activity.uptime_secs < DISK_START_TIME.as_secs()
+        ceph.crush_buckets_of_node(node).any(|bucket| bucket == host)
+            && activity.uptime_secs < DISK_START_TIME.as_secs()
     })
 }
 
