@@ -25,7 +25,7 @@ async fn no_guest_starts_before_its_pool_is_active_and_no_flag_is_left() {
     let ceph = lab.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
     let site = start_site_with(&ceph).await;
 
-    site.submit_request("bob", &json!({"ask": "cluster", "do": "stop", "power_off": true}), "stop")
+    site.submit_request("alice", &json!({"ask": "cluster", "do": "stop", "power_off": true}), "stop")
         .await
         .expect("stored");
     site.wait_until("the nodes are off", LONG_TIMEOUT, async || are_all_nodes_off(&site), |are_off| *are_off).await;
@@ -36,7 +36,7 @@ async fn no_guest_starts_before_its_pool_is_active_and_no_flag_is_left() {
 
     // The monitors come back alone. They still list every OSD as up, and repeat the dead manager's last report.
     switch_all_nodes_on(&site);
-    site.submit_request("bob", &json!({"ask": "cluster", "do": "start"}), "start").await.expect("stored");
+    site.submit_request("alice", &json!({"ask": "cluster", "do": "start"}), "start").await.expect("stored");
     wait_for_reason(&site, "Ceph", |wait| wait["source"] == "ceph").await;
     for monitor in ["mon.pve1", "mon.pve2", "mon.pve3"] {
         run_lab_checked(&ceph, "start-daemon", &[monitor]);
