@@ -54,13 +54,23 @@ impl LockedTokensFile {
 }
 
 fn access_error(path: &Path, action: &str, why: &io::Error) -> CliError {
-    let remedy = if why.kind() == ErrorKind::PermissionDenied { "; run this as root" } else { "" };
+    let remedy = match why.kind() {
+        ErrorKind::PermissionDenied => "; run this as root",
+        ErrorKind::ReadOnlyFilesystem => "; in Kubernetes, change the Secret instead, as the chart's README shows",
+        _ => "",
+    };
     CliError::new(CliExit::Usage, format!("{} cannot be {action}: {why}{remedy}", path.display()))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_read_only_file_system_is_reported_with_a_remedy() {
+        let error = access_error(Path::new("tokens.yaml"), "written", &ErrorKind::ReadOnlyFilesystem.into());
+        assert!(error.text.to_string().contains("change the Secret"));
+    }
 
     #[test]
     fn a_tokens_file_in_utf16_is_read() {
