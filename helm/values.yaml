@@ -89,7 +89,7 @@ serviceMonitor:
   labels: {}
   # A Secret with a token of the role read; it has to lie in the namespace of this release.
   bearerTokenSecret: {name: "", key: token}
-  # The name that the certificate carries; the service's name if empty.
+  # The name that the certificate carries; NAME.NAMESPACE.svc if empty.
   serverName: ""
   insecureSkipVerify: false
 

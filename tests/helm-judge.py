@@ -41,6 +41,7 @@ def promises(path):
     """One instance, as little as possible allowed, nothing of Kubernetes' own at hand."""
     state = one(path, "StatefulSet")["spec"]
     assert state["replicas"] == 1
+    assert state["podManagementPolicy"] == "Parallel"
     assert state["persistentVolumeClaimRetentionPolicy"] == {"whenDeleted": "Retain", "whenScaled": "Retain"}
     pod = state["template"]["spec"]
     assert pod["automountServiceAccountToken"] is False

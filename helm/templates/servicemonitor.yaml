@@ -30,6 +30,6 @@ spec:
           secret:
             name: {{ .Values.tls.existingSecret }}
             key: ca.crt
-        serverName: {{ default (include "pitlane.fullname" .) .Values.serviceMonitor.serverName }}
+        serverName: {{ default (include "pitlane.serviceHost" .) .Values.serviceMonitor.serverName }}
         {{- end }}
 {{- end }}

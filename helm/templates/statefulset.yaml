@@ -1,4 +1,4 @@
-# One instance, never two: a StatefulSet ends a pod before it starts its successor, and the state directory is locked.
+# One instance, never two: a pod's successor has the same name, so it cannot exist before the pod is gone. The state directory is locked, too.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -7,6 +7,7 @@ metadata:
     {{- include "pitlane.labels" . | nindent 4 }}
 spec:
   replicas: 1
+  podManagementPolicy: {{ include "pitlane.podManagementPolicy" . }}
   serviceName: {{ include "pitlane.fullname" . }}
   # The volume records the changes that pitlane has to undo, so it outlives the release.
   persistentVolumeClaimRetentionPolicy:
