@@ -7,6 +7,8 @@ from scene import Guest, Scene
 
 LATE_NODE_SECONDS = 3 * 60
 DEADLINE_SECONDS = 4 * 60
+# A shutdown ends the SSH sessions first, and accepts new ones for some more seconds.
+SILENT_SECONDS = 15
 # A watchdog resets its node 60 s after quorum is lost.
 STAYS_OFF_SECONDS = 90
 
@@ -90,8 +92,15 @@ def prepare(scene: Scene) -> None:
 def expect_all_nodes_go_off(scene: Scene) -> float:
     """Returns when the last one stopped answering. A node that its watchdog resets would be back a little later."""
     cluster = scene.cluster
-    wait_until("no node answers", lambda: not cluster.observe().nodes)
     off_at = time.monotonic()
+
+    def have_all_gone_silent() -> bool:
+        nonlocal off_at
+        if cluster.observe().nodes:
+            off_at = time.monotonic()
+        return time.monotonic() - off_at >= SILENT_SECONDS
+
+    wait_until("no node answers", have_all_gone_silent)
     try:
         expect_for(STAYS_OFF_SECONDS, "every node stays off", lambda: not cluster.observe().nodes)
     finally:
