@@ -109,9 +109,6 @@ fn add_node_state(verdict: &Verdict, checks: Message, situation: Option<&NodeSit
                  Whether it is safe to power off: [pitlane show {case}]\n"
             )
         }
-        Some(NodeSituation { condition: NodeCondition::ClusterStopped, .. }) => {
-            message!("{checks}No node can be drained before [pitlane cluster start]\n")
-        }
         Some(NodeSituation { condition: NodeCondition::NotSeen, .. }) => {
             message!("{checks}{node} does not answer. If it has failed: [pitlane recovery {node}]\n")
         }

@@ -1,6 +1,7 @@
 //! `pitlane status`: the nodes, their faults, and what needs an operator.
 
 use pitlane_model::api::views::{NodeSummary, ServiceStatus};
+use pitlane_model::assessment::NextActor;
 use pitlane_model::message::{Message, message};
 use pitlane_model::node_state::NodeCondition;
 use pitlane_model::text::words::format_count;
@@ -47,5 +48,8 @@ pub(crate) async fn describe_absent_service(client: &ServiceClient, status: &Ser
     } else {
         message!("No service runs, so nothing is watched between commands. To start it: {start}\n")
     };
+    if status.assessment.find_cluster_stop().is_some_and(|stop| stop.actor == NextActor::Pitlane) {
+        return text + message!("It goes on only while [pitlane cluster stop] or [pitlane cluster start] runs.\n");
+    }
     text + describe_how_cases_go_on(client, status).await
 }

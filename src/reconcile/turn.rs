@@ -47,7 +47,7 @@ impl Reconciler {
             commit_decision(ports, &decision, observed.at).await?;
             log_journal_entries(&decision.notes);
             log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
-            self.log_clock_and_visibility_changes(&observed);
+            self.log_clock_and_visibility_changes(&observed, &state);
             self.carry_out_decision(&inputs, &observed, &decision, &actions).await;
 
             let turn_interval = decision.pace;
@@ -116,13 +116,13 @@ impl Reconciler {
 
     /// Logs when the cluster becomes unreadable or readable again. Without this, the log of an unreadable cluster would
     /// look like that of an idle one. Also logs clock jumps, which explain gaps between log lines.
-    fn log_clock_and_visibility_changes(&self, observed: &Observed) {
+    fn log_clock_and_visibility_changes(&self, observed: &Observed, state: &StoredState) {
         if let Some(secs) = observed.jumped {
             let way = if secs < 0 { "back" } else { "forward" };
             warn!("the system clock was set {way} by {} s; observation periods start again", secs.unsigned_abs());
         }
         let was_unreadable = self.snapshot.borrow().cluster_read_error().is_some();
-        let is_stopped = self.snapshot.borrow().state.stop_in_force().is_some();
+        let is_stopped = state.stop_in_force().is_some();
         match observed.cluster_read_error() {
             Some(_) if !was_unreadable && is_stopped => info!("the stopped cluster no longer answers"),
             Some(why) if !was_unreadable => error!("the cluster cannot be read: {why}"),

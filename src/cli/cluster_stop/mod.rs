@@ -107,18 +107,21 @@ pub(crate) async fn run_cluster_command(
 
 async fn run_stop(client: &ServiceClient, args: &StopArgs, printer: Printer) -> CliResult {
     let options = StopOptions { power_off: args.power_off, within: args.within };
+    let view = fetch_view(client).await?;
+    let is_going_down = |view: &ClusterStopView| view.stop_in_force().is_some_and(|stop| stop.is_going_down());
     if args.dry_run {
+        if is_going_down(&view) {
+            printer.print_hint(message!("The cluster is being stopped already; see [pitlane status]"));
+        }
         return show_dry_run(client, options, printer).await;
     }
 
-    let view = fetch_view(client).await?;
     let adds_power_off = options.powers_off() && !view.stop_in_force().is_some_and(|stop| stop.powers_off);
     if view.safe_to_power_off && !adds_power_off {
         // Without quorum a new order would be refused, although all that it asks for is done.
         return StopFollower::new(client, StopGoal::Stopped, printer).follow().await;
     }
 
-    let is_going_down = |view: &ClusterStopView| view.stop_in_force().is_some_and(|stop| stop.is_going_down());
     match options.within {
         Some(_) => {}
         None if !is_going_down(&view) => agree_on_plan(client, options, args.yes, printer).await?,

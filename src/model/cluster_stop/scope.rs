@@ -33,6 +33,9 @@ pub struct StopNode {
     pub read_at: Time,
     /// It runs a Ceph monitor or serves a storage, without which other nodes cannot unmount their file systems.
     pub is_needed_by_others: bool,
+    /// When its API last answered after it was told to shut down.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub still_answered_at: Option<Time>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,6 +84,12 @@ pub enum StartRank {
     /// The guest's start order in Proxmox.
     Order(u32),
     Unordered,
+}
+
+impl StopNode {
+    pub fn new(uptime_secs: u64, read_at: Time) -> Self {
+        Self { uptime_secs, read_at, is_needed_by_others: false, still_answered_at: None }
+    }
 }
 
 impl StopGuest {

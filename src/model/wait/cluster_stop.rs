@@ -14,6 +14,8 @@ use crate::text::words::format_list;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum StopWait {
+    /// Why no other work begins.
+    ClusterStopped,
     /// `work` is a noun phrase, such as `case 3 of pve1`.
     OtherWorkUnderWay {
         work: String,
@@ -95,6 +97,7 @@ pub enum StopWait {
 impl ToMessage for StopWait {
     fn to_message(&self) -> Message {
         match self {
+            Self::ClusterStopped => message!("the whole cluster is stopped, or is being stopped or started"),
             Self::OtherWorkUnderWay { work } => message!("{work} is under way"),
             Self::PowerOffNotAllowed => message!("pitlane may not switch nodes off: its token lacks Sys.PowerMgmt"),
             Self::DisarmingNotAllowed => message!("HA manages guests, and pitlane may not disarm it"),
@@ -141,14 +144,15 @@ display_as_message!(StopWait);
 impl Reason for StopWait {
     fn remedy(&self, _case: CaseArgument) -> Message {
         match self {
+            Self::ClusterStopped => message!("ask again after [pitlane cluster start]"),
             Self::OtherWorkUnderWay { .. } => message!("finish or cancel it; [pitlane status] shows how"),
             Self::PowerOffNotAllowed | Self::DisarmingNotAllowed => {
                 message!("allow it with [pitlane init root@NODE --cluster-stop]")
             }
             Self::DisarmingNotSupported { started, others, .. } => describe_taking_guests_out_of_ha(started, others),
             Self::HaFrozen => message!("ask who did; [$ ha-manager crm-command arm-ha]"),
-            Self::HaStillArmed => message!("HA first ends its migrations and recoveries; see [$ ha-manager status]"),
-            Self::HaStillDisarmed => message!("after a cold start, HA needs two minutes to choose its manager"),
+            Self::HaStillArmed => message!("HA needs about 20 seconds; if it takes longer, see [$ ha-manager status]"),
+            Self::HaStillDisarmed => message!("HA needs about 20 seconds, or two minutes after a cold start"),
             Self::WatchdogsActive { .. } => message!("HA releases it ten minutes after its last guest"),
             Self::OwnGuestOnClusterStorage { .. } => message!("move its disks to a local storage"),
             Self::NodesOnlyForwarded { .. } => message!("list every node under proxmox.endpoints"),
@@ -193,7 +197,8 @@ impl Reason for StopWait {
             | Self::TaskRunning { .. }
             | Self::PgsInactive { .. }
             | Self::StorageMissing { .. } => ResolvedBy::Time,
-            Self::OtherWorkUnderWay { .. }
+            Self::ClusterStopped
+            | Self::OtherWorkUnderWay { .. }
             | Self::PowerOffNotAllowed
             | Self::DisarmingNotAllowed
             | Self::DisarmingNotSupported { .. }

@@ -63,6 +63,9 @@ pub struct SimNode {
     /// When the API stops answering after a shutdown through it. It is set until the node has booted again.
     #[serde(default)]
     pub(crate) api_closes_at: Option<Time>,
+    /// How much longer than usual such a shutdown takes.
+    #[serde(default)]
+    pub shutdown_delay_secs: u64,
     /// The time from which pveproxy and pvedaemon respond again after a restart.
     pub answers_from: Time,
     /// The node's processor and supported machine versions.

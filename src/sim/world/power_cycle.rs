@@ -58,9 +58,10 @@ impl SimCluster {
             return Ok(());
         }
 
-        let closes_at = self.secs_from_now(API_CLOSES_AFTER_SECS);
+        let delay_secs = self.nodes[name].shutdown_delay_secs;
+        let closes_at = self.secs_from_now(API_CLOSES_AFTER_SECS + delay_secs);
         self.nodes.entry(name.clone()).and_modify(|node| node.api_closes_at = Some(closes_at));
-        self.begin_node_shutdown(name, OFF_AFTER_SECS);
+        self.begin_node_shutdown(name, OFF_AFTER_SECS + delay_secs);
         Ok(())
     }
 

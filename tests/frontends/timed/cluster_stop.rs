@@ -30,6 +30,10 @@ async fn a_stop_needs_consent_and_is_taken_back_without_the_service() {
     assert_eq!(site.displaced_guests().len(), 6);
     assert!(run(&site, "owed --offline", 0).await.out.contains(START_BY_HAND));
     assert!(run(&site, "cancel pve1", 3).await.err.contains("cluster start"));
+    for command in ["check pve1", "drain pve1 --yes"] {
+        let CliOutput { out, err, .. } = run(&site, command, 3).await;
+        assert!((out + &err).contains("cluster start"), "{command}: {err}");
+    }
 
     site.world.lock().expect("unhurt").report_start_order(&BTreeSet::new());
     run(&site, "cluster start", 0).await;

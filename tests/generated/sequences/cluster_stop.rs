@@ -1,9 +1,10 @@
 //! Ends some sequences with a stop and a start of the whole cluster, each of which meets troubles. They follow the other
 //! events, so those play the same with and without them.
 
-use pitlane_model::cluster_stop::{ClusterStop, StopPhase};
+use pitlane_model::cluster_stop::{ClusterStop, StartRank, StopPhase};
 use pitlane_model::ids::GuestId;
 use pitlane_model::time::Time;
+use pitlane_model::wait::{ClusterWait, StopWait, Wait};
 
 use super::run::SequenceRun;
 use super::{SequenceProperty, people, troubles};
@@ -152,12 +153,22 @@ async fn start_cluster(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<
         }
     }
 
-    let unfinished = find_stop_in_force(run);
+    let unfinished = find_stop_in_force(run).filter(|stop| !needs_person_with_reason(stop));
     run.findings.record_check(SequenceProperty::Progress, unfinished.is_none(), || {
         let wait = unfinished.and_then(|stop| stop.wait);
         format!("the cluster's start waits for {}: {wait:?}", wait.as_ref().map_or("nothing", |wait| wait.name()))
     });
     Ok(())
+}
+
+/// Whether a guest may run twice, or the guest that serves a storage does not start. Only a person can fix these.
+fn needs_person_with_reason(stop: &ClusterStop) -> bool {
+    let is_server = |id: GuestId| stop.scope.guests[&id].rank == StartRank::Server;
+    match stop.wait {
+        Some(Wait::Cluster(ClusterWait::NodeNeverOff { .. })) => true,
+        Some(Wait::Stop(StopWait::StorageMissing { .. })) => stop.guests_left_off().any(|(id, _)| is_server(id)),
+        _ => false,
+    }
 }
 
 /// As of the last turn. A process that has just started shows none.

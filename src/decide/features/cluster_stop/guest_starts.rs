@@ -87,8 +87,8 @@ fn locate_or_give_up<'a>(context: &mut StopContext<'_, 'a>, id: GuestId) -> Resu
         return Ok(None);
     };
     if !cluster.is_online(&row.node) {
-        let helper = if row.ha { "; HA recovers it if it can" } else { "" };
-        give_up(context, id, format!("its node {} is missing{helper}", row.node));
+        let outlook = if row.ha { "HA recovers it if it can" } else { "start it when the node is back" };
+        give_up(context, id, format!("its node {} is missing; {outlook}", row.node));
         return Ok(None);
     }
     if row.template {
@@ -108,8 +108,7 @@ fn is_back_for_good(context: &StopContext, guest: &OwedGuest) -> Result<bool, Wa
     if state.power != PowerState::Running || state.uptime_secs < stored.start_delay.0.as_secs() {
         return Ok(false);
     }
-    let is_shutting_down = node_activity.latest_shutdown_of(*id).is_some_and(PveTask::is_running);
-    if is_shutting_down || may_still_obey_shutdown(context, guest) {
+    if may_still_obey_shutdown(context, guest) {
         return Ok(false);
     }
 
@@ -128,9 +127,13 @@ fn is_back_for_good(context: &StopContext, guest: &OwedGuest) -> Result<bool, Wa
     Ok(!is_wanted_off && !is_ha_yet_to_be_armed(context)?)
 }
 
-/// Whether the guest was asked to shut down a moment ago, and has been running ever since.
+/// Whether the guest is being shut down, or was asked to a moment ago and has been running ever since.
 fn may_still_obey_shutdown(context: &StopContext, guest: &OwedGuest) -> bool {
-    let OwedGuest { id, stored, state, .. } = guest;
+    let OwedGuest { id, stored, state, node_activity } = guest;
+    if node_activity.latest_shutdown_of(*id).is_some_and(PveTask::is_running) {
+        return true;
+    }
+
     let shutdown = StopAction::Shutdown { guest: *id, kind: stored.kind, on: stored.node.clone() };
     let force = StopAction::ForceStop { guest: *id, kind: stored.kind, on: stored.node.clone() };
 
@@ -171,8 +174,20 @@ fn start_rank(context: &mut StopContext, rank: StartRank, guests: &[OwedGuest]) 
     if !newly_asked.is_empty() {
         context.record_event(StopEvent::GuestsAskedToStart { rank, guests: newly_asked });
     }
-    let guests = guests.iter().map(|guest| guest.id).collect();
-    Err(first_obstacle.unwrap_or(StopWait::GuestsStarting { guests }.into()))
+    Err(first_obstacle.unwrap_or_else(|| describe_progress(context, guests).into()))
+}
+
+/// A stop that is taken back cannot call off the shutdowns that it has asked for.
+fn describe_progress(context: &StopContext, guests: &[OwedGuest]) -> StopWait {
+    let running = guests.iter().filter(|guest| guest.state.power == PowerState::Running);
+    let going_down: Vec<GuestId> =
+        running.filter(|guest| may_still_obey_shutdown(context, guest)).map(|guest| guest.id).collect();
+
+    if going_down.is_empty() {
+        StopWait::GuestsStarting { guests: guests.iter().map(|guest| guest.id).collect() }
+    } else {
+        StopWait::GuestsShuttingDown { guests: going_down }
+    }
 }
 
 fn is_start_under_way(context: &StopContext, guest: &OwedGuest) -> bool {

@@ -175,6 +175,13 @@ fn is_last_shutdown_sent(context: &StopContext, guest: &RunningGuest, action: &S
     u64::from(context.accepted_count(action)) > tasks_needed
 }
 
+/// For a guest whose own time ends before its task does.
+fn is_past_short_shutdown_time(context: &StopContext, guest: &RunningGuest, action: &StopAction) -> bool {
+    let shutdown_time = context.stop.scope.guests[&guest.id].shutdown_time.0;
+    let is_under_way = guest.node_activity.latest_shutdown_of(guest.id).is_some_and(PveTask::is_running);
+    is_under_way && context.accepted_count(action) > 0 && !context.was_tried_within(action, shutdown_time)
+}
+
 /// A guest that somebody has started again after a successful shutdown is asked anew.
 fn has_used_up_shutdowns(context: &StopContext, guest: &RunningGuest, action: &StopAction) -> bool {
     let last_end = guest.node_activity.latest_shutdown_of(guest.id).and_then(|task| task.ended.as_ref());
@@ -193,7 +200,7 @@ fn find_obstacle(context: &StopContext, guest: &RunningGuest, action: &StopActio
 
     let why = if has_used_up_shutdowns(context, guest, action) {
         node_activity.latest_shutdown_of(*id)?.ended.as_ref()?.status.clone()
-    } else if is_last_shutdown_sent(context, guest, action) {
+    } else if is_last_shutdown_sent(context, guest, action) || is_past_short_shutdown_time(context, guest, action) {
         "it still runs after its time for a shutdown".to_owned()
     } else {
         return None;

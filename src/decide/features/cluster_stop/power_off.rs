@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{NODE_OFF_TIME, StopAction, StopPhase};
+use pitlane_model::cluster_stop::{CallAttempt, NODE_OFF_TIME, StopAction, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
 use pitlane_model::step::StepOutcome;
-use pitlane_model::time::age_at;
+use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::{StopWait, Wait};
 
 use super::context::StopContext;
@@ -15,6 +15,8 @@ use crate::rules::cluster_stop::running_guests_except_own;
 
 /// A node's API answers for up to 20 s of its shutdown. One that answers after this time is told again.
 pub(super) const STOPS_ANSWERING_WITHIN: Duration = Duration::from_secs(60);
+/// What a node does after its API has gone, such as unmounting its file systems, cannot be seen.
+const OFF_AFTER_LAST_ANSWER: Duration = Duration::from_secs(30);
 /// After this many orders, a node that stays on no longer holds up the others.
 const ORDERS_MAX: u32 = 3;
 /// How long a node that was never told may be silent before it counts as switched off by hand.
@@ -31,6 +33,8 @@ pub(super) fn switch_nodes_off(context: &mut StopContext, is_all_at_once: bool) 
     }
 
     let answering: Vec<NodeName> = answering.into_iter().map(|(node, _)| node).collect();
+    note_nodes_that_still_answer(context, &answering);
+
     for group in context.stop.scope.node_groups() {
         tell_group_to_shut_down(context, &group, &answering, is_late);
         if !is_late && !is_all_at_once && !group.iter().all(|node| is_out_of_the_way(context, node, &answering)) {
@@ -42,6 +46,15 @@ pub(super) fn switch_nodes_off(context: &mut StopContext, is_all_at_once: bool) 
     context.record_event(StopEvent::AllNodesOff);
     context.enter_phase(StopPhase::Stopped);
     Ok(())
+}
+
+fn note_nodes_that_still_answer(context: &mut StopContext, answering: &[NodeName]) {
+    for name in answering {
+        let was_told = context.stop.last_attempt(&order_for(name)).is_some_and(CallAttempt::may_have_worked);
+        if was_told && let Some(node) = context.stop.scope.nodes.get_mut(name) {
+            node.still_answered_at = Some(context.view.now);
+        }
+    }
 }
 
 fn tell_group_to_shut_down(context: &mut StopContext, group: &[NodeName], answering: &[NodeName], is_late: bool) {
@@ -70,13 +83,18 @@ fn have_all_others_been_told(context: &StopContext, answering: &[NodeName], is_l
     })
 }
 
-/// Whether the next group may follow. A node unmounts its file systems after its API has stopped answering.
+/// Whether the next group may follow.
 fn is_out_of_the_way(context: &StopContext, node: &NodeName, answering: &[NodeName]) -> bool {
-    let order = order_for(node);
     if answering.contains(node) {
-        return context.accepted_count(&order) >= ORDERS_MAX;
+        return context.accepted_count(&order_for(node)) >= ORDERS_MAX;
     }
-    !context.was_tried_within(&order, NODE_OFF_TIME)
+    !may_still_be_shutting_down(context, node)
+}
+
+fn may_still_be_shutting_down(context: &StopContext, silent_node: &NodeName) -> bool {
+    let answered_at = context.stop.scope.nodes[silent_node].still_answered_at;
+    let has_just_answered = answered_at.is_some_and(|at| is_within_last(context.view.now, at, OFF_AFTER_LAST_ANSWER));
+    has_just_answered || context.was_tried_within(&order_for(silent_node), NODE_OFF_TIME)
 }
 
 fn ensure_all_are_off(context: &StopContext, answering: Vec<NodeName>) -> Result<(), Wait> {
@@ -89,7 +107,7 @@ fn ensure_all_are_off(context: &StopContext, answering: Vec<NodeName>) -> Result
     let (told, untold): (Vec<NodeName>, Vec<NodeName>) =
         context.silent_nodes().into_iter().partition(|node| context.stop.last_attempt(&order_for(node)).is_some());
     let mut nodes = answering;
-    nodes.extend(told.into_iter().filter(|node| context.was_tried_within(&order_for(node), NODE_OFF_TIME)));
+    nodes.extend(told.into_iter().filter(|node| may_still_be_shutting_down(context, node)));
     if !nodes.is_empty() {
         nodes.sort();
         return Err(StopWait::NodesShuttingDown { nodes }.into());

@@ -78,7 +78,7 @@ fn add_nodes_that_have_joined(context: &mut StopContext) {
     let view = context.view;
     for node in view.seen.whole_cluster.nodes.keys() {
         if let Some(activity) = view.node_activity(node).if_known("a later turn adds it") {
-            let joined = StopNode { uptime_secs: activity.uptime_secs, read_at: view.now, is_needed_by_others: false };
+            let joined = StopNode::new(activity.uptime_secs, view.now);
             context.stop.scope.nodes.entry(node.clone()).or_insert(joined);
         }
     }

@@ -31,7 +31,7 @@ mod update_in_place;
 mod window;
 
 pub(super) use budgets::blocking_budgets;
-use context::CheckContext;
+use context::{CheckContext, CheckResult};
 pub(super) use ha::ensure_ha_services_run;
 pub(super) use in_place::verdict_for_disk_service;
 pub(super) use locks::wait_reason_for_locked_guest;
@@ -41,8 +41,8 @@ pub use on_request::{guests_that_might_make_room, verdict_and_plan_for_node};
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::Policy;
-use pitlane_model::verdict::Verdict;
-use pitlane_model::wait::Wait;
+use pitlane_model::verdict::{CheckName, Verdict};
+use pitlane_model::wait::{StopWait, Wait};
 pub use privileges::REQUIRED_PRIVILEGES;
 pub(super) use update_in_place::reasons_against_update_in_place;
 pub(crate) use window::find_open_window;
@@ -59,6 +59,10 @@ pub(crate) fn verdict_and_plan(
     policy: &Policy,
     view: &DecisionView,
 ) -> (Verdict, Result<PlanWithProblems, Wait>) {
+    if view.state.stop_in_force().is_some() {
+        return refuse_for_stopped_cluster(node, case, view);
+    }
+
     let question = CheckContext { node, case, view, planned: plan_drain(node, case, policy, view) };
     let mut checks = vec![
         quorum::check_quorum(&question),
@@ -100,4 +104,18 @@ pub(crate) fn verdict_and_plan(
         planned
     });
     (verdict, planned)
+}
+
+/// The checks would blame the stop's own changes, and advise undoing them.
+fn refuse_for_stopped_cluster(
+    node: &NodeName,
+    case: Option<&Case>,
+    view: &DecisionView,
+) -> (Verdict, Result<PlanWithProblems, Wait>) {
+    let question = CheckContext { node, case, view, planned: Err(StopWait::ClusterStopped.into()) };
+    let mut result = CheckResult::new("a stop of the cluster is in force");
+    result.add_blocker(StopWait::ClusterStopped);
+
+    let checks = vec![question.finish_check(CheckName::Budgets, &view.seen.pve.first, Ok(result))];
+    (Verdict { node: node.clone(), at: view.now, checks, cards: Vec::new() }, question.planned)
 }

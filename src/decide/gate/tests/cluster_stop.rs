@@ -18,7 +18,7 @@ impl OrderedStop {
         let work = ApprovedWork::new(Hold);
         let now = work.seen.at;
         let scope = StopScope {
-            nodes: [("pve1".into(), StopNode { uptime_secs: 3600, read_at: now, is_needed_by_others: false })].into(),
+            nodes: [("pve1".into(), StopNode::new(3600, now))].into(),
             guests: [(GUEST, StopGuest::with_defaults(GuestKind::Qemu, "pve1".into()))].into(),
             disarms_ha: true,
             ..StopScope::default()

@@ -70,7 +70,7 @@ pub(super) fn find_scope(cluster: &ClusterSnapshot, servers: &Servers, view: &De
         let activity = view.node_activity(node).if_known(UNREAD_IS_AN_OBSTACLE);
         let uptime_secs = activity.map(|activity| activity.uptime_secs).or(row.uptime_secs()).unwrap_or(0);
         let is_needed_by_others = monitor_hosts.contains(node) || servers.include_node(node);
-        nodes.insert(node.clone(), StopNode { uptime_secs, read_at: view.now, is_needed_by_others });
+        nodes.insert(node.clone(), StopNode { is_needed_by_others, ..StopNode::new(uptime_secs, view.now) });
     }
 
     let mut guests = BTreeMap::new();
