@@ -198,8 +198,9 @@ fn only_listed_files_run_programs() {
         "src/adapters/helper/error.rs", // only reads a program's output
         "src/adapters/helper/ssh.rs",
         "src/adapters/status_page/mod.rs",
-        "src/build.rs",        // asks git for the commit; it is not part of the program
-        "src/cli/init/mod.rs", // once during setup, with the operator's own login
+        "src/build.rs",         // asks git for the commit; it is not part of the program
+        "src/cli/init/host.rs", // creates the service's user on this host, after a yes
+        "src/cli/init/mod.rs",  // once during setup, with the operator's own login
         "src/cli/init/ssh_keys.rs",
         "src/stories/postgres.rs", // starts the tests' database; it is not part of the program
     ];
