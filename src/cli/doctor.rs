@@ -62,7 +62,11 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
         add_hardware_findings(global, &mut findings).await;
         update_script::add_findings_for_stored_updates(&update_scripts, global, &mut findings).await;
     }
-    if may_power_off {
+    if status.as_ref().is_ok_and(|status| status.assessment.find_cluster_stop().is_some()) {
+        let finding = message!("a stop of the whole cluster is in force; [pitlane cluster start] ends it");
+        findings.could_be_added.push(finding.clone());
+        findings.blocks_drains.push(finding);
+    } else if may_power_off {
         unattended_stop::add_unattended_stop_finding(global, backend, &mut findings).await;
     }
     if status.is_ok() || is_service_expected(global, backend) {

@@ -56,7 +56,7 @@ pub(crate) fn format_node_table(nodes: &[NodeSummary]) -> String {
 fn describe_condition(condition: NodeCondition) -> &'static str {
     match condition {
         NodeCondition::Failed => "failed",
-        NodeCondition::ClusterStopped => "cluster stopped",
+        NodeCondition::ClusterStopped => "cluster stop",
         NodeCondition::Out => "in maintenance",
         NodeCondition::DiskChange => "disk change",
         NodeCondition::NotSeen => "not reachable",

@@ -181,7 +181,7 @@ fn describe_service_state(snapshot: &TurnSnapshot, now: Time) -> (StatusMark, Ma
     } else if snapshot.turn_at == Time::MIN {
         (StatusMark::Idle, html! { b { "First poll is running" } })
     } else if snapshot.state.stop_in_force().is_some() && snapshot.is_loop_alive(now) {
-        (StatusMark::Idle, html! { b { "Cluster stopped" } ", polled " (looked()) })
+        (StatusMark::Idle, html! { b { "Cluster stop" } ", polled " (looked()) })
     } else if snapshot.unexpected_read_error().is_some() {
         (StatusMark::Unknown, html! { b { "Cannot read the cluster" } })
     } else if !snapshot.is_loop_alive(now) {

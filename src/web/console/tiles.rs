@@ -51,7 +51,7 @@ pub(crate) fn node_state_mark_and_label(node_summary: &NodeSummary, is_seen: boo
         NodeCondition::Out => {
             (StatusMark::Working, choose_text_by_case_phase(node_summary, "Draining", "Returning", "In maintenance"))
         }
-        NodeCondition::ClusterStopped => (StatusMark::Idle, "Cluster stopped"),
+        NodeCondition::ClusterStopped => (StatusMark::Idle, "Cluster stop"),
         NodeCondition::DiskChange => (StatusMark::Working, "Disk replacement"),
         NodeCondition::NotSeen => (StatusMark::Unknown, "Unknown"),
         NodeCondition::Waits => (StatusMark::Idle, "Waiting"),

@@ -58,6 +58,7 @@ async fn a_service_that_starts_while_all_nodes_are_off_is_healthy_and_starts_the
         assert!(text.contains("The cluster is stopped") && text.contains("pitlane cluster start"), "{text}");
         assert!(!text.contains("BLIND") && !text.contains("OFFLINE"), "{text}");
     }
+    assert!(run(&site, "doctor", 1).await.out.contains("a stop of the whole cluster is in force"));
     let metrics = site.api_get("/metrics").await.expect("an answer").to_string();
     for line in ["pitlane_cluster_stopped 1", "pitlane_blind 0"] {
         assert!(metrics.contains(&format!("\\n{line}\\n")), "{metrics}");
