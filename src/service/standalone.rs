@@ -19,6 +19,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::text::words::format_list;
 use pitlane_ports::{Clock, StorePort};
 use pitlane_reconcile::{BackupLister, Ports, Reconciler};
+use tokio::sync::Semaphore;
 
 use super::hardware_reader::HardwareReader;
 use super::store_handles::{self, StoreHandles};
@@ -48,6 +49,8 @@ pub(crate) async fn compute_verdicts(
     let ports = build_standalone_ports(&config, memory.clone())?;
     let pve = ports.pve.clone();
     let lister = &BackupLister::from_ports(&ports);
+    // Ceph's client runs one command at a time, so concurrent polls would use up each other's timeout.
+    let poll_permits = &Semaphore::new(if ports.ceph.is_some() { 1 } else { CONCURRENT_NODES });
     let reconciler = Reconciler::new(ports, config.rules.clone(), Arc::default());
     let unseen = |why: &dyn std::fmt::Display| CliError::new(CliExit::Unseen, why.to_string());
     let nobody = Default::default();
@@ -84,6 +87,7 @@ pub(crate) async fn compute_verdicts(
             if is_seen {
                 reconciler.prefetch_survey(node, lister, privileges).await;
             }
+            let _permit = poll_permits.acquire().await;
             reconciler.assess_node_with_state(node, &BTreeSet::new(), state).await
         });
     }

@@ -1,5 +1,8 @@
 //! Commands without the service start only what they name, and know the faults that the monitor finds.
 
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
+
 use pitlane::model::ids::NodeName;
 
 use super::piped::interrupt_once_printed;
@@ -68,4 +71,20 @@ async fn hardware_that_cannot_be_read_is_named_without_the_service() {
     ));
     let verdict = site.run_cli("alice", &["check", "pve2", "--standalone"]).await;
     assert!(verdict.err.contains("pve3 may have a fault") && !verdict.err.contains("pve1 may"), "{verdict:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
+async fn the_checks_of_several_nodes_do_not_make_a_slow_ceph_client_time_out() {
+    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let program = site.path("slow-ceph");
+    site.write_file("slow-ceph", "#!/bin/sh\nsleep 4\necho 'the answer of Ceph' >&2\nexit 5\n");
+    std::fs::set_permissions(&program, Permissions::from_mode(0o755)).expect("our own file");
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_file("keyring", "[client.pitlane]\n");
+    let client = format!("{{program: '{}', conf: /dev/null, keyring: keyring}}", program.display());
+    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{client: {client}}}\n"));
+
+    let verdicts = site.run_cli("alice", &["check", "--standalone"]).await;
+    assert!(verdicts.out.contains("the answer of Ceph") && !verdicts.out.contains("did not answer"), "{verdicts:?}");
 }
