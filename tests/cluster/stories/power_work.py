@@ -30,6 +30,9 @@ def cluster_stop(scene: Scene) -> None:
     scene.pitlane.start("cluster", "stop", "--power-off", "--yes")
     wait_until("a guest is being shut down", lambda: scene.cluster.list_tasks("qmshutdown"))
     scene.pitlane.kill()
+    if scene.survey.has_ceph:
+        noout = scene.cluster.read_noout()
+        expect(f"{scene.node} has noout, and the cluster as a whole has not", scene.node in noout and "cluster" not in noout, noout)
     scene.pitlane.start("cluster", "stop", "--power-off", "--yes")
     wait_until(f"guest {database.id} is off", lambda: not scene.cluster.observe().find_processes(database.id))
     expect_all_nodes_go_off(scene)
