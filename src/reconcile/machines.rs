@@ -31,9 +31,11 @@ pub(super) async fn read_inventories(
     timeout: Duration,
 ) -> BTreeMap<NodeName, NodeInventories> {
     let now = ports.clock.now();
+    // In reverse, so that each node keeps its first case.
+    let cases: &BTreeMap<&NodeName, &Case> = &state.cases.iter().rev().map(|case| (&case.node, case)).collect();
     let answers = read_plan.inventory.iter().map(|node| async move {
         let row = previous.pve.first.last_value().and_then(|snapshot| snapshot.nodes.get(node));
-        let since = work_reported_done_at(state, node);
+        let since = cases.get(node).and_then(|case| work_reported_done_at(case, state));
         let off = row.is_some_and(|row| !row.online);
         // Reuse the previous inventory only if it is recent and not older than the technician's "done". If it was read
         // while the node was off, do not reuse it once the node is back.
@@ -79,8 +81,7 @@ fn is_read_pending(list: &Seen<PartInventory>, asked_at: Time) -> bool {
 }
 
 /// When the technician reported the work as done, including a request that this turn has yet to answer.
-fn work_reported_done_at(state: &StoredState, node: &NodeName) -> Option<Time> {
-    let case = state.cases.iter().find(|case| case.node == *node)?;
+fn work_reported_done_at(case: &Case, state: &StoredState) -> Option<Time> {
     let claimed = match &case.phase {
         Phase::HandedOver { claim: Some(claim), .. } | Phase::Proving { claim, .. } => Some(claim.at),
         _ => None,

@@ -149,6 +149,14 @@ impl AlarmBench {
         load::LoadTarget { address, path: "/alerts/alertmanager", token: Some(TOKEN) }
     }
 
+    /// Runs a turn, and returns its CPU seconds without those of the simulation's answers.
+    async fn run_timed_turn(&self) -> f64 {
+        self.ports.take_query_time();
+        let before = cpu_seconds();
+        self.reconciler.run_turn().await.expect("a turn");
+        cpu_seconds() - before - self.ports.take_query_time().as_secs_f64()
+    }
+
     fn now_text(&self) -> String {
         self.ports.now().to_string()
     }
@@ -192,9 +200,9 @@ fn main() {
             }
         }
         if wants("storm") {
-            for alarming_nodes in [100, 1_000] {
-                measure_alarm_storm(alarming_nodes).await;
-            }
+            let [small, large] = [measure_alarm_storm(100).await, measure_alarm_storm(1_000).await];
+            let [blocked, draining] = [large[0] / small[0], large[1] / small[1]];
+            println!("1,000 nodes cost {blocked:.1} times as much as 100, and {draining:.1} times with drains");
         }
     });
 }
@@ -281,13 +289,12 @@ async fn measure_first_call_latency(nodes: u32, guests: u32) {
 }
 
 /// Measures a storm in which `nodes` nodes alarm at once: first with budgets that forbid any drain, then with budgets
-/// that allow two at a time.
-async fn measure_alarm_storm(nodes: u32) {
+/// that allow two at a time. Returns the mean CPU seconds of a turn for both.
+async fn measure_alarm_storm(nodes: u32) -> [f64; 2] {
     let bench = AlarmBench::new(build_cluster(nodes + HEALTHY_NODES, 1), rules_for_mode(AutomationMode::Act));
     bench.reconciler.run_turn().await.expect("a turn");
-    let before = cpu_seconds();
-    bench.reconciler.run_turn().await.expect("a turn");
-    let quiet = cpu_seconds() - before;
+    let quiet = bench.run_timed_turn().await;
+
     // Send the first alert of each node. Alerts are numbered with eight fans per node.
     let mut body = Vec::new();
     for node in 1..=nodes as usize {
@@ -300,21 +307,13 @@ async fn measure_alarm_storm(nodes: u32) {
             .episodes,
         );
     }
-    let before = cpu_seconds();
     bench.store.ingest_alerts(body).await.expect("stored");
-    let mut turns = 0;
-    let mut cases = 0;
-    while cases < nodes as usize && turns < 50 {
-        bench.reconciler.run_turn().await.expect("a turn");
-        turns += 1;
-        cases = bench.store.load_state().await.expect("loads").cases.len();
-    }
+    let opening = bench.run_timed_turn().await;
+    let cases = bench.store.load_state().await.expect("loads").cases.len();
     println!(
-        "{nodes} nodes alarm at once: {cases} cases persisted after {turns} turns and {:.2} s CPU, the simulated cluster's own \
-         among it (a quiet turn: {quiet:.2} s)",
-        cpu_seconds() - before
+        "{nodes} nodes alarm at once: {cases} cases stored in a turn of {opening:.2} s CPU (a quiet one: {quiet:.2} s)"
     );
-    run_minute_turns(&bench, 20).await;
+    let (blocked, _) = run_minute_turns(&bench, 20).await;
 
     let mut wide = rules_for_mode(AutomationMode::Act);
     wide.budgets =
@@ -324,31 +323,32 @@ async fn measure_alarm_storm(nodes: u32) {
     }
     bench.reconciler.replace_inputs(bench.loop_ports(), wide);
     println!("the same, where {OUT_MAX} may be out however many alarm:");
-    let out = run_minute_turns(&bench, 60).await;
+    let (draining, out) = run_minute_turns(&bench, 60).await;
     assert!((1..=OUT_MAX as usize).contains(&out), "{out} were out at once");
+    [blocked, draining]
 }
 
-/// Runs `turns` turns a minute apart, and returns the most nodes that cases held at once.
-async fn run_minute_turns(bench: &AlarmBench, turns: usize) -> usize {
+/// Runs `turns` turns a minute apart, and returns their mean CPU seconds and the most nodes that cases held at once.
+async fn run_minute_turns(bench: &AlarmBench, turns: usize) -> (f64, usize) {
     let mut total = 0.0;
     let mut longest = 0.0_f64;
     let mut out = 0;
     for _ in 0..turns {
         bench.ports.advance_secs(60);
-        let began = cpu_seconds();
-        bench.reconciler.run_turn().await.expect("a turn");
-        let spent = cpu_seconds() - began;
+        let spent = bench.run_timed_turn().await;
         total += spent;
         longest = longest.max(spent);
         let held = bench.store.load_state().await.expect("loads").cases;
         out = out.max(held.iter().filter(|case| case.is_holding_node()).count());
     }
-    println!("{turns} turns a minute apart: {:.2} s CPU each, the longest {longest:.2} s", total / turns as f64);
+    let mean = total / turns as f64;
+    println!("{turns} turns a minute apart: {mean:.3} s CPU each, the longest {longest:.2} s");
+
     let mut phases: BTreeMap<PhaseName, usize> = BTreeMap::new();
     for case in bench.store.load_state().await.expect("loads").cases {
         *phases.entry(case.phase.name()).or_default() += 1;
     }
     let steps = bench.watch.recorded_events().iter().filter(|(_, event)| *event == LoopEvent::Step).count();
     println!("then: {phases:?}, {out} held at once at most, {steps} calls that change something");
-    out
+    (mean, out)
 }

@@ -15,6 +15,10 @@ use crate::view::{ConversionResult, DecisionView, HostFlagOwner};
 /// # Errors
 /// The cluster, HA or Ceph is not observed.
 pub(crate) fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
+    view.nodes_out.get_or_init(|| find_nodes_out(view)).clone()
+}
+
+fn find_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
     let cluster = view.cluster()?;
     let members = &cluster.nodes;
     let offline = members.iter().filter(|(_, row)| !row.online);
@@ -79,7 +83,7 @@ pub(crate) fn nodes_out_wait(out: Vec<NodeName>, max: u32, view: &DecisionView) 
 
 /// `None` if no case has taken the node out, or if it has failed.
 fn find_maintenance(node: &NodeName, view: &DecisionView) -> Option<OtherMaintenance> {
-    let case = view.state.cases.iter().find(|case| &case.node == node && case.is_holding_node())?;
+    let case = view.active_cases.iter().find(|case| &case.node == node && case.is_holding_node())?;
     let has_failed =
         matches!(case.phase, Phase::Stranded { .. } | Phase::HandedOver { handover: Handover::Died { .. }, .. });
     let is_with_people = matches!(case.phase, Phase::HandedOver { claim: None, cancelled: None, .. });

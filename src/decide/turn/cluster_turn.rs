@@ -1,10 +1,12 @@
 //! The steps of [`crate::decide`], in their order, and the working state that they share.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
-use pitlane_model::ids::CaseId;
+use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::CaseEvent;
-use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Period;
 use pitlane_model::wait::{CustomerWait, Wait};
 
@@ -84,16 +86,22 @@ impl<'a> ClusterTurn<'a> {
         let view = self.view;
         // If unknown, no case opens, and the alerts stay stored.
         let Ok(faults) = view.all_faults() else { return };
+        let mut first_case_index: BTreeMap<NodeName, usize> = BTreeMap::new();
+        for (index, context) in self.cases.iter().enumerate() {
+            first_case_index.entry(context.case.node.clone()).or_insert(index);
+        }
+
         for fault in faults {
             if !view.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case()) {
                 continue;
             }
-            match self.cases.iter_mut().find(|context| context.case.node == fault.key.node) {
+            match first_case_index.get(&fault.key.node).map(|index| &mut self.cases[*index]) {
                 // Whoever cancelled the case did not know of this fault, so the fault gets its own case after this one
                 // has closed.
                 Some(context) if is_cancelled(&context.case) && !context.case.faults.contains(&fault.key) => {}
                 Some(context) => add_fault_to_case(context, fault),
                 None => {
+                    first_case_index.insert(fault.key.node.clone(), self.cases.len());
                     self.cases.push(open_alarm_case(CaseId(self.next_case), fault, view));
                     self.next_case += 1;
                 }
@@ -176,8 +184,10 @@ impl<'a> ClusterTurn<'a> {
     pub(crate) fn into_decision(self) -> DecidedTurn {
         let Self { view, cases, mut rounds, outages, mut decision, mut actions, is_service, .. } = self;
         fill_display_state(&cases, view, &mut decision);
+        let stored_cases: BTreeMap<CaseId, &Case> = view.state.cases.iter().map(|case| (case.id, case)).collect();
         for context in cases {
-            collect_case_changes(context, view.state, &mut actions, &mut decision);
+            let stored = stored_cases.get(&context.case.id).copied();
+            collect_case_changes(context, stored, &mut actions, &mut decision);
         }
 
         save_schedule_ledger(&mut rounds, view, &mut decision);
@@ -270,7 +280,7 @@ fn advance_case(context: &mut CaseContext) {
 /// Adds the case's notices, journal entries and steps to the decision, and the case itself if it has changed.
 fn collect_case_changes(
     context: CaseContext,
-    state: &StoredState,
+    stored: Option<&Case>,
     actions: &mut ClearedActions,
     decision: &mut TurnDecision,
 ) {
@@ -279,8 +289,7 @@ fn collect_case_changes(
         add_vendor_notices(entry, &context, decision);
     }
     let CaseContext { case, journal, steps, .. } = context;
-    let before: Option<&Case> = state.cases.iter().find(|old| old.id == case.id);
-    if before != Some(&case) {
+    if stored != Some(&case) {
         decision.cases.push(case);
     }
     decision.notes.extend(journal);
@@ -295,7 +304,9 @@ fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -> Period {
     if view.state.requests.iter().any(|request| !decision.replies.contains_key(&request.id)) {
         return Period::secs(2);
     }
-    let unchanged = view.state.cases.iter().filter(|old| decision.cases.iter().all(|case| case.id != old.id));
+
+    let changed: BTreeSet<CaseId> = decision.cases.iter().map(|case| case.id).collect();
+    let unchanged = view.state.cases.iter().filter(|old| !changed.contains(&old.id));
     let is_dormant = |case: &Case| {
         let judged = case.wait.as_ref().is_some_and(|wait| !wait.needs_detailed_read());
         let missed = matches!(case.wait, Some(Wait::Customer(CustomerWait::DateMissed { .. })));

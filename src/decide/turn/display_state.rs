@@ -15,8 +15,10 @@ use crate::view::DecisionView;
 pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, decision: &mut TurnDecision) {
     decision.display.faults = view.derived.faults.clone();
     decision.display.faults.extend(view.derived.firing_faults_of_closed_cases().cloned());
+    // In reverse, so that the place which the oldest case has recorded is kept.
+    let places: BTreeMap<_, _> = contexts.iter().rev().flat_map(|context| &context.case.parts.places).collect();
     for fault in &mut decision.display.faults {
-        let recorded = contexts.iter().find_map(|context| context.case.parts.places.get(&fault.key));
+        let recorded = places.get(&fault.key).copied();
         fault.place = recorded.cloned().unwrap_or_else(|| find_part_place(&fault.key, None, view.seen));
     }
 

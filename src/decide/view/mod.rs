@@ -75,6 +75,12 @@ pub(crate) struct DecisionView<'a> {
     /// The guests that the gate has sent on their way in this turn. Neither the observations nor the stored state show
     /// them yet, but every later action must count them. Only the gate adds to it.
     pub cleared_arrivals: RefCell<BTreeMap<GuestId, GuestArrival>>,
+    /// The stored cases that work on their node or owe a guest. In a storm of alerts, most do neither.
+    pub active_cases: Vec<&'a Case>,
+    /// A cache for `crate::rules::nodes_out`, because every waiting case asks for these.
+    pub nodes_out: OnceCell<Result<BTreeSet<NodeName>, Wait>>,
+    /// A cache for the same reason.
+    alarming_nodes: OnceCell<BTreeSet<NodeName>>,
     /// A cache, because the faults of targets are asked for every guest.
     draining_faults: OnceCell<BTreeMap<NodeName, FaultKey>>,
 }
@@ -82,6 +88,7 @@ pub(crate) struct DecisionView<'a> {
 impl<'a> DecisionView<'a> {
     pub(crate) fn new(state: &'a StoredState, observed: &'a Observed, rules: &'a Rules) -> Self {
         let now = observed.at;
+        let is_active = |case: &&Case| case.is_working_on_node() || !case.owed.guests.is_empty();
         let base = Self {
             state,
             seen: observed,
@@ -90,6 +97,9 @@ impl<'a> DecisionView<'a> {
             derived: Rc::default(),
             storms: Rc::default(),
             cleared_arrivals: RefCell::default(),
+            active_cases: state.cases.iter().filter(is_active).collect(),
+            nodes_out: OnceCell::new(),
+            alarming_nodes: OnceCell::new(),
             draining_faults: OnceCell::new(),
         };
 
@@ -277,6 +287,14 @@ impl<'a> DecisionView<'a> {
         }))
     }
 
+    /// The nodes with a firing fault that drains or pages. Worn disks and silent BMCs last for days on many nodes, and
+    /// say nothing of the room or the power.
+    pub(crate) fn nodes_with_serious_faults(&self) -> Result<&BTreeSet<NodeName>, Wait> {
+        let is_serious = |policy: &Policy| matches!(policy.respond.action, FaultResponse::Drain | FaultResponse::Page);
+        let faults = self.firing_faults()?.filter(|fault| self.rules.find_policy(&fault.policy).is_none_or(is_serious));
+        Ok(self.alarming_nodes.get_or_init(|| faults.map(|fault| fault.key.node.clone()).collect()))
+    }
+
     /// A fault whose policy is gone counts as one that drains.
     pub(crate) fn does_fault_drain(&self, fault: &Fault) -> bool {
         self.rules.find_policy(&fault.policy).is_none_or(|policy| policy.respond.action == FaultResponse::Drain)
@@ -339,12 +357,12 @@ impl<'a> DecisionView<'a> {
 
     /// Returns the nodes that are out of service, or being drained, because of another case.
     pub(crate) fn nodes_held_by_other_cases(&self, node: &NodeName) -> BTreeSet<&'a NodeName> {
-        self.state.cases.iter().filter(|c| &c.node != node && c.is_holding_node()).map(|c| &c.node).collect()
+        self.active_cases.iter().filter(|c| &c.node != node && c.is_holding_node()).map(|c| &c.node).collect()
     }
 
     /// Returns the nodes that are off, or may be switched off at any moment, because of another case.
     pub(crate) fn nodes_off_for_other_cases(&self, node: &NodeName) -> BTreeSet<&NodeName> {
-        let whole = self.state.cases.iter().filter(|c| c.in_place.is_none());
+        let whole = self.active_cases.iter().filter(|c| c.in_place.is_none());
         whole.filter(|c| &c.node != node && c.is_holding_node()).map(|c| &c.node).collect()
     }
 

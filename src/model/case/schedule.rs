@@ -160,7 +160,21 @@ impl WorkDate {
 /// The open case that acts on the node. A node has two cases only while a rolling update overtakes its planned
 /// maintenance, whose case is the older one.
 pub fn find_acting_case<'c>(open_cases: &'c [Case], node: &NodeName) -> Option<&'c Case> {
-    open_cases.iter().filter(|case| &case.node == node).max_by_key(|case| (case.is_holding_node(), case.id))
+    open_cases.iter().filter(|case| &case.node == node).max_by_key(|case| acting_priority(case))
+}
+
+/// The result of [`find_acting_case`] for every node that has a case.
+pub(crate) fn acting_cases_by_node(open_cases: &[Case]) -> BTreeMap<&NodeName, &Case> {
+    let mut acting = BTreeMap::new();
+    for case in open_cases {
+        let first: &mut &Case = acting.entry(&case.node).or_insert(case);
+        *first = std::cmp::max_by_key(*first, case, |case| acting_priority(case));
+    }
+    acting
+}
+
+fn acting_priority(case: &Case) -> (bool, CaseId) {
+    (case.is_holding_node(), case.id)
 }
 
 /// The open case that a request for the node means. If a rolling update has overtaken the node's planned maintenance,
@@ -171,8 +185,7 @@ pub fn find_requested_case<'c>(open_cases: impl IntoIterator<Item = &'c Case>, n
 
 /// Orders the open cases so that the first one of a node is the one that acts on it.
 pub fn put_overtaken_cases_last(cases: &mut [Case]) {
-    let acting: BTreeSet<CaseId> =
-        cases.iter().filter_map(|case| find_acting_case(cases, &case.node)).map(|case| case.id).collect();
+    let acting: BTreeSet<CaseId> = acting_cases_by_node(cases).values().map(|case| case.id).collect();
     cases.sort_by_key(|case| !acting.contains(&case.id));
 }
 

@@ -13,7 +13,7 @@ pub use needs::{CustomerObjection, OperatorNeed};
 use serde::{Deserialize, Serialize};
 
 pub use crate::assessment::NextActor;
-use crate::case::schedule::find_acting_case;
+use crate::case::schedule::acting_cases_by_node;
 use crate::case::{Case, Phase};
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::need::PagedNeed;
@@ -106,7 +106,8 @@ impl TurnSnapshot {
             self.state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery()).map(|outage| &outage.node);
         let nodes: BTreeSet<&NodeName> =
             members.chain(open_cases.iter().map(|case| &case.node)).chain(failed).collect();
-        nodes.into_iter().map(|node| self.node_situation(node, find_acting_case(open_cases, node))).collect()
+        let acting = acting_cases_by_node(open_cases);
+        nodes.into_iter().map(|node| self.node_situation(node, acting.get(node).copied())).collect()
     }
 
     /// The situation of the node of an open case; `None` for a closed case.

@@ -9,12 +9,19 @@ pub(crate) const LISTED_MAX: usize = 8;
 
 /// Formats `101, 102 and 103`. Items after the eighth are only counted.
 pub fn format_list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
-    let all: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
-    match all.as_slice() {
+    format_start_of_list(items, 0)
+}
+
+/// Like [`format_list`], for a list that has `omitted` further items.
+pub(crate) fn format_start_of_list<T: fmt::Display>(items: impl IntoIterator<Item = T>, omitted: usize) -> String {
+    let mut items = items.into_iter().fuse();
+    let named: Vec<String> = items.by_ref().take(LISTED_MAX).map(|item| item.to_string()).collect();
+    let more = items.count().saturating_add(omitted);
+    match named.as_slice() {
+        _ if more > 0 => format!("{} and {more} more", named.join(", ")),
         [] => "none".to_owned(),
         [one] => one.clone(),
-        [first @ .., last] if all.len() <= LISTED_MAX => format!("{} and {last}", first.join(", ")),
-        _ => format!("{} and {} more", all[..LISTED_MAX].join(", "), all.len() - LISTED_MAX),
+        [first @ .., last] => format!("{} and {last}", first.join(", ")),
     }
 }
 

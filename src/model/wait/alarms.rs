@@ -10,7 +10,7 @@ use super::{ResolvedBy, Wait};
 use crate::fault::FaultKey;
 use crate::ids::NodeName;
 use crate::message::{Message, ToMessage, display_as_message, message};
-use crate::text::words::format_list;
+use crate::text::words::format_start_of_list;
 use crate::time::{Period, Time};
 
 /// A reason to wait that concerns alarms and their confirmation.
@@ -40,14 +40,16 @@ pub enum AlarmWait {
     },
     #[serde(rename = "many-alarm")]
     TooManyAlarms {
-        nodes: BTreeSet<NodeName>,
+        #[serde(flatten)]
+        nodes: AlarmingNodes,
         max: u32,
     },
     /// Alarms of one class fire on many nodes at once, which points to the room or a power feed.
     #[serde(rename = "correlated")]
     CorrelatedAlarms {
         class: String,
-        nodes: BTreeSet<NodeName>,
+        #[serde(flatten)]
+        nodes: AlarmingNodes,
     },
     /// Something else fails while the node is out. The field `of` names the failed nodes, or is `None` if they cannot
     /// be identified.
@@ -55,6 +57,33 @@ pub enum AlarmWait {
         what: String,
         of: Option<FailedNodes>,
     },
+}
+
+/// The nodes that have alerts at once. Each of their cases stores them, so beyond the supported size of a cluster they
+/// are only counted.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct AlarmingNodes {
+    nodes: BTreeSet<NodeName>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    more_nodes: Option<usize>,
+}
+
+impl AlarmingNodes {
+    const NAMED_MAX: usize = 100;
+
+    pub fn new(all: &BTreeSet<NodeName>) -> Self {
+        let nodes = all.iter().take(Self::NAMED_MAX).cloned().collect();
+        let more_nodes = (all.len() > Self::NAMED_MAX).then(|| all.len() - Self::NAMED_MAX);
+        Self { nodes, more_nodes }
+    }
+
+    fn count(&self) -> usize {
+        self.nodes.len().saturating_add(self.more_nodes.unwrap_or(0))
+    }
+
+    fn format_names(&self) -> String {
+        format_start_of_list(&self.nodes, self.more_nodes.unwrap_or(0))
+    }
 }
 
 impl ToMessage for AlarmWait {
@@ -82,12 +111,15 @@ impl ToMessage for AlarmWait {
             Self::TooManyAlarms { nodes, max } => {
                 message!(
                     "{} have alerts at once ({}, more than {max}): probably cooling, power or a faulty alert rule",
-                    format_list(nodes),
-                    nodes.len()
+                    nodes.format_names(),
+                    nodes.count()
                 )
             }
             Self::CorrelatedAlarms { class, nodes } => {
-                message!("{class} on {} at once: probably cooling or power, so no node is drained", format_list(nodes))
+                message!(
+                    "{class} on {} at once: probably cooling or power, so no node is drained",
+                    nodes.format_names()
+                )
             }
             Self::SecondFailure { what, .. } => message!("a second failure while the node is out: {what:stored}"),
         }
@@ -188,4 +220,20 @@ pub struct FailedNodes {
     pub nodes: BTreeSet<NodeName>,
     /// Whether the nodes are offline. Otherwise only some of their OSDs are down.
     pub offline: bool,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nodes_beyond_the_hundredth_are_counted_but_not_stored() {
+        let all = (1000..2000).map(|number| NodeName::from(format!("n{number}").as_str())).collect();
+        let wait = Wait::from(AlarmWait::TooManyAlarms { nodes: AlarmingNodes::new(&all), max: 3 });
+        assert!(wait.to_string().contains("n1007 and 992 more have alerts at once (1000, more than 3)"), "{wait}");
+
+        let stored = serde_json::to_string(&wait).expect("JSON");
+        assert!(stored.ends_with(r#""n1099"],"more_nodes":900,"max":3}"#), "{stored}");
+        assert_eq!(serde_json::from_str::<Wait>(&stored).expect("a wait"), wait);
+    }
 }

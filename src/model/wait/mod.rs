@@ -41,7 +41,7 @@ mod tests;
 mod work;
 
 pub use self::access::AccessWait;
-pub use self::alarms::{AlarmWait, FailedNodes};
+pub use self::alarms::{AlarmWait, AlarmingNodes, FailedNodes};
 pub use self::approvals::{ApprovalWait, kill_file_remedy};
 pub use self::backups::{BackupProblem, BackupWait, ReplicationProblem};
 pub use self::budgets::BudgetWait;

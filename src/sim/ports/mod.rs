@@ -11,7 +11,7 @@ mod restore;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
@@ -28,6 +28,7 @@ use super::world::{InjectedFailure, PortCall};
 pub struct SimulatedPorts {
     world: Arc<Mutex<SimCluster>>,
     query_count: Arc<AtomicUsize>,
+    query_time: Arc<Mutex<Duration>>,
 }
 
 impl SimulatedPorts {
@@ -40,12 +41,17 @@ impl SimulatedPorts {
     }
 
     pub fn new(world: SimCluster) -> Self {
-        Self { world: Arc::new(Mutex::new(world)), query_count: Arc::default() }
+        Arc::new(Mutex::new(world)).into()
     }
 
     /// The number of reads through these ports since the last call.
     pub fn take_query_count(&self) -> usize {
         self.query_count.swap(0, Ordering::Relaxed)
+    }
+
+    /// The real time that the simulation has spent on answering reads since the last call. Benchmarks leave it out.
+    pub fn take_query_time(&self) -> Duration {
+        std::mem::take(&mut self.query_time.lock_ignoring_poison())
     }
 
     /// Locks the simulated cluster, for scripted events and audits. Never hold the guard across an `.await`.
@@ -73,10 +79,14 @@ impl SimulatedPorts {
     ) -> Result<T, PortError> {
         self.query_count.fetch_add(1, Ordering::Relaxed);
         let mut world = self.lock_cluster();
-        match world.take_injected_failure(call) {
-            Some(failure) => Err(failure.to_port_error()),
-            None => query(&world),
+        if let Some(failure) = world.take_injected_failure(call) {
+            return Err(failure.to_port_error());
         }
+
+        let began = Instant::now();
+        let answer = query(&world);
+        *self.query_time.lock_ignoring_poison() += began.elapsed();
+        answer
     }
 
     /// Runs a write. An injected failure either prevents it, or lets it happen and loses the response.
@@ -99,7 +109,7 @@ impl SimulatedPorts {
 
 impl From<Arc<Mutex<SimCluster>>> for SimulatedPorts {
     fn from(world: Arc<Mutex<SimCluster>>) -> Self {
-        Self { world, query_count: Arc::default() }
+        Self { world, query_count: Arc::default(), query_time: Arc::default() }
     }
 }
 

@@ -1,16 +1,14 @@
 //! Checks the budgets against the nodes that are observed to be out, for any reason. Budgets only prevent starts, never
 //! the return of a node.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
-use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{AlarmWait, BudgetWait, Wait};
+use pitlane_model::wait::{AlarmWait, AlarmingNodes, BudgetWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::rules::case_history::count_recent_alarm_drains;
@@ -40,7 +38,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     let budgets = &view.rules.budgets;
     let out = other_nodes_out(node, view)?;
     let today = count_drains_in_last_day(case, view);
-    let alarming = nodes_with_firing_faults(view)?;
+    let alarming = view.nodes_with_serious_faults()?;
     let mut result = CheckResult::new(format!(
         "{} out, {} for alerts in 24 hours, {} with alerts",
         format_count(out.len(), "node"),
@@ -74,7 +72,10 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     }
 
     if u32::try_from(alarming.len()).or_fallback(u32::MAX) > budgets.nodes_alarming_max {
-        result.add_blocker(AlarmWait::TooManyAlarms { nodes: alarming, max: budgets.nodes_alarming_max });
+        result.add_blocker(AlarmWait::TooManyAlarms {
+            nodes: AlarmingNodes::new(alarming),
+            max: budgets.nodes_alarming_max,
+        });
     }
 
     Ok(result)
@@ -84,8 +85,7 @@ fn count_drains_in_last_day(case: Option<&Case>, view: &DecisionView) -> u32 {
     let recent = |at: Time| age_at(view.now, at) < DAY;
     let closed = view.state.past.iter().filter_map(|past| past.drained_at).filter(|at| recent(*at)).count();
     let open = view
-        .state
-        .cases
+        .active_cases
         .iter()
         .filter(|c| {
             Some(c.id) != case.map(|c| c.id)
@@ -95,14 +95,6 @@ fn count_drains_in_last_day(case: Option<&Case>, view: &DecisionView) -> u32 {
         })
         .count();
     u32::try_from(closed + open).or_fallback(u32::MAX)
-}
-
-/// Faults that are only recorded or repaired in place do not count. Worn disks and silent BMCs last for days on many
-/// nodes, and say nothing of the room or the power.
-fn nodes_with_firing_faults(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
-    let is_serious = |policy: &Policy| matches!(policy.respond.action, FaultResponse::Drain | FaultResponse::Page);
-    let faults = view.firing_faults()?.filter(|fault| view.rules.find_policy(&fault.policy).is_none_or(is_serious));
-    Ok(faults.map(|fault| fault.key.node.clone()).collect())
 }
 
 #[cfg(test)]

@@ -70,7 +70,7 @@ pub(crate) fn wait_if_overtaken(context: &mut CaseContext) -> Option<Wait> {
         return None;
     }
 
-    let mut others = view.state.cases.iter();
+    let mut others = view.active_cases.iter();
     let newer = others.find(|other| other.node == case.node && other.id > case.id && other.is_working_on_node())?;
     let wait = wait_behind_newer_case(case, newer, view);
 

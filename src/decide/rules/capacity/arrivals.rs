@@ -147,7 +147,7 @@ fn guest_yet_to_reach<'a>(id: GuestId, to: &NodeName, view: &DecisionView<'a>) -
 /// The targets of the guests that a case or HA is migrating, by the last readings.
 pub(crate) fn targets_of_moving_guests(view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
     let mut all = BTreeMap::new();
-    for (id, debt) in view.state.cases.iter().flat_map(|case| &case.owed.guests) {
+    for (id, debt) in view.active_cases.iter().flat_map(|case| &case.owed.guests) {
         match &debt.at {
             GuestLocation::Leaving { to: Some(to), .. } => all.insert(*id, to.clone()),
             GuestLocation::Returning { .. } => all.insert(*id, debt.home.clone()),

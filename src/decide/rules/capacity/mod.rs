@@ -214,5 +214,5 @@ fn last_snapshot<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSnapshot> {
 }
 
 fn find_debt<'a>(id: GuestId, view: &DecisionView<'a>) -> Option<&'a GuestDebt> {
-    view.state.cases.iter().find_map(|case| case.owed.guests.get(&id))
+    view.active_cases.iter().find_map(|case| case.owed.guests.get(&id))
 }

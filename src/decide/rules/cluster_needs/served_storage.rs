@@ -146,8 +146,11 @@ pub fn needs_member_addresses(layout: &ClusterLayout) -> bool {
 
 /// The guests that run on online nodes. A guest whose state is unknown counts as running.
 pub fn running_guests(cluster: &ClusterSnapshot) -> impl Iterator<Item = (GuestId, &Guest)> {
-    let runs = |guest: &Guest| guest.power != PowerState::Stopped && !guest.template && cluster.is_online(&guest.node);
-    cluster.guests.iter().filter(move |(_, guest)| runs(guest)).map(|(id, guest)| (*id, guest))
+    cluster.guests.iter().filter(|(_, guest)| may_be_running(guest, cluster)).map(|(id, guest)| (*id, guest))
+}
+
+fn may_be_running(guest: &Guest, cluster: &ClusterSnapshot) -> bool {
+    guest.power != PowerState::Stopped && !guest.template && cluster.is_online(&guest.node)
 }
 
 /// Whether running guests may have files open on the storage. They keep disks and CD images open, but no backups,
@@ -192,7 +195,8 @@ pub(super) fn server_finder_for_node<'a>(
     readings: &'a StorageReadings,
     rules: &'a Rules,
 ) -> ServerFinder<'a> {
-    let candidates = running_guests(cluster).filter(|(_, guest)| &guest.node == node).map(|(id, guest)| {
+    let running = cluster.guests.iter().filter(|(_, guest)| &guest.node == node && may_be_running(guest, cluster));
+    let candidates = running.map(|(&id, guest)| {
         let addresses = pve
             .guests
             .get(&id)

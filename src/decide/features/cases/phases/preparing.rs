@@ -13,7 +13,9 @@ use pitlane_model::proof::DrainClearance;
 use pitlane_model::rules::{AutomationMode, Policy};
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::verdict::Verdict;
-use pitlane_model::wait::{AccessWait, AlarmWait, ApprovalWait, BudgetWait, CheckWait, ReadingSource, Wait};
+use pitlane_model::wait::{
+    AccessWait, AlarmWait, AlarmingNodes, ApprovalWait, BudgetWait, CheckWait, ReadingSource, Wait,
+};
 
 use super::confirming::dismiss_false_alarm;
 use super::presence::detect_node_death;
@@ -148,8 +150,9 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
     if !case.owed.is_settled() || matches!(case.origin, CaseOrigin::Person { .. }) {
         return Ok(());
     }
-    if let Some(storm) = view.storms.iter().find(|storm| !storm.faults.is_disjoint(&case.faults)) {
-        return Err(AlarmWait::CorrelatedAlarms { class: storm.class.clone(), nodes: storm.nodes.clone() }.into());
+    if let Some(storm) = view.storms.iter().find(|storm| case.faults.iter().any(|key| storm.faults.contains(key))) {
+        let nodes = AlarmingNodes::new(&storm.nodes);
+        return Err(AlarmWait::CorrelatedAlarms { class: storm.class.clone(), nodes }.into());
     }
 
     // A storm can end because all its other cases were dismissed as false alarms. The remaining case starts only if its
@@ -166,7 +169,8 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
 
     match case.faults.first() {
         Some(fault) if held_up && correlates && !fires => {
-            Err(AlarmWait::CorrelatedAlarms { class: fault.class.clone(), nodes: [case.node.clone()].into() }.into())
+            let nodes = AlarmingNodes::new(&[case.node.clone()].into());
+            Err(AlarmWait::CorrelatedAlarms { class: fault.class.clone(), nodes }.into())
         }
         _ => Ok(()),
     }

@@ -176,26 +176,7 @@ impl<'a> OutageTracker<'a> {
         // If unknown, no plan is made or carried out: both need the guest list and the catalog.
         let (Some(facts), Ok(cluster)) = (&self.facts, self.view.cluster()) else { return };
 
-        let mut capacity = RecoveryCapacity::new(facts);
-        reserve_capacity_or_reset_plans(&mut self.outages, &mut capacity);
-        for outage in &mut self.outages {
-            if outage.guests_settled_at.is_none() {
-                fill_missing_owners(outage, facts);
-            }
-            if outage.is_cause_present() {
-                update_outage_plan(outage, &mut capacity, facts);
-            }
-            give_up_deleted_guests(outage, self.view);
-
-            journal_guests_moved_back(outage, cluster, self.view, decision);
-            journal_outage_changes(outage, facts, decision);
-            if outage.is_reported_or_in_recovery() && outage.is_cause_present() {
-                for restore in outage.lines.iter().filter(|restore| has_active_replication(restore, facts)) {
-                    notify_replication_reversal(outage, restore, self.view, decision);
-                }
-            }
-        }
-
+        update_plans(&mut self.outages, cluster, facts, decision);
         improve_waiting_plans(&mut self.outages, facts);
         for outage in &mut self.outages {
             record_disks_intact_at_home(outage, facts);
@@ -282,6 +263,33 @@ fn link_outages_to_cases(outages: &mut [Outage], contexts: &mut [CaseContext], f
         // The case must not migrate such a guest back: that would harm its old disks, or fail.
         for restore in outage.lines.iter().filter(|restore| needs_manual_failback(restore, facts)) {
             context.case.owed.guests.remove(&restore.recovery_info.guest);
+        }
+    }
+}
+
+fn update_plans(outages: &mut [Outage], cluster: &ClusterSnapshot, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+    // The ledger of the free capacity goes through all guests.
+    if outages.is_empty() {
+        return;
+    }
+
+    let mut capacity = RecoveryCapacity::new(facts);
+    reserve_capacity_or_reset_plans(outages, &mut capacity);
+    for outage in outages {
+        if outage.guests_settled_at.is_none() {
+            fill_missing_owners(outage, facts);
+        }
+        if outage.is_cause_present() {
+            update_outage_plan(outage, &mut capacity, facts);
+        }
+        give_up_deleted_guests(outage, facts.view);
+
+        journal_guests_moved_back(outage, cluster, facts.view, decision);
+        journal_outage_changes(outage, facts, decision);
+        if outage.is_reported_or_in_recovery() && outage.is_cause_present() {
+            for restore in outage.lines.iter().filter(|restore| has_active_replication(restore, facts)) {
+                notify_replication_reversal(outage, restore, facts.view, decision);
+            }
         }
     }
 }

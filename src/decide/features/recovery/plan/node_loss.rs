@@ -123,6 +123,10 @@ fn nodes_critical_for_quorum<'a>(
     view: &DecisionView,
 ) -> BTreeMap<&'a NodeName, VoteCount> {
     let online = |node: &NodeName| nodes.get(node).is_some_and(|row| row.online);
+    if VoteCount::from_votes(votes, online).without_qdevice().lack_of_spare_vote().is_none() {
+        return BTreeMap::new();
+    }
+
     // Skip offline nodes while the cluster has quorum. It has already survived their failure, perhaps because the
     // expected votes were lowered.
     let open = nodes.keys().filter(|node| online(node) || view.cluster().is_err());

@@ -77,11 +77,14 @@ impl DrainProgress {
 
     /// The guests that have not moved yet, in the order of the moves. Guests that are not in the plan come last.
     pub(crate) fn remaining_guests(&self, context: &CaseContext) -> Result<Vec<(GuestId, Guest)>, Wait> {
-        let place = |id: &GuestId| self.moves.iter().position(|m| m.guest == *id).unwrap_or(usize::MAX);
-        let cluster = context.view.cluster()?;
-        let here = cluster.guests.iter().filter(|(id, guest)| &guest.node == self.home_node(**id));
+        let sources: BTreeMap<GuestId, &NodeName> =
+            self.moves.iter().filter_map(|planned| Some((planned.guest, planned.from.as_ref()?))).collect();
+        let is_at_home = |id, guest: &Guest| &guest.node == sources.get(id).copied().unwrap_or(&self.plan.node);
+        let here = context.view.cluster()?.guests.iter().filter(|(id, guest)| is_at_home(*id, guest));
         let mut all: Vec<(GuestId, Guest)> = here.map(|(id, guest)| (*id, guest.clone())).collect();
-        all.sort_by_key(|(id, _)| (place(id), *id));
+
+        let place = |id: &GuestId| self.moves.iter().position(|m| m.guest == *id).unwrap_or(usize::MAX);
+        all.sort_by_cached_key(|(id, _)| (place(id), *id));
         Ok(all)
     }
 

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use drain_progress::{DrainProgress, MoveRefusal};
 use pitlane_model::case::Phase;
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{DrainEvent, JournalEvent};
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
@@ -211,19 +211,19 @@ fn wait_for_moves_of_earlier_plans(context: &mut CaseContext) -> Result<(), Wait
 pub(crate) fn record_guest_homes(context: &mut CaseContext) -> Result<(), Wait> {
     let node = context.case.node.clone();
     let Phase::Draining { clearance, .. } = &context.case.phase else { return Ok(()) };
-    let plan = clearance.plan().clone();
+    let plan = clearance.plan();
+    let mut homes: BTreeMap<GuestId, NodeName> =
+        plan.ha.keys().chain(plan.stops.keys()).map(|id| (*id, node.clone())).collect();
+    homes.extend(plan.moves.iter().map(|planned| (planned.guest, planned.from.as_ref().unwrap_or(&node).clone())));
+
     let cluster = context.view.cluster()?;
-    for (id, guest) in &cluster.guests {
-        let planned = plan.moves.iter().find(|m| m.guest == *id);
-        let home = planned.and_then(|m| m.from.as_ref()).unwrap_or(&node);
-        let ours = planned.is_some() || plan.ha.contains_key(id) || plan.stops.contains_key(id);
-        if ours && &guest.node == home {
-            // The return restores the power state, so it must not be guessed.
-            if guest.power == PowerState::Unknown && !context.case.owed.guests.contains_key(id) {
-                context.view.guest_detail(*id)?;
-            }
-            record_guest_debt(context, *id, guest, home);
+    for (id, home) in homes {
+        let Some(guest) = cluster.guests.get(&id).filter(|guest| guest.node == home) else { continue };
+        // The return restores the power state, so it must not be guessed.
+        if guest.power == PowerState::Unknown && !context.case.owed.guests.contains_key(&id) {
+            context.view.guest_detail(id)?;
         }
+        record_guest_debt(context, id, guest, &home);
     }
     Ok(())
 }
