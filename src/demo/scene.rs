@@ -109,6 +109,12 @@ pub(crate) fn build_demo_cluster(start: Option<Time>, node_count: u32) -> SimClu
         }
         world.backups.custom_backups.insert(GuestId(GUEST_WITHOUT_BACKUP), Vec::new());
     });
+    // The demo has no scenario that switches the nodes on again after a stop of the whole cluster.
+    let builder = builder.with_change(|world| {
+        for privileges in world.token.values_mut() {
+            privileges.remove("Sys.PowerMgmt");
+        }
+    });
     // Guest 207 has the passed-through device; the operator's approval of the plan allows shutting it down.
     builder.with_ha_guests(&ha).with_change(|world| world.safety.may_shut_down = [GuestId(207)].into()).build()
 }

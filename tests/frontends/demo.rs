@@ -124,6 +124,8 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     let planned = demo.run_command("drain pve5 --at +7d --yes");
     assert!(planned.contains(" 2026-03-14 "), "seven days count from the demo's clock: {planned}");
     demo.run_command("undrain pve5 --wait");
+    let (code, refusal) = demo.try_command("cluster stop --within 5m");
+    assert!(code == 3 && refusal.contains("may not switch nodes off"), "{refusal}");
     demo.run_command("config check");
     let doctor = demo.run_command("doctor");
     assert!(doctor.contains("this is the demo") && !doctor.contains("no drain is allowed"), "{doctor}");
