@@ -1266,8 +1266,9 @@ components:
         stop:
           description: Null if the cluster was never stopped. The form of its other fields may change
           type: [object, "null"]
+          additionalProperties: true
           properties:
-            phase: {type: object, properties: {name: {enum: [stopping, powering-off, stopped, interrupted, starting, started]}}}
+            phase: {type: object, additionalProperties: true, properties: {name: {enum: [stopping, powering-off, stopped, interrupted, starting, started]}}}
             wait: {anyOf: [{$ref: "#/components/schemas/Wait"}, {type: "null"}]}
         first_order: {type: [object, "null"], description: An order that has no second person yet}
         safe_to_power_off: {type: boolean, description: "The stop is complete, and the last poll found no running guest but pitlane's own"}
@@ -1281,6 +1282,7 @@ components:
         plan:
           type: object
           properties:
+            options: {type: object, properties: {power_off: {type: boolean}, within: {$ref: "#/components/schemas/Span"}}}
             scope: {type: object, description: The nodes and guests. Its form may change}
             noout: {type: array, items: {type: string}}
             obstacles: {type: array, items: {$ref: "#/components/schemas/Wait"}, description: Only a stop with a deadline begins despite them}
