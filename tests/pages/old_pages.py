@@ -142,7 +142,6 @@ def an_objection_is_not_overruled(walk: Walk, operator: Operator, colleague: Col
 
 
 def main() -> int:
-    expect.set_options(timeout=60_000)
     with (
         tempfile.TemporaryDirectory(prefix="pages") as state,
         serve_demo(sys.argv[1], Path(state)) as (base, token),

@@ -132,7 +132,6 @@ def bring_guests_back(walk: Walk, page: Page) -> None:
 
 def walk_through_demo(program: str) -> None:
     pictures = os.environ.get("PITLANE_PICTURES")
-    expect.set_options(timeout=PATIENCE)
     with demo(program) as (base, token), sync_playwright() as playwright:
         walk = Walk(playwright.chromium.launch(executable_path=CHROMIUM), base, token, Path(pictures) if pictures else None)
         page = walk.visitor(1440, "light")

@@ -146,7 +146,6 @@ def follow_scheduled_update(walk: Walk, page: Page) -> None:
 
 
 def walk_through_demo(program: str, pictures: Path | None) -> None:
-    expect.set_options(timeout=30_000)
     with demo(program) as (base, token), sync_playwright() as playwright:
         walk = Walk(playwright.chromium.launch(executable_path=CHROMIUM, args=["--no-sandbox"]), base, token, pictures)
         page = walk.visitor(1440, "light", scripts=True)

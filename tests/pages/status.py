@@ -18,7 +18,7 @@ from pathlib import Path
 import status_readers as readers
 from playwright.sync_api import expect, sync_playwright
 from status_lab import TOKEN, Lab, fetch, files, text, until
-from walk import CHROMIUM, PATIENCE, Walk
+from walk import CHROMIUM, Walk
 
 
 def nothing_leaves_in_mode_observe(lab: Lab) -> None:
@@ -140,7 +140,6 @@ def a_reload_takes_git_and_other_texts(lab: Lab) -> None:
 
 
 def in_a_browser(lab: Lab) -> None:
-    expect.set_options(timeout=PATIENCE)
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=CHROMIUM, args=["--no-sandbox"])
         walk = Walk(browser, lab.console, TOKEN, Path(sys.argv[2]) if sys.argv[2:] else None)

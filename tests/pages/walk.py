@@ -60,6 +60,8 @@ class Walk:
         )
         self.looked = 0
         self.faults: list[str] = []
+        # Playwright's five seconds are too short on a busy machine.
+        expect.set_options(timeout=PATIENCE)
         self.description = Description(browser.new_context().request, base, token)
         self.screens = [(screen, self.visitor(width, scheme)) for screen, width, scheme in SCREENS]
         for _, page in self.screens:
@@ -448,7 +450,6 @@ def no_name_is_public(walk: Walk) -> None:
 def main() -> int:
     program, *rest = sys.argv[1:]
     pictures = Path(rest[0]) if rest else None
-    expect.set_options(timeout=PATIENCE)
     with slow_demo(program) as (base, token), sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=CHROMIUM, args=["--no-sandbox"])
         walk = Walk(browser, base, token, pictures)
