@@ -25,7 +25,8 @@ const MAX_INLINE_PARSE_BYTES: usize = 256 * 1024;
 pub struct IntakeLimits {
     /// The maximum size of one body. A group of 10,000 alerts takes 4.6 MB.
     pub body_bytes_max: usize,
-    /// The maximum total size of all bodies that are being received at once.
+    /// The maximum total size of all bodies that are being received at once. It bounds the peak of memory in an
+    /// overload, and leaves room for ordinary deliveries beside the largest body.
     pub in_flight_bytes_max: usize,
     /// The time limit for receiving one body. Alertmanager itself gives up on a notification after max(group_interval,
     /// 10 s).
@@ -34,7 +35,7 @@ pub struct IntakeLimits {
 
 impl Default for IntakeLimits {
     fn default() -> Self {
-        Self { body_bytes_max: 64 << 20, in_flight_bytes_max: 128 << 20, arrives_within: Duration::from_secs(30) }
+        Self { body_bytes_max: 64 << 20, in_flight_bytes_max: 72 << 20, arrives_within: Duration::from_secs(30) }
     }
 }
 
