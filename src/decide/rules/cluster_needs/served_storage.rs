@@ -228,12 +228,11 @@ fn find_served_storages<'a>(
         return Vec::new();
     };
 
-    let on_node: BTreeMap<_, _> = running_guests(cluster).filter(|(_, guest)| &guest.node == node).collect();
     let finder = server_finder_for_node(node, cluster, layout, pve, readings, rules);
     let here = finder.find_all_servers().into_iter().filter_map(|(name, server)| {
         let guest = match server {
             StorageServer::Node(server) if &server == node => None,
-            StorageServer::Guest(id) if on_node.contains_key(&id) => Some(id),
+            StorageServer::Guest(id) if finder.guests.iter().any(|guest| guest.id == id) => Some(id),
             _ => return None,
         };
         Some(ServedStorage { name, store: layout.stores.get(name)?, guest })

@@ -23,16 +23,15 @@ pub(crate) fn free_capacity_of_targets(
     view: &DecisionView,
 ) -> Result<(NodeRooms, ClosedNodes), Wait> {
     let mut rooms = NodeRooms::new();
-    let mut closed = ClosedNodes::new();
-    let taken_by_others = view.nodes_held_by_other_cases(leaving_node);
-    let ledger = CapacityLedger::new(&view.cluster()?.nodes, RoomUser::Case, None, view);
+    let mut closed = find_closed_targets(leaving_node, view)?;
+    let nodes = &view.cluster()?.nodes;
+    let ledger = CapacityLedger::new(nodes, RoomUser::Case, None, view);
 
-    for node in view.cluster()?.nodes.keys().filter(|node| *node != leaving_node) {
-        match if taken_by_others.contains(node) {
-            Err("in maintenance".to_owned())
-        } else {
-            free_capacity_or_refusal(node, &ledger, view)?
-        } {
+    for node in nodes.keys() {
+        if node == leaving_node || closed.contains_key(node) {
+            continue;
+        }
+        match known_room_or_refusal(node, &ledger) {
             Ok(room) => {
                 rooms.insert(node.clone(), room);
             }
@@ -44,39 +43,51 @@ pub(crate) fn free_capacity_of_targets(
     Ok((rooms, closed))
 }
 
+/// The nodes that accept no guests from `leaving_node`, however much room they have.
+pub(crate) fn find_closed_targets(leaving_node: &NodeName, view: &DecisionView) -> Result<ClosedNodes, Wait> {
+    let mut closed = ClosedNodes::new();
+    let taken_by_others = view.nodes_held_by_other_cases(leaving_node);
+
+    for node in view.cluster()?.nodes.keys().filter(|node| *node != leaving_node) {
+        let why = if taken_by_others.contains(node) { Some("in maintenance") } else { why_node_is_closed(node, view)? };
+        closed.extend(why.map(|why| (node.clone(), why.to_owned())));
+    }
+    Ok(closed)
+}
+
 /// A node's free capacity for returning guests, or why it accepts none.
 pub(crate) fn return_capacity_or_refusal(
     node: &NodeName,
     view: &DecisionView,
 ) -> Result<Result<NodeRoom, String>, Wait> {
     let ledger = CapacityLedger::for_node(node, RoomUser::Case, None, view)?;
-    match free_capacity_or_refusal(node, &ledger, view)? {
+    if let Some(why) = why_node_is_closed(node, view)? {
+        return Ok(Err(why.to_owned()));
+    }
+    match known_room_or_refusal(node, &ledger) {
         Ok(room) => room.with_limits_for_return(node, view).map(Ok),
         closed => Ok(closed),
     }
 }
 
-fn free_capacity_or_refusal(
-    node: &NodeName,
-    ledger: &CapacityLedger,
-    view: &DecisionView,
-) -> Result<Result<NodeRoom, String>, Wait> {
+fn why_node_is_closed(node: &NodeName, view: &DecisionView) -> Result<Option<&'static str>, Wait> {
     if ensure_rebooted_since_takeover(node, view).is_err() {
-        return Ok(Err("not known to have rebooted since its guests were recovered".to_owned()));
+        return Ok(Some("not known to have rebooted since its guests were recovered"));
     }
 
     let cluster = view.cluster()?;
     let ha = view.ha_status()?;
     if !cluster.nodes.contains_key(node) {
-        return Ok(Err("not a cluster node".to_owned()));
+        return Ok(Some("not a cluster node"));
     }
     if let Some(why) = why_node_is_out_of_service(node, view)? {
-        return Ok(Err(why.to_owned()));
+        return Ok(Some(why));
     }
-    if ha.nodes.get(node).is_some_and(|n| n.state != HaNodeState::Online) {
-        return Ok(Err("not online for HA".to_owned()));
-    }
+    Ok(ha.nodes.get(node).is_some_and(|n| n.state != HaNodeState::Online).then_some("not online for HA"))
+}
 
-    let Some(room) = ledger.room_of(node) else { return Ok(Err("its size is not known".to_owned())) };
-    Ok(room.ensure_guest_sizes_are_known().map(|()| room.clone()))
+fn known_room_or_refusal(node: &NodeName, ledger: &CapacityLedger) -> Result<NodeRoom, String> {
+    let room = ledger.room_of(node).ok_or_else(|| "its size is not known".to_owned())?;
+    room.ensure_guest_sizes_are_known()?;
+    Ok(room.clone())
 }

@@ -16,7 +16,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use capacity::NodeRooms;
-pub(crate) use capacity::{ClosedNodes, free_capacity_of_targets, return_capacity_or_refusal};
+pub(crate) use capacity::{ClosedNodes, find_closed_targets, free_capacity_of_targets, return_capacity_or_refusal};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::wait::{DrainWait, Wait};

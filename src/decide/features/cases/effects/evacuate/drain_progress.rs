@@ -14,7 +14,7 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::moves::slots::MigrationSlots;
 use crate::gate::find_shortage_for_evacuation;
 use crate::rules::capacity::targets_of_moving_guests;
-use crate::rules::planner_input::{ClosedNodes, free_capacity_of_targets};
+use crate::rules::planner_input::{ClosedNodes, find_closed_targets};
 use crate::view::DecisionView;
 
 /// The state of a drain's moves during one turn.
@@ -49,7 +49,7 @@ impl DrainProgress {
         let moves = if replanned_moves.is_empty() { plan.moves.clone() } else { replanned_moves.clone() };
 
         let view = context.view;
-        let (_, closed) = free_capacity_of_targets(&context.case.node, view)?;
+        let closed = find_closed_targets(&context.case.node, view)?;
         let slots = MigrationSlots::from_running_migrations(context, &moves)?;
 
         Ok(Some(Self {
@@ -77,11 +77,14 @@ impl DrainProgress {
 
     /// The guests that have not moved yet, in the order of the moves. Guests that are not in the plan come last.
     pub(crate) fn remaining_guests(&self, context: &CaseContext) -> Result<Vec<(GuestId, Guest)>, Wait> {
-        let sources: BTreeMap<GuestId, &NodeName> =
-            self.moves.iter().filter_map(|planned| Some((planned.guest, planned.from.as_ref()?))).collect();
-        let is_at_home = |id, guest: &Guest| &guest.node == sources.get(id).copied().unwrap_or(&self.plan.node);
-        let here = context.view.cluster()?.guests.iter().filter(|(id, guest)| is_at_home(*id, guest));
-        let mut all: Vec<(GuestId, Guest)> = here.map(|(id, guest)| (*id, guest.clone())).collect();
+        let cluster = context.view.cluster()?;
+        let making_room = self.moves.iter().filter(|planned| planned.from.is_some());
+        let all: BTreeMap<&GuestId, &Guest> = making_room
+            .filter_map(|planned| cluster.guests.get_key_value(&planned.guest))
+            .chain(cluster.guests_on(&self.plan.node))
+            .filter(|(id, guest)| &guest.node == self.home_node(**id))
+            .collect();
+        let mut all: Vec<(GuestId, Guest)> = all.into_iter().map(|(id, guest)| (*id, guest.clone())).collect();
 
         let place = |id: &GuestId| self.moves.iter().position(|m| m.guest == *id).unwrap_or(usize::MAX);
         all.sort_by_cached_key(|(id, _)| (place(id), *id));
