@@ -1,6 +1,6 @@
 //! The steps of [`crate::decide`], in their order, and the working state that they share.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
@@ -8,10 +8,10 @@ use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::CaseEvent;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Period;
-use pitlane_model::wait::{CustomerWait, Wait};
 
 use super::display_state::fill_display_state;
 use super::requests::apply_request;
+use super::turn_interval::next_turn_interval;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{
     abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, escalate_to_drain_if_required,
@@ -28,7 +28,6 @@ use crate::features::rounds::{
 };
 use crate::gate::ClearedActions;
 use crate::rules::part_places::record_part_places;
-use crate::rules::planned_work::time_until_scheduled_date;
 use crate::rules::shared_budgets::wanted_budget_slots;
 use crate::view::{DecisionView, pause_wait};
 
@@ -294,30 +293,6 @@ fn collect_case_changes(
     }
     decision.notes.extend(journal);
     actions.steps.extend(steps);
-}
-
-/// The time until the next turn: zero if the cluster is about to change or a new phase needs a detailed read, otherwise
-/// the busy or the quiet interval. Work that only waits for its date counts as quiet.
-fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -> Period {
-    let rules = view.rules;
-    // A request without a reply is a restore test that waits for new lists of backups.
-    if view.state.requests.iter().any(|request| !decision.replies.contains_key(&request.id)) {
-        return Period::secs(2);
-    }
-
-    let changed: BTreeSet<CaseId> = decision.cases.iter().map(|case| case.id).collect();
-    let unchanged = view.state.cases.iter().filter(|old| !changed.contains(&old.id));
-    let is_dormant = |case: &Case| {
-        let judged = case.wait.as_ref().is_some_and(|wait| !wait.needs_detailed_read());
-        let missed = matches!(case.wait, Some(Wait::Customer(CustomerWait::DateMissed { .. })));
-        missed || (judged && time_until_scheduled_date(case, view.now) > 2 * rules.limits.turn_quiet.0)
-    };
-    if decision.cases.iter().chain(unchanged).all(|case| !case.is_open() || is_dormant(case)) {
-        return rules.limits.turn_quiet;
-    }
-    let fresh_phase =
-        decision.cases.iter().any(|case| case.is_open() && case.wait.as_ref().is_none_or(Wait::needs_detailed_read));
-    if fresh_phase { Period::secs(0) } else { rules.limits.turn_busy }
 }
 
 /// What is to be stored and shown, and what is to be done once it is stored.

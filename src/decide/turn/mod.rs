@@ -8,6 +8,7 @@ mod display_state;
 mod read_plan;
 mod requests;
 mod stop_turn;
+mod turn_interval;
 
 pub use assessment::assess_cluster;
 pub(crate) use cluster_turn::ClusterTurn;

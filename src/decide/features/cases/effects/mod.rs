@@ -21,7 +21,7 @@ pub(super) use guest_health::restart::{
 };
 pub(crate) use guest_health::{observe_guests, plan_guest_reads};
 pub(super) use holds::flags::{
-    fail_over_mgr, hold_noout, keep_node_in_ha_maintenance, release_maintenance, restart_time_box,
+    fail_over_mgr, hold_noout, release_maintenance, request_ha_maintenance, restart_time_box,
 };
 pub(crate) use holds::flags::{keep_flags_set_after_handover, release_noout, release_noout_for_healing};
 pub(crate) use holds::locate_led::try_abandon_locate_leds;

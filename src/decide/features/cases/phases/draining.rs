@@ -3,6 +3,7 @@
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::journal::{DiskEvent, DrainEvent, JournalEvent, PlanEvent, RepairEvent, WorkEvent};
+use pitlane_model::observed::PowerState;
 use pitlane_model::proof::{DrainedProof, EmptyObservation};
 use pitlane_model::rates::DrainTimes;
 use pitlane_model::time::age_at;
@@ -12,9 +13,9 @@ use super::handed_over::ensure_disks_are_not_needed;
 use super::presence::detect_node_death;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
-    check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout, hold_silence, keep_node_in_ha_maintenance,
-    migrate_canary_and_make_room, record_guest_homes, restart_guests_on_home_node, shut_down_ha_guests,
-    track_migrations, wait_until_down_guests_reported, warn_on_work_order,
+    check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout, hold_silence, migrate_canary_and_make_room,
+    record_guest_homes, request_ha_maintenance, restart_guests_on_home_node, shut_down_ha_guests, track_migrations,
+    wait_until_down_guests_reported, warn_on_work_order,
 };
 use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
@@ -93,11 +94,16 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     shut_down_ha_guests(context)?;
 
     fail_over_mgr(context)?;
-    keep_node_in_ha_maintenance(context)?;
+    let maintenance = request_ha_maintenance(context)?;
     hold_noout(context)?;
+    // HA chooses its targets by where the other guests run. Its forecast holds only if HA chooses before they move.
+    if has_running_ha_guest(context)? {
+        maintenance.ensure_in_effect()?;
+    }
 
     start_drain_timer(context);
     evacuate_guests(context)?;
+    maintenance.ensure_in_effect()?;
 
     if let Some(wait) = obstacle_to_power_off(&context.case.node, context.view)? {
         return Err(wait);
@@ -151,6 +157,11 @@ fn has_moves_before_setting_flags(context: &CaseContext) -> bool {
     let plan = clearance.plan();
     // Only the move of another node's guest names its source.
     plan.canary.is_some() || plan.moves.iter().any(|m| m.from.is_some())
+}
+
+fn has_running_ha_guest(context: &CaseContext) -> Result<bool, Wait> {
+    let mut guests = context.view.cluster()?.guests_on(&context.case.node);
+    Ok(guests.any(|(_, guest)| guest.ha && guest.power != PowerState::Stopped))
 }
 
 /// Starts timing the drain when guests begin to leave, so that planned and actual time have the same start. A new plan

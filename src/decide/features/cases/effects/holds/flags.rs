@@ -16,7 +16,7 @@ use pitlane_model::on_off::OnOff;
 use pitlane_model::owed::Debt;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
-use pitlane_model::time::{Time, age_at, time_after};
+use pitlane_model::time::{Time, age_at, is_within_last, time_after};
 use pitlane_model::wait::{CephWait, FlagWait, HaWait, MaintenanceWait, Wait};
 
 use crate::features::case_context::CaseContext;
@@ -74,6 +74,55 @@ fn check_budget_for_new_flag(context: &CaseContext) -> Result<(), Wait> {
         return check_nodes_out_budget(&context.case.node, context.view);
     }
     Ok(())
+}
+
+/// How far a drain's HA maintenance has come.
+#[derive(Clone, Copy)]
+pub(crate) enum MaintenanceProgress {
+    /// HA has the request, and takes up to half a minute to follow it.
+    Requested,
+    /// It is in effect, or not needed.
+    Settled,
+}
+
+impl MaintenanceProgress {
+    pub(crate) fn ensure_in_effect(self) -> Result<(), Wait> {
+        match self {
+            Self::Requested => Err(MaintenanceWait::MaintenancePending.into()),
+            Self::Settled => Ok(()),
+        }
+    }
+}
+
+/// Like [`keep_node_in_ha_maintenance`], but succeeds as soon as HA has the request.
+pub(crate) fn request_ha_maintenance(context: &mut CaseContext) -> Result<MaintenanceProgress, Wait> {
+    let is_delivered = context.view.ha_status()?.is_maintenance_requested(&context.case.node)
+        || (context.was_tried_in_phase(&SET_MAINTENANCE) && context.completed_outcome(&SET_MAINTENANCE).is_some());
+
+    match keep_node_in_ha_maintenance(context) {
+        Err(Wait::Maintenance(MaintenanceWait::MaintenancePending)) if is_delivered => {
+            Ok(MaintenanceProgress::Requested)
+        }
+        Err(wait) => Err(wait),
+        Ok(()) if is_maintenance_ending(context)? => Err(MaintenanceWait::MaintenancePending.into()),
+        Ok(()) => Ok(MaintenanceProgress::Settled),
+    }
+}
+
+/// Whether HA still shows maintenance that it was asked to end, as after an interrupted return. It is about to move its
+/// guests back, and accepts a new request only when the old maintenance is over.
+fn is_maintenance_ending(context: &CaseContext) -> Result<bool, Wait> {
+    let node = &context.case.node;
+    let ha = context.view.ha_status()?;
+    if !ha.is_in_maintenance(node) || !context.view.cluster()?.is_online(node) {
+        return Ok(false);
+    }
+
+    let has_just_asked = was_flag_cleared_by_pitlane(context, StepKey::Maintenance)
+        && context.last_attempt(&END_MAINTENANCE).is_some_and(|attempt| {
+            !attempt.outcome.is_without_effect() && is_within_last(context.view.now, attempt.at, HA_SETTLE_TIME)
+        });
+    Ok(has_just_asked || !ha.is_maintenance_requested(node))
 }
 
 /// Keeps the node in HA maintenance. Does nothing if HA manages no guests, or if a person has already set it.
