@@ -1,5 +1,8 @@
 """Reads the cluster before anything is changed, and refuses one that may matter to somebody."""
 import dataclasses
+import logging
+import pathlib
+import sys
 from typing import Any
 
 from cluster import Cluster
@@ -54,6 +57,25 @@ def survey_cluster(cluster: Cluster, pitlane: OperatorHost) -> Survey:
         has_leftovers=first["has_pool"],
         versions=versions,
     )
+
+
+def confirm(cluster_name: str) -> None:
+    if not sys.stdin.isatty():
+        raise Refusal("there is no terminal to ask at; add --yes if this cluster is disposable")
+    try:
+        answer = input(f"If the cluster is disposable, type its name ({cluster_name}): ")
+    except EOFError:
+        answer = ""
+    if answer.strip() != cluster_name:
+        raise Refusal("that is not the cluster's name")
+
+
+def open_log(output: pathlib.Path) -> None:
+    try:
+        output.mkdir(mode=0o700, parents=True, exist_ok=True)
+        logging.basicConfig(filename=output / "suite.log", level=logging.INFO, format="%(asctime)s %(message)s", force=True)
+    except OSError as error:
+        raise Refusal(f"{output} cannot be written ({error.strerror}); choose another --output") from error
 
 
 def list_mismatches(cluster: Cluster, nodes: dict[str, Any]) -> list[str]:

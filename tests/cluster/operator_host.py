@@ -60,7 +60,7 @@ class Pager(http.server.HTTPServer):
 
 class OperatorHost:
     def __init__(self, program: str, private: pathlib.Path, output: pathlib.Path, poll_seconds: int) -> None:
-        self.program = os.path.abspath(shutil.which(program) or program)
+        self.program = find_program(program)
         self.directory = private
         self.poll_seconds = poll_seconds
         self.config = private / "etc/pitlane.yaml"
@@ -221,6 +221,10 @@ class OperatorHost:
         files = [*self.config.with_name("secrets").glob("*"), *self.directory.glob(".pitlane-token")]
         texts = [self.alert_token, *(file.read_text(errors="replace") for file in files if file.is_file())]
         return [word for text in texts for word in text.replace("=", " ").split() if len(word) >= 24]
+
+
+def find_program(program: str) -> str:
+    return os.path.abspath(shutil.which(program) or program)
 
 
 def format_command(words: tuple[object, ...]) -> str:

@@ -27,11 +27,7 @@ class Suite:
     def run(self, names: list[str]) -> None:
         waiting = [name for name in stories.BY_NAME if name in names]
         try:
-            if self.survey.has_leftovers:
-                narrate("removing what an earlier run has left")
-                self.remove_everything()
-            # The pool comes first and goes last: it tells the next run that the rest is the suite's.
-            self.cluster.call(self.first_node, "create_pool")
+            self.claim_cluster()
             while waiting:
                 self.play(waiting[0])
                 waiting.pop(0)
@@ -45,6 +41,13 @@ class Suite:
             for name in waiting:
                 self.report.add(name, Outcome.NOT_RUN, reason="the suite was ended early")
             self.clean_up()
+
+    def claim_cluster(self) -> None:
+        if self.survey.has_leftovers:
+            narrate("removing what an earlier run has left")
+            self.remove_everything()
+        # The pool comes first and goes last: it tells the next run that the rest is the suite's.
+        self.cluster.call(self.first_node, "create_pool")
 
     def play(self, name: str) -> None:
         print(f"\n{name}", flush=True)

@@ -46,12 +46,12 @@ def read_json(path: pathlib.Path) -> Any:
     return json.loads(read_file(path) or "{}")
 
 
-def wait_for(what: str, is_true: Callable[[], object]) -> None:
+def wait_for(what: str, is_true: Callable[[], object], poll_seconds: float = 1) -> None:
     deadline = time.monotonic() + 240
     while not is_true():
         if time.monotonic() > deadline:
             sys.exit(f"waited in vain until {what}")
-        time.sleep(1)
+        time.sleep(poll_seconds)
 
 
 def is_ours(guest: object) -> bool:
