@@ -22,6 +22,7 @@ mod lease;
 mod machines;
 mod maintenance;
 mod measure;
+mod member_conditions;
 mod migration_watch;
 mod monitor;
 mod node_probes;

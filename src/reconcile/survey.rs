@@ -7,28 +7,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use futures::future::join_all;
-use futures::{StreamExt, stream};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::{BackupSource, NodeSurvey, StorageDefinition, TokenPrivileges};
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::time::age_at;
+use pitlane_model::time::{Time, age_at};
 
 use super::backup_lists::{BackupListLimit, BackupLister, LONG_LIST_TIMEOUT};
+use super::member_conditions::{CONDITION_REREAD_AFTER, update_member_conditions};
 use super::{Ports, Reconciler};
 
 /// How often backups are listed again, so a backup that has just ended is seen after this time at the latest.
 pub(super) const REREAD_AFTER: Duration = Duration::from_secs(300);
 /// The shorter interval that applies if part of a survey could not be read.
 const RETRY_INCOMPLETE_AFTER: Duration = Duration::from_secs(60);
-
-/// How often storages, interfaces and services are read again. The interval is short, because a container that is moved
-/// to a node without its storage or bridge does not start.
-const STORAGES_REREAD_AFTER: Duration = Duration::from_secs(30);
-/// The timeout for reading the state of storages. It is short, because the turn's other readings age meanwhile.
-const STORAGES_TIMEOUT: Duration = Duration::from_secs(8);
-const STORAGES_AT_ONCE: usize = 16;
 
 impl Reconciler {
     /// Reads the node's backups, replication jobs and processors ahead of its next verdict. This is for a process that
@@ -67,19 +61,21 @@ pub(super) async fn read_surveys(
     let now = ports.clock.now();
     let deadline = tokio::time::Instant::now() + timeout;
     let lister = &BackupLister::from_ports(ports);
-    let answers = read_plan.surveys.iter().map(|node| async move {
-        let recent = previous.surveys.get(node).filter(|survey| {
-            age_at(now, survey.asked_at)
-                < if is_survey_complete(survey) { REREAD_AFTER } else { RETRY_INCOMPLETE_AFTER }
-        });
-        let recent = recent.filter(|survey| !lacks_member_that_came_online(survey, previous));
-        let survey = match recent {
-            Some(survey) => with_current_condition(survey.clone(), ports, read_plan).await,
-            None => read_survey_within_turn(ports, lister, node, &read_plan.avoided_members, previous, timeout).await,
-        };
-        (node.clone(), survey)
-    });
-    let mut surveys: BTreeMap<_, _> = join_all(answers).await.into_iter().collect();
+
+    let mut surveys = BTreeMap::new();
+    let mut reads = Vec::new();
+    for node in &read_plan.surveys {
+        if let Some(survey) = previous.surveys.get(node).filter(|survey| may_reuse_survey(survey, previous, now)) {
+            surveys.insert(node.clone(), survey.clone());
+        } else {
+            let survey = read_survey_within_turn(ports, lister, node, &read_plan.avoided_members, previous, timeout);
+            reads.push(survey.map(|survey| (node.clone(), survey)));
+        }
+    }
+
+    let updates = update_member_conditions(&mut surveys, ports, &read_plan.avoided_members);
+    let (new_surveys, ()) = tokio::join!(join_all(reads), updates);
+    surveys.extend(new_surveys);
     super::target_links::add_links(&mut surveys, ports, deadline).await;
     surveys
 }
@@ -118,40 +114,16 @@ async fn read_survey_within_turn(
     survey
 }
 
-async fn with_current_condition(mut survey: NodeSurvey, ports: &Ports, read_plan: &ReadPlan) -> NodeSurvey {
-    let now = ports.clock.now();
-    let until = tokio::time::Instant::now() + STORAGES_TIMEOUT;
-    let mut readings = Vec::new();
-    for (node, seen) in &mut survey.machines {
-        let Seen::Known { value: machine, at } = seen else { continue };
-        if age_at(now, *at) < STORAGES_REREAD_AFTER {
-            continue;
-        }
-        readings.push(async move {
-            // Skip a node if too little time is left: a time-out would wrongly suggest that its storages hang.
-            if tokio::time::Instant::now() + STORAGES_TIMEOUT / 2 < until {
-                let (down, condition) = tokio::join!(
-                    tokio::time::timeout_at(until, ports.pve.read_inactive_storages(node, &read_plan.avoided_members)),
-                    tokio::time::timeout_at(
-                        until,
-                        ports.pve.read_network_and_services(node, &read_plan.avoided_members)
-                    ),
-                );
-                machine.update_storages(down.unwrap_or_else(|_| Err(PortError::TooSlow(format!("{node}'s storages")))));
-                machine.update_network_and_services(condition.unwrap_or_default());
-                *at = now;
-            }
-        });
-    }
-    stream::iter(readings).buffer_unordered(STORAGES_AT_ONCE).count().await;
-    survey
+fn may_reuse_survey(survey: &NodeSurvey, previous: &Observed, now: Time) -> bool {
+    let age_max = if is_survey_complete(survey) { REREAD_AFTER } else { RETRY_INCOMPLETE_AFTER };
+    age_at(now, survey.asked_at) < age_max && !lacks_member_that_came_online(survey, previous)
 }
 
 /// A survey has no members at all if their list could not be read; that one is retried by its age.
 fn lacks_member_that_came_online(survey: &NodeSurvey, previous: &Observed) -> bool {
     let Seen::Known { value: cluster, at } = &previous.pve.first else { return false };
     let lacks_member = cluster.nodes.iter().any(|(node, row)| row.online && !survey.machines.contains_key(node));
-    lacks_member && !survey.machines.is_empty() && age_at(*at, survey.asked_at) >= STORAGES_REREAD_AFTER
+    lacks_member && !survey.machines.is_empty() && age_at(*at, survey.asked_at) >= CONDITION_REREAD_AFTER
 }
 
 fn is_survey_complete(survey: &NodeSurvey) -> bool {
@@ -166,7 +138,7 @@ fn is_survey_complete(survey: &NodeSurvey) -> bool {
         && survey.machines.values().all(|machine| machine.last_value().is_some())
 }
 
-fn timed_out_survey(at: pitlane_model::time::Time, timeout: Duration) -> NodeSurvey {
+fn timed_out_survey(at: Time, timeout: Duration) -> NodeSurvey {
     let why = PortError::TooSlow(format!("Proxmox did not answer within {} s", timeout.as_secs()));
     NodeSurvey { asked_at: at, replicas: why.clone().into(), stores: why.into(), machines: BTreeMap::new() }
 }

@@ -11,6 +11,7 @@ mod makespan;
 mod parallel_drains;
 mod real_shell;
 mod round_forecast;
+mod shared_reads;
 mod status_page_fire;
 mod status_page_history;
 mod status_page_withdrawal;

@@ -93,7 +93,7 @@ fn candidate_guests_for_making_room<'a>(
     // A guest that a case must bring home is no candidate. The exception is a guest that the leaving node's own case
     // chose to move and that has not moved yet.
     let owed = |id: &GuestId| {
-        view.state.cases.iter().any(|case| {
+        view.active_cases.iter().any(|case| {
             let debt = case.owed.guests.get(id);
             debt.is_some_and(|debt| &case.node != leaving_node || debt.at != GuestLocation::OnNode)
         })

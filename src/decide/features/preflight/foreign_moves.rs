@@ -24,7 +24,7 @@ pub(super) fn check_migrations_started_by_others(context: &CheckContext) -> Verd
 fn evaluate_migrations_started_by_others(context: &CheckContext) -> Result<CheckResult, Wait> {
     let cluster = context.view.cluster()?;
     let ha = context.view.ha_status()?;
-    let ours = |guest: &GuestId| context.view.state.cases.iter().any(|case| case.owed.guests.contains_key(guest));
+    let ours = |guest: &GuestId| context.view.active_cases.iter().any(|case| case.owed.guests.contains_key(guest));
 
     let mut elsewhere = Vec::new();
     let mut here = Vec::new();

@@ -157,7 +157,7 @@ impl LivePlanInput {
 
 /// Whether a case has taken the guest from another node, and must bring it back.
 fn is_owed_to_other_node(id: GuestId, guest: &Guest, view: &DecisionView) -> bool {
-    view.state.cases.iter().any(|case| case.owed.guests.get(&id).is_some_and(|debt| debt.home != guest.node))
+    view.active_cases.iter().any(|case| case.owed.guests.get(&id).is_some_and(|debt| debt.home != guest.node))
 }
 
 fn planner_move_method(departure: Option<&GuestDeparture>, guest: &Guest, is_moving: bool) -> PlannerMoveMethod {

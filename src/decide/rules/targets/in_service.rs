@@ -36,7 +36,7 @@ pub(crate) fn why_node_is_being_emptied(node: &NodeName, view: &DecisionView) ->
 }
 
 pub(crate) fn cases_taking_node_out<'a>(node: &NodeName, view: &DecisionView<'a>) -> impl Iterator<Item = &'a Case> {
-    view.state.cases.iter().filter(move |case| &case.node == node && is_taking_node_out(case))
+    view.active_cases.iter().copied().filter(move |case| &case.node == node && is_taking_node_out(case))
 }
 
 /// A node whose disk is replaced, or that is updated, while it runs stays in service. Any other is out until its case

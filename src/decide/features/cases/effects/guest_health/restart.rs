@@ -116,7 +116,7 @@ pub(crate) fn try_restart_on_home_node(context: &mut CaseContext, id: GuestId, g
 pub(crate) fn restart_guests_on_home_node(context: &mut CaseContext) -> Result<(), Wait> {
     // If unknown, the verdict refuses the drain.
     let Ok(cluster) = context.view.cluster() else { return Ok(()) };
-    let here = cluster.guests.iter().filter(|(id, _)| context.case.owed.guests.contains_key(id));
+    let here = context.case.owed.guests.keys().filter_map(|id| cluster.guests.get_key_value(id));
     let here: Vec<(GuestId, Guest)> = here.map(|(id, guest)| (*id, guest.clone())).collect();
     here.iter().for_each(|(id, guest)| reset_move_after_crash(context, *id, guest));
     let guests: Vec<GuestId> =
