@@ -158,7 +158,7 @@ pub(crate) fn node_detail_with_tasks(tasks: Vec<PveTask>) -> NodeDetail {
     NodeDetail {
         live: BTreeMap::new(),
         tasks,
-        services: BTreeMap::new(),
+        services: Some(BTreeMap::new()),
         clock_ahead: 0,
         version: "9.1".into(),
         maintained: ShutdownState::No,

@@ -229,8 +229,11 @@ pub struct StoreBackupFailure {
 /// What the next observation must read in addition to the cheap readings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReadPlan {
-    /// Nodes to be read in detail: guests, tasks and services.
+    /// Nodes to be read in detail: guests and tasks.
     pub nodes: BTreeSet<NodeName>,
+    /// Those of `nodes` whose services are to be listed, which takes seconds.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub services: BTreeSet<NodeName>,
     /// Nodes that are under maintenance or being assessed. API calls are never sent through them.
     #[serde(rename = "avoid")]
     pub avoided_members: BTreeSet<NodeName>,

@@ -33,10 +33,18 @@ pub trait PvePort: Send + Sync {
         avoid: &BTreeSet<NodeName>,
     ) -> PveView;
 
-    /// Observes the plan's nodes and guests. An adapter that needs a further call for a VM's run state makes it for the
-    /// plan's `run_states`.
+    /// Observes the plan's nodes and guests. Only the nodes in the plan's `services` have theirs. An adapter that
+    /// needs a further call for a VM's run state makes it for the plan's `run_states`.
     async fn observe_by_plan(&self, read_plan: &ReadPlan, avoid: &BTreeSet<NodeName>) -> PveView {
-        self.observe_cluster(&read_plan.nodes, &read_plan.guests, avoid).await
+        let mut view = self.observe_cluster(&read_plan.nodes, &read_plan.guests, avoid).await;
+        for (node, seen) in &mut view.nodes {
+            if let Seen::Known { value: detail, .. } = seen
+                && !read_plan.services.contains(node)
+            {
+                detail.services = None;
+            }
+        }
+        view
     }
 
     /// The known members that are never queried, each with the reason.

@@ -73,7 +73,7 @@ async fn a_detailed_read_never_goes_through_the_node_it_is_about() {
     assert_eq!(node.version, "9.2.11");
     assert_eq!(node.clock_ahead, 1_795_302_153 - RECORDING_NOW_SECS);
     assert_eq!(
-        node.services.iter().map(|(name, runs)| (name.as_str(), *runs)).collect::<Vec<_>>(),
+        node.services.iter().flatten().map(|(name, runs)| (name.as_str(), *runs)).collect::<Vec<_>>(),
         [("chrony", false), ("corosync", true)]
     );
     assert_eq!((node.live[&GuestId(101)], node.live[&GuestId(102)]), (PowerState::Running, PowerState::Stopped));

@@ -20,7 +20,7 @@ pub(crate) struct NodeResponses {
     pub qemu: Vec<wire::GuestRow>,
     pub lxc: Vec<wire::GuestRow>,
     pub tasks: Vec<wire::TaskRow>,
-    pub services: Vec<wire::ServiceRow>,
+    pub services: Option<Vec<wire::ServiceRow>>,
     pub time: wire::NodeTimeResponse,
     pub version: wire::VersionResponse,
 }
@@ -42,7 +42,7 @@ pub(crate) fn node_detail(name: &NodeName, responses: &NodeResponses, now: Time)
     NodeDetail {
         live,
         tasks,
-        services: responses.services.iter().filter_map(service_name_and_is_running).collect(),
+        services: responses.services.as_ref().map(|rows| rows.iter().filter_map(service_name_and_is_running).collect()),
         clock_ahead,
         version: responses.version.version.0.clone(),
         maintained: if going_down { ShutdownState::ShuttingDown } else { ShutdownState::No },

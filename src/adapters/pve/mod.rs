@@ -47,7 +47,6 @@ mod proxmox;
 mod replication_rows;
 pub mod request;
 mod requirements;
-mod service_lists;
 mod setup;
 mod sign_in;
 pub mod snapshot;

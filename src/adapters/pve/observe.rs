@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{ClusterSnapshot, CorosyncVotes, HaRules, HaScheduler, HaView, PveView, TokenPrivileges};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
@@ -22,6 +22,7 @@ use super::{
     ha_rules::{self, HaResponses},
     manager,
     member_choice::ChosenMember,
+    observe_details::WantedDetails,
     proxmox::ProxmoxAdapter,
     request::PveCall,
     snapshot, views,
@@ -38,16 +39,14 @@ pub(super) type TimedReading<T> = Result<(T, Time), PortError>;
 
 pub(super) async fn observe_cluster(
     pve: &ProxmoxAdapter,
-    nodes: &BTreeSet<NodeName>,
-    guests: &BTreeSet<GuestId>,
-    run_states: &BTreeSet<GuestId>,
+    wanted: WantedDetails<'_>,
     avoided_nodes: &BTreeSet<NodeName>,
 ) -> PveView {
     let route = MemberRoute::excluding_nodes(avoided_nodes);
     let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
-    let mut view = reader.read_cluster_facts(!nodes.is_empty()).await;
-    if !nodes.is_empty() || !guests.is_empty() {
-        reader.add_node_and_guest_details(&mut view, nodes, guests, run_states).await;
+    let mut view = reader.read_cluster_facts(!wanted.nodes.is_empty()).await;
+    if !wanted.nodes.is_empty() || !wanted.guests.is_empty() {
+        reader.add_node_and_guest_details(&mut view, wanted).await;
     }
     view
 }

@@ -21,7 +21,6 @@ use super::{
     ha_rules::HaRestrictions,
     observe::{ObservationReader, TimedReading},
     replication_rows,
-    service_lists::ServiceList,
     wire::{PreconditionsResponse, ReplicationJobRow},
 };
 
@@ -40,6 +39,16 @@ type ReplicationJobCache = BTreeMap<NodeName, OnceCell<Result<Vec<ReplicationJob
 /// A guest's details, and what its preconditions say about HA's rules.
 type GuestReading = (Seen<GuestDetail>, Option<HaRestrictions>);
 
+#[derive(Clone, Copy)]
+pub(super) struct WantedDetails<'a> {
+    pub nodes: &'a BTreeSet<NodeName>,
+    /// Those of `nodes` whose services are listed. Proxmox starts one `systemctl` for each service, which takes seconds.
+    pub services: &'a BTreeSet<NodeName>,
+    pub guests: &'a BTreeSet<GuestId>,
+    /// Those of `guests` for which QEMU's run state is needed.
+    pub run_states: &'a BTreeSet<GuestId>,
+}
+
 /// The facts that are already known when guests are read.
 struct GuestReadContext<'a> {
     snapshot: Option<&'a ClusterSnapshot>,
@@ -49,15 +58,11 @@ struct GuestReadContext<'a> {
 }
 
 impl ObservationReader<'_> {
-    pub(super) async fn add_node_and_guest_details(
-        &self,
-        view: &mut PveView,
-        nodes: &BTreeSet<NodeName>,
-        guests: &BTreeSet<GuestId>,
-        run_states: &BTreeSet<GuestId>,
-    ) {
+    pub(super) async fn add_node_and_guest_details(&self, view: &mut PveView, wanted: WantedDetails<'_>) {
+        let WantedDetails { nodes, services, guests, run_states } = wanted;
         let snapshot = view.first.last_value();
-        let reads: Vec<_> = nodes.iter().map(|name| self.read_node_detail(name, snapshot)).collect();
+        let reads: Vec<_> =
+            nodes.iter().map(|name| self.read_node_detail(name, services.contains(name), snapshot)).collect();
         let mut live_states = LiveStatesByNode::new();
         let mut details = BTreeMap::<NodeName, Seen<NodeDetail>>::new();
         for (name, found) in nodes.iter().zip(join_all(reads).await) {
@@ -129,6 +134,7 @@ impl ObservationReader<'_> {
     async fn read_node_detail(
         &self,
         name: &NodeName,
+        needs_services: bool,
         snapshot: Option<&ClusterSnapshot>,
     ) -> TimedReading<(NodeDetail, BTreeMap<GuestId, GuestLiveState>)> {
         fail_if_node_offline(name, snapshot)?;
@@ -139,11 +145,10 @@ impl ObservationReader<'_> {
         let time = self.call_before_deadline(calls::node_time(node), &self.route).await?.value;
         let clock_read = self.pve.clock.now();
         let read_services = async {
-            if let Some(recent) = self.pve.service_lists.find_recent(name, at) {
-                return Ok(recent);
+            if !needs_services {
+                return Ok(None);
             }
-            let answer = self.call_before_deadline(calls::node_services(node), &self.route).await;
-            answer.map(|answer| ServiceList { rows: answer.value, read_at: at })
+            self.call_before_deadline(calls::node_services(node), &self.route).await.map(|answer| Some(answer.value))
         };
         let (qemu, lxc, tasks, services, version) = tokio::try_join!(
             self.call_before_deadline(calls::node_guests(node, GuestKind::Qemu), &self.route),
@@ -156,17 +161,12 @@ impl ObservationReader<'_> {
             qemu: qemu.value,
             lxc: lxc.value,
             tasks: tasks.value,
-            services: services.rows.clone(),
+            services,
             time,
             version: version.value,
         };
         let detail = detail::node_detail(name, &answers, clock_read);
 
-        if detail.tasks.iter().any(|task| task.is_migration() && task.is_running()) {
-            self.pve.service_lists.remember(name, services);
-        } else {
-            self.pve.service_lists.forget(name);
-        }
         let mut ahead = self.pve.clock_offsets.lock_ignoring_poison();
         ahead.insert(name.clone(), detail.clock_ahead);
         Ok(((detail, answers.live_states()), at))

@@ -31,9 +31,9 @@ use super::endpoint::PveEndpoint;
 use super::error::PveError;
 use super::https::{HttpsTransport, PveConnectionLimits};
 use super::monitor::disk_calls::DiskCallSender;
+use super::observe_details::WantedDetails;
 use super::pins::PinMonitor;
 use super::request::ApiToken;
-use super::service_lists::ServiceListsOfBusyNodes;
 use super::transport::HttpTransport;
 use super::views;
 use super::wire::ClusterStatusResponse;
@@ -95,7 +95,6 @@ pub struct ProxmoxAdapter {
     pub(super) has_other_backup_sources: bool,
     /// Each node's clock minus ours in seconds, as last read. It is needed because tasks are dated by the node's clock.
     pub(super) clock_offsets: Mutex<BTreeMap<NodeName, i64>>,
-    pub(super) service_lists: ServiceListsOfBusyNodes,
     discovery: Option<MemberDiscovery>,
     pins: PinMonitor,
 }
@@ -133,7 +132,6 @@ impl ProxmoxAdapter {
             observation_timeout: settings.observation_timeout,
             has_other_backup_sources: settings.has_other_backup_sources,
             clock_offsets: Mutex::default(),
-            service_lists: ServiceListsOfBusyNodes::default(),
             discovery: None,
             pins: PinMonitor::default(),
         }
@@ -173,11 +171,18 @@ impl PvePort for ProxmoxAdapter {
         guests: &BTreeSet<GuestId>,
         avoid: &BTreeSet<NodeName>,
     ) -> PveView {
-        super::observe::observe_cluster(self, nodes, guests, &BTreeSet::new(), avoid).await
+        let wanted = WantedDetails { nodes, services: nodes, guests, run_states: &BTreeSet::new() };
+        super::observe::observe_cluster(self, wanted, avoid).await
     }
 
     async fn observe_by_plan(&self, read_plan: &ReadPlan, avoid: &BTreeSet<NodeName>) -> PveView {
-        super::observe::observe_cluster(self, &read_plan.nodes, &read_plan.guests, &read_plan.run_states, avoid).await
+        let wanted = WantedDetails {
+            nodes: &read_plan.nodes,
+            services: &read_plan.services,
+            guests: &read_plan.guests,
+            run_states: &read_plan.run_states,
+        };
+        super::observe::observe_cluster(self, wanted, avoid).await
     }
 
     fn skip_reasons_by_member(&self) -> BTreeMap<NodeName, String> {

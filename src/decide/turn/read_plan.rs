@@ -24,6 +24,7 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
         if !queued {
             plan_detailed_reads(case, &mut read_plan);
             plan_description_reads(case, state, &mut read_plan.descriptions);
+            plan_service_reads(case, &mut read_plan);
         }
         if needs_survey(case, queued) {
             read_plan.surveys.insert(case.node.clone());
@@ -114,6 +115,14 @@ fn plan_detailed_reads(case: &Case, read_plan: &mut ReadPlan) {
 
     if let Phase::Preparing { displaceable_guests, .. } = &case.phase {
         read_plan.guests.extend(displaceable_guests.iter().copied());
+    }
+}
+
+/// The services are part of a node's descriptions. An update in place also checks them before each attempt to install.
+fn plan_service_reads(case: &Case, read_plan: &mut ReadPlan) {
+    let DescriptionReads { leaving, returning, .. } = &read_plan.descriptions;
+    if leaving.contains(&case.node) || returning.contains(&case.node) || case.is_updated_in_place() {
+        read_plan.services.insert(case.node.clone());
     }
 }
 

@@ -159,6 +159,11 @@ impl<'a> DecisionView<'a> {
         }
     }
 
+    /// Whether each service runs. They are read only for descriptions and health checks.
+    pub(crate) fn node_services(&self, node: &NodeName) -> Result<&'a BTreeMap<String, bool>, Wait> {
+        self.node_detail(node)?.services.as_ref().ok_or_else(|| unread_source_wait(ReadingSource::Node))
+    }
+
     /// What the node itself reports, with or without quorum. It is read only for a stop of the whole cluster.
     pub(crate) fn node_activity(&self, node: &NodeName) -> Result<&'a NodeActivity, Wait> {
         let seen = self.seen.whole_cluster.nodes.get(node).ok_or_else(|| unread_source_wait(ReadingSource::Node))?;

@@ -211,8 +211,9 @@ pub struct NodeDetail {
     pub live: BTreeMap<GuestId, PowerState>,
     /// Running tasks and those that ended in the last hours, newest first.
     pub tasks: Vec<PveTask>,
-    /// Whether each service is running, by name.
-    pub services: BTreeMap<String, bool>,
+    /// Whether each service is running, by name. `None` if the list was not asked for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub services: Option<BTreeMap<String, bool>>,
     /// Seconds by which the node's clock is ahead of pitlane's.
     pub clock_ahead: i64,
     /// The Proxmox version, such as `9.2.11`.

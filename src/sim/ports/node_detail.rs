@@ -20,7 +20,7 @@ pub(super) fn read_node_detail(
     Ok(NodeDetail {
         live: visible_guests_on(world, name).map(|(id, guest)| (*id, guest.power_state())).collect(),
         tasks: read_recent_tasks(world, called_member, name)?,
-        services: node.services.keys().map(|s| (s.clone(), node.is_service_running(s))).collect(),
+        services: Some(node.services.keys().map(|s| (s.clone(), node.is_service_running(s))).collect()),
         clock_ahead: node.clock_ahead - world.our_clock,
         version: node.version.clone(),
         maintained: match node.state {

@@ -39,7 +39,7 @@ pub(crate) fn record_description(context: &mut CaseContext) -> Result<(), Wait> 
         let zfs_pools = description.capabilities.zfs_pools.take();
         description.capabilities = NodeCapabilities { zfs_pools, ..surveyed.clone() };
     }
-    description.capabilities.services.clone_from(&view.node_detail(node)?.services);
+    description.capabilities.services.clone_from(view.node_services(node)?);
 
     // The other processor flags are compared for each guest, with the node on which it then runs.
     description
@@ -101,7 +101,7 @@ pub(crate) fn note_outage_before_drain(context: &mut CaseContext) {
 }
 
 pub(super) fn describe_returned_node(node: &NodeName, view: &DecisionView) -> Result<NodeDescription, Wait> {
-    let services = &view.node_detail(node)?.services;
+    let services = view.node_services(node)?;
     let mut description = describe_node(node, view)?;
     description.capabilities.services.clone_from(services);
     Ok(description)

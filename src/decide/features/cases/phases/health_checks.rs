@@ -143,7 +143,7 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
         })?,
         ProofCheck::NodeServices => {
             ensure_rebooted_since_takeover(&case.node, view)?;
-            let services = &view.node_detail(&case.node)?.services;
+            let services = view.node_services(&case.node)?;
             let down: Vec<_> = REQUIRED_SERVICES.iter().filter(|name| services.get(**name) != Some(&true)).collect();
             if !down.is_empty() {
                 return Err(ProofFailure::NotYet(format!("{} not running on {}", format_list(down), case.node)));

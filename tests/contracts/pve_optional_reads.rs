@@ -1,4 +1,5 @@
-//! Tests that the adapter asks for QEMU's run state of a returning VM. A node's list shows a hung VM as running.
+//! Tests the slow calls that the adapter makes only if the read plan needs them: for QEMU's run state of a VM, because
+//! a node's list shows a hung VM as running, and for a node's services.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,7 +10,7 @@ use pitlane::ports::PvePort;
 use serde_json::json;
 
 use crate::contracts::guest_migratability::script_with_guest;
-use crate::contracts::pve_scripted::{ScriptedReply, recorded_reply, scripted_adapter};
+use crate::contracts::pve_scripted::{ScriptedReply, healthy_cluster, recorded_reply, scripted_adapter};
 
 const VM: GuestId = GuestId(120);
 const STATUS_CALL: &str = "GET /nodes/pve1/qemu/120/status/current";
@@ -34,5 +35,21 @@ async fn the_run_state_of_a_listed_vm_is_read_only_if_the_plan_asks_for_it() {
         let live = seen.last_value().and_then(|detail| detail.live.as_ref()).unwrap_or_else(|| panic!("{seen:?}"));
         assert_eq!(live.qemu.as_deref(), expected);
         assert_eq!(script.count_requests(STATUS_CALL), call_count);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn services_are_listed_only_if_the_plan_asks_for_them() {
+    let node = NodeName::from("pve1");
+    let nodes = BTreeSet::from([node.clone()]);
+    for (services, call_count) in [(nodes.clone(), 1), (BTreeSet::new(), 0)] {
+        let script = Arc::new(healthy_cluster());
+        let read_plan = ReadPlan { nodes: nodes.clone(), services, ..ReadPlan::default() };
+
+        let view = scripted_adapter(&script).observe_by_plan(&read_plan, &BTreeSet::new()).await;
+
+        let detail = view.nodes[&node].last_value().expect("the node is read");
+        assert_eq!(detail.services.is_some(), call_count == 1);
+        assert_eq!(script.count_requests("GET /nodes/pve1/services"), call_count);
     }
 }
