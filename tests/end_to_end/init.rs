@@ -57,7 +57,9 @@ fn run_script(root: &Path, script: &str) -> Output {
 }
 
 pub async fn run_pitlane_init(site: &TestSite, args: &[&str]) -> (Option<i32>, String, String) {
-    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_pitlane"));
+    let mut command = tokio::process::Command::new("sh");
+    // Hardened hosts give root this umask.
+    command.args(["-c", r#"umask 077 && exec "$0" "$@""#, env!("CARGO_BIN_EXE_pitlane")]);
     command.args(["--config", "new/pitlane.yaml", "init"]).args(args);
     // If a test wrote this file, it replaces the system's certificate authorities.
     command.env("SSL_CERT_FILE", site.path("system.pem")).env_remove("SSL_CERT_DIR");
@@ -119,6 +121,8 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
         let mode = fs::metadata(site.path(secret)).expect(secret).permissions().mode();
         assert_eq!(mode & 0o077, 0, "{secret}");
     }
+    let policies = fs::metadata(site.path("new/policies")).expect("written");
+    assert_eq!(policies.permissions().mode() & 0o777, 0o755, "the service's user must be able to read them");
 
     // Running init again keeps the token, a privilege that was added, and a configuration that may have been edited.
     site.write_file("member/role.PitlaneDrain", "VM.Audit,VM.Backup\n");

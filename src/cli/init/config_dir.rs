@@ -23,6 +23,8 @@ impl ConfigDir {
     /// The directory cannot be written.
     pub(crate) fn open(dir: &Path) -> Result<Self, CliError> {
         let place = Self { dir: dir.to_owned(), owner: service_uid_gid() };
+        place.create_readable_dir(dir)?;
+
         let secrets = place.path("secrets");
         let made =
             fs::create_dir_all(&secrets).and_then(|()| fs::set_permissions(&secrets, PermissionsExt::from_mode(0o700)));
@@ -62,6 +64,10 @@ impl ConfigDir {
     /// The file cannot be written.
     pub(crate) fn write_file(&self, name: &str, text: &str, is_secret: bool) -> Result<(), CliError> {
         let path = self.path(name);
+        if let Some(parent) = path.parent() {
+            self.create_readable_dir(parent)?;
+        }
+
         let mode = if is_secret { 0o600 } else { 0o644 };
         atomic_file::write_atomically(&path, text, mode, self.owner).map_err(|why| self.cannot_write_error(&path, &why))
     }
@@ -81,6 +87,15 @@ impl ConfigDir {
     pub(crate) fn chown_to_service(&self, path: &Path) -> Result<(), CliError> {
         let Some((user, group)) = self.owner else { return Ok(()) };
         chown(path, Some(user), Some(group)).map_err(|why| self.cannot_write_error(path, &why))
+    }
+
+    /// The service must be able to read it, however strict root's umask is. An existing directory is left as it is.
+    fn create_readable_dir(&self, dir: &Path) -> Result<(), CliError> {
+        if dir.as_os_str().is_empty() || dir.exists() {
+            return Ok(());
+        }
+        let made = fs::create_dir_all(dir).and_then(|()| fs::set_permissions(dir, PermissionsExt::from_mode(0o755)));
+        made.map_err(|why| self.cannot_write_error(dir, &why))
     }
 
     fn cannot_write_error(&self, path: &Path, why: &std::io::Error) -> CliError {
