@@ -107,6 +107,12 @@ impl<'a> Drain<'a> {
             return Ok(exit_for_verdict(&judged.verdict));
         }
 
+        if let Some(case) = open.as_ref().filter(|case| self.may_ask() && is_returning_node_to_service(case)) {
+            let mut text = message!("{node} was not drained: case {} must first return it to service.\n", case.id);
+            text.extend(client.find_case_runner(node).describe_how_case_goes_on(case));
+            return Err(CliError::new(CliExit::Refused, text.trim_end()));
+        }
+
         self.warn_of_other_cases(status).await;
         if self.may_ask() && observes {
             return self.show_plan_in_observe_mode(judged);
@@ -355,6 +361,12 @@ impl<'a> Drain<'a> {
         let deadline = WaitDeadline::from_timeout(super::request::REPLY_TIMEOUT);
         follow_case(self.client, id, WaitGoal::Closed, &deadline, self.printer).await
     }
+}
+
+/// The loop refuses to drain such a node, so there is no plan to ask about.
+fn is_returning_node_to_service(case: &Case) -> bool {
+    let is_after_work = matches!(case.phase, Phase::Proving { .. } | Phase::GivingBack { .. });
+    is_after_work && case.in_place.is_none() && case.conversation.hold().is_none()
 }
 
 /// Says that `--yes` approved nothing, if the case does not hold it. The cluster or the case's policy then observes.

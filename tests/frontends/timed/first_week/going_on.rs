@@ -20,6 +20,10 @@ async fn a_refusal_names_the_command_that_brings_the_other_node_back() {
         assert!(refusal.shown.ends_with("goes on only with: pitlane done pve3"), "{}", refusal.shown);
         assert!(refusal.code == 3 && !refusal.shown.contains("--when-clear"), "{}", refusal.shown);
     }
+
+    let refusal = lab.run_and_agree("drain pve3").await;
+    refusal.assert_ends(3, &["must first return it to service", "goes on only with: pitlane done pve3"]);
+    assert!(!refusal.shown.contains("[y/N]"), "{}", refusal.shown);
 }
 
 #[tokio::test(flavor = "multi_thread")]
