@@ -5,6 +5,8 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observation::Observed;
 use pitlane_model::rules::Rules;
 use pitlane_model::state::StoredState;
+use pitlane_model::step::StepAction;
+use pitlane_model::time::Period;
 
 use super::cluster_turn::{ClusterTurn, DecidedTurn};
 use super::stop_turn::{StopTurnScope, decide_stop_turn};
@@ -53,5 +55,11 @@ pub fn decide_for_command(
         return DecidedTurn { decision, actions: ClearedActions::default() };
     };
     turn.advance_cases(|case| &case.node == node && !case.needs_service());
-    turn.into_decision()
+    let mut decided = turn.into_decision();
+
+    // The command ends after the hand-over, and no later turn would record that the work order is written.
+    if decided.decision.steps.iter().any(|step| matches!(step.action, StepAction::OpenWorkOrder { .. })) {
+        decided.decision.pace = Period::secs(0);
+    }
+    decided
 }

@@ -28,6 +28,17 @@ async fn a_refusal_names_the_command_that_brings_the_other_node_back() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run first_week"]
+async fn a_drain_without_the_service_leaves_the_case_waiting_for_the_work() {
+    let lab = Homelab::new(Equipment::Plain).await;
+    lab.poll_at_default_pace();
+    lab.drain().await;
+
+    let status = lab.run_ok("status").await.out;
+    assert!(status.contains("the work on the node is not done yet"), "{status}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
 async fn a_second_terminal_sees_that_the_first_one_works() {
     let lab = Homelab::new(Equipment::Plain).await;
     let mut drain = lab.begin_slow_drain().await;

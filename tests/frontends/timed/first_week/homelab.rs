@@ -102,6 +102,11 @@ impl Homelab {
         self.site.write_config(&format!("mode: {mode}\n{QUICK_CONFIG}monitor: {{webhook: true}}\n{}", self.sections));
     }
 
+    /// Polls as seldom as an installation does by default.
+    pub(super) fn poll_at_default_pace(&self) {
+        self.site.write_config(&format!("mode: approve\n{}", self.sections));
+    }
+
     /// Call it before the service starts.
     pub(super) fn add_to_config(&mut self, section: &str) {
         self.sections += section;
