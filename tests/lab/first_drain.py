@@ -158,6 +158,7 @@ def type_four_commands(host: Host, package: pathlib.Path, starts_service: bool) 
     drain.wait_for(r"\d\d:\d\d:\d\d.*\b30[12]\b")
     service = host.start_service() if starts_service else None
     drain.check_end("Safe to power off", "pitlane done pve3")
+    check("every answer is understood", "invalid answer" not in drain.shown, drain.shown)
     check("the drain says whether a service watches", ("No service" in drain.shown) != starts_service, drain.shown)
 
     Terminal(host, "pitlane done pve3").check_end("back in service")
