@@ -1,9 +1,13 @@
 //! Script events that add what pitlane displays to the story's history: pages, verdicts, reports and work orders.
 
 use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::Clock as _;
 
 use crate::harness::StoryRunner;
+
+const NOT_STARTED: &str = "pitlane has not finished its first turn";
 
 impl StoryRunner {
     /// Adds to the history whether the node's page shows it as safe to power off.
@@ -31,9 +35,8 @@ impl StoryRunner {
 
     pub(super) fn power_off_status(&self, node: &str) -> Result<Result<(), String>, String> {
         let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
-        let node = NodeName::from(node);
-        let case = snapshot.state.cases.iter().find(|case| case.node == node).ok_or("no case for that node")?;
-        Ok(snapshot.power_off_clearance_time_or_refusal(case.id, self.ports.now()).map(|_| ()))
+        let Some(case) = find_shown_case(&snapshot, node)? else { return Ok(Err(NOT_STARTED.to_owned())) };
+        Ok(snapshot.power_off_clearance_time_or_refusal(case, self.ports.now()).map(|_| ()))
     }
 
     /// Adds each open case's wait reason and remedy to the history.
@@ -77,10 +80,9 @@ impl StoryRunner {
 
     pub(super) fn disk_pull_status(&self, node: &str) -> Result<Result<(), String>, String> {
         let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
-        let node = NodeName::from(node);
-        let case = snapshot.state.cases.iter().find(|case| case.node == node).ok_or("no case for that node")?;
+        let Some(case) = find_shown_case(&snapshot, node)? else { return Ok(Err(NOT_STARTED.to_owned())) };
         Ok(snapshot
-            .disk_pull_clearance_time_or_refusal(case.id, self.ports.now())
+            .disk_pull_clearance_time_or_refusal(case, self.ports.now())
             .unwrap_or(Err("no disk is served".to_owned()))
             .map(|_| ()))
     }
@@ -136,4 +138,15 @@ impl StoryRunner {
         self.remarks.push((now, text));
         Ok(())
     }
+}
+
+/// The node's case. Returns `None` between a restart and the end of the first turn, when no case is shown. At any other
+/// time a missing case fails the story.
+fn find_shown_case(snapshot: &TurnSnapshot, node: &str) -> Result<Option<CaseId>, String> {
+    if snapshot.turn_at == Time::MIN {
+        return Ok(None);
+    }
+
+    let case = snapshot.state.cases.iter().find(|case| case.node.as_str() == node).ok_or("no case for that node")?;
+    Ok(Some(case.id))
 }
