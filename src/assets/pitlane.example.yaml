@@ -10,9 +10,9 @@ proxmox:
   endpoints:                        # one is enough, see docs/reference/configuration.md; asked in this order
     - {node: pve1, url: "https://192.0.2.11:8006"}
     - {node: pve2, url: "https://192.0.2.12:8006"}
-    - {node: pve3, url: "https://192.0.2.13:8006"}
+    - {node: pve3, url: "https://192.0.2.13:8006", certificate_name: pve3.example.org}   # for an ACME certificate
   token_file: secrets/proxmox       # or token_env: NAME
-  ca_file: pve-root-ca.pem          # or fingerprints: {pve1: ["AB:CD:…"], …}, one entry for each endpoint
+  ca_file: pve-root-ca.pem          # for nodes that no authority vouches for, fingerprints: {pve1: ["AB:CD:…"]}
   # maintenance_api: false          # true: HA maintenance through the API of Proxmox VE 9.3; needs Sys.Modify on /
 
 hand:                               # the helper; asked in this order, and never on the node being drained

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pitlane_config::{BmcNode, ClusterConfig, StoreLocation};
+use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, StoreLocation};
 use pitlane_decide::cluster_needs::ClusterDesign;
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::api::coverage::SensorCoverage;
@@ -26,7 +26,7 @@ use pitlane_ports::ArchivePort;
 use serde::Serialize;
 
 use super::{
-    CapturedHardware, CliError, CommandLoop, DiscoverArgs, DiscoveredCluster, DiscoveryError, GlobalArgs, LoopCaller,
+    ApiConnection, CapturedHardware, CliError, CommandLoop, DiscoveredCluster, DiscoveryError, GlobalArgs, LoopCaller,
     StatusPageCopy, StoreCommand,
 };
 
@@ -63,7 +63,13 @@ pub trait LocalBackend: Send + Sync {
     ) -> Result<CommandOutput, CliError>;
 
     /// Queries a cluster that is not configured yet, through one of its members.
-    async fn discover_cluster(&self, args: &DiscoverArgs) -> Result<DiscoveredCluster, DiscoveryError>;
+    async fn discover_cluster(&self, connection: &ApiConnection) -> Result<DiscoveredCluster, DiscoveryError>;
+
+    /// For `init`: asks which node answers at a URL. The token is sent only to a trusted server.
+    async fn fetch_node_name(&self, connection: &ApiConnection) -> Result<NodeName, DiscoveryError>;
+
+    /// For `init`: whether the SSH server at this address has the host key in `known_hosts`.
+    async fn is_host_key_proven(&self, member: &HelperMemberSettings, known_hosts: &Path, key_file: &Path) -> bool;
 
     /// For `config check --send`: queries the configured systems, and sends a test notice to every channel.
     async fn test_connections(&self, config: &ClusterConfig) -> ConnectionTestResults;

@@ -5,16 +5,38 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
+use std::path::PathBuf;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::BackupDatastore;
 use pitlane_model::rules::DeclaredLocation;
+use pitlane_net::tls::TlsTrust;
 use serde_json::json;
 
 use super::Printer;
 use super::args::DiscoverArgs;
-use super::exit::CliError;
-use super::init::{MonitorSetup, backup_access};
+use super::exit::{CliError, CliExit};
+use super::init::{MonitorSetup, SshAddress, backup_access};
+use super::proxmox_section::ProxmoxSection;
+
+/// How to reach one node of a cluster that is not configured yet.
+#[derive(Clone, Debug)]
+pub struct ApiConnection {
+    pub url: String,
+    pub token_file: PathBuf,
+    pub trust: TlsTrust,
+}
+
+impl ApiConnection {
+    pub(crate) fn from_args(args: &DiscoverArgs) -> Result<Self, CliError> {
+        let trust = match &args.api_ca_file {
+            Some(file) => TlsTrust::File(file.clone()),
+            None => TlsTrust::from_config(None, args.fingerprint.as_slice())
+                .map_err(|why| CliError::new(CliExit::Usage, format!("--fingerprint: {why}")))?,
+        };
+        Ok(Self { url: args.endpoint.clone(), token_file: args.api_token_file.clone(), trust })
+    }
+}
 
 /// What was discovered about a cluster, independent of Proxmox's wire formats.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -41,6 +63,8 @@ pub struct DiscoveredCluster {
 pub enum DiscoveryError {
     /// Proxmox answered 401: it does not accept the API token.
     NotAuthenticated(CliError),
+    /// A server answered, but the TLS handshake failed.
+    Untrusted(CliError),
     Other(CliError),
 }
 
@@ -53,7 +77,9 @@ impl From<CliError> for DiscoveryError {
 impl From<DiscoveryError> for CliError {
     fn from(error: DiscoveryError) -> Self {
         match error {
-            DiscoveryError::NotAuthenticated(error) | DiscoveryError::Other(error) => error,
+            DiscoveryError::NotAuthenticated(error)
+            | DiscoveryError::Untrusted(error)
+            | DiscoveryError::Other(error) => error,
         }
     }
 }
@@ -90,11 +116,8 @@ pub(crate) struct ExistingSetup {
     pub policies: bool,
     /// Whether the token was given the privilege to switch HA maintenance.
     pub maintenance_api: bool,
-    /// The certificate fingerprints of members whose certificates are not signed by the cluster's authority.
-    pub fingerprints: BTreeMap<String, String>,
-    /// Each member's URL. It is empty unless this machine's certificate authorities trust the certificates of all
-    /// members.
-    pub urls: BTreeMap<String, String>,
+    /// Where the nodes' SSH servers are. A node that is missing gets the address that the cluster reports.
+    pub ssh_addresses: Vec<SshAddress>,
     /// The members' DNS domains.
     pub domains: BTreeSet<String>,
     /// Where pitlane itself runs.
@@ -105,14 +128,15 @@ pub(crate) struct ExistingSetup {
 
 /// Prints the configuration; with `--json`, also the discovered facts.
 pub(crate) fn print_discovered_config(discovered: &DiscoveredCluster, args: &DiscoverArgs, printer: Printer) {
-    let text = render_config_yaml(discovered, args, &ExistingSetup::default());
+    let proxmox = ProxmoxSection::from_discover_args(discovered, args);
+    let text = render_config_yaml(discovered, &proxmox, &ExistingSetup::default());
     printer.print_result(&json!({"found": discovered, "configuration": text}), || text.clone());
 }
 
 /// Renders the configuration file, in a form that `config check` accepts.
 pub(crate) fn render_config_yaml(
     discovered: &DiscoveredCluster,
-    args: &DiscoverArgs,
+    proxmox: &ProxmoxSection,
     existing: &ExistingSetup,
 ) -> String {
     let mut out = String::new();
@@ -155,40 +179,9 @@ pub(crate) fn render_config_yaml(
         line("policies: policies            # which alerts count, and what happens then");
     }
     line("");
-    line("proxmox:");
-    line(if args.api_ca_file.is_none() && args.fingerprint.is_none() {
-        "  endpoints:                  # every node that may be asked"
-    } else {
-        "  endpoints:                  # one is enough: the other nodes are found through it"
-    });
-    line(&format!("    - {{node: {}, url: {:?}}}", discovered.member, args.endpoint));
-    for (node, url) in fallback_members_with_urls(discovered, args, existing) {
-        line(&format!("    - {{node: {node}, url: {url:?}}}"));
-    }
-    line(&format!("  token_file: {:?}", args.api_token_file.display().to_string()));
+    proxmox.render_config_lines(discovered).iter().for_each(|text| line(text));
     if existing.maintenance_api {
         line("  maintenance_api: true       # HA maintenance through the API where a node offers it");
-    }
-    match (&args.api_ca_file, &args.fingerprint) {
-        (Some(file), _) => line(&format!("  ca_file: {:?}", file.display().to_string())),
-        (None, Some(pin)) => {
-            line("  fingerprints:               # a node without one is not asked:");
-            line("  # openssl x509 -in /etc/pve/local/pveproxy-ssl.pem -noout -fingerprint -sha256");
-            line(
-                "  # (pve-ssl.pem where that file is missing). A pin ends when its certificate is renewed; pitlane doctor says when.",
-            );
-            line(&format!("    {}: [{pin:?}]", discovered.member));
-            for node in discovered.nodes.keys().filter(|node| **node != discovered.member) {
-                line(&match existing.fingerprints.get(node.as_str()) {
-                    Some(pin) => format!("    {node}: [{pin:?}]"),
-                    None => format!("    # {node}: [\"AB:CD:…\"]"),
-                });
-            }
-        }
-        (None, None) if !existing.urls.is_empty() => {
-            line("  # The system's certificate authorities vouch for these names.")
-        }
-        (None, None) => line("  # ca_file: pve-root-ca.pem  # without it only named endpoints are asked"),
     }
     line("");
     line("# Alerts may name a node with these domains. One from another domain drains no node without approval.");
@@ -214,6 +207,10 @@ pub(crate) fn render_config_yaml(
     line(&format!("{off}  known_hosts: known_hosts"));
     line(&format!("{off}  members:"));
     for (node, address) in &discovered.nodes {
+        if let Some(tried) = existing.ssh_addresses.iter().find(|tried| tried.member.node == *node) {
+            line(&format!("{off}    {}", tried.render_list_item()));
+            continue;
+        }
         let address = address.as_deref().unwrap_or("ADDRESS");
         line(&format!("{off}    - {{node: {node}, address: {address:?}}}"));
     }
@@ -242,31 +239,6 @@ pub(crate) fn render_config_yaml(
         "  # tokens_file: tokens.yaml  # who may ask what; docs/reference/permissions.md#tokens"
     });
     out
-}
-
-/// Picks up to two further endpoints, so that the service can start while the first member is down. Only members with
-/// trusted certificates qualify. None are picked if the first member is reached through a proxy.
-fn fallback_members_with_urls(
-    discovered: &DiscoveredCluster,
-    args: &DiscoverArgs,
-    existing: &ExistingSetup,
-) -> Vec<(NodeName, String)> {
-    // If certificates are checked against this machine's authorities, the service does not trust members that it
-    // discovers at runtime. So list every member as an endpoint.
-    if !existing.urls.is_empty() {
-        let others = existing.urls.iter().filter(|(node, _)| *node != discovered.member.as_str());
-        return others.map(|(node, url)| (node.as_str().into(), url.clone())).collect();
-    }
-    let direct = |address: &String| {
-        if address.contains(':') { format!("https://[{address}]:8006") } else { format!("https://{address}:8006") }
-    };
-    let first = discovered.nodes.get(&discovered.member).and_then(Option::as_ref).map(direct);
-    if first.as_ref() != Some(&args.endpoint) {
-        return Vec::new();
-    }
-    let is_trusted = |node: &NodeName| args.api_ca_file.is_some() || existing.fingerprints.contains_key(node.as_str());
-    let others = discovered.nodes.iter().filter(|(node, _)| **node != discovered.member && is_trusted(node));
-    others.filter_map(|(node, address)| Some((node.clone(), direct(address.as_ref()?)))).take(2).collect()
 }
 
 fn render_ceph_section(discovered: &DiscoveredCeph, existing: &ExistingSetup) -> Vec<String> {
@@ -302,6 +274,11 @@ mod tests {
     use pitlane_config::{ConfigFile, Mistakes, parse_document};
 
     use super::*;
+    use crate::proxmox_section::NodeEndpoint;
+
+    fn render_for_args(discovered: &DiscoveredCluster, args: &DiscoverArgs, existing: &ExistingSetup) -> String {
+        render_config_yaml(discovered, &ProxmoxSection::from_discover_args(discovered, args), existing)
+    }
 
     fn sample_discovery(ceph: DiscoveredCeph) -> DiscoveredCluster {
         DiscoveredCluster {
@@ -336,7 +313,7 @@ mod tests {
             DiscoveredCeph::Unclear { why: "got\ntimeout".into() },
         ] {
             for args in [sample_args(Some("ca.pem"), None), sample_args(None, Some(&pin)), sample_args(None, None)] {
-                let text = render_config_yaml(&sample_discovery(ceph.clone()), &args, &ExistingSetup::default());
+                let text = render_for_args(&sample_discovery(ceph.clone()), &args, &ExistingSetup::default());
                 let mut mistakes = Mistakes::for_file("found.yaml");
                 let document = parse_document::<ConfigFile>(&text, &mut mistakes);
                 assert!(mistakes.is_empty() && document.is_some(), "{mistakes}\n{text}");
@@ -361,14 +338,13 @@ mod tests {
                 tokens: true,
                 policies: true,
                 maintenance_api: true,
-                fingerprints: [("pve2".to_owned(), "AB".repeat(32))].into(),
                 domains: ["example.org".to_owned()].into(),
                 runs_on,
                 ..ExistingSetup::default()
             };
             let mut discovered = sample_discovery(DiscoveredCeph::Hyperconverged { osds: 9 });
             discovered.nodes.insert("pve2".into(), Some("fd00::12".into()));
-            let text = render_config_yaml(&discovered, &sample_args(Some("ca.pem"), None), &setup);
+            let text = render_for_args(&discovered, &sample_args(Some("ca.pem"), None), &setup);
             let mut mistakes = Mistakes::for_file("found.yaml");
             parse_document::<ConfigFile>(&text, &mut mistakes);
             assert!(mistakes.is_empty() && text.contains("work_key"), "{mistakes}\n{text}");
@@ -380,9 +356,9 @@ mod tests {
         let mut discovered = sample_discovery(DiscoveredCeph::None);
         discovered.nodes.insert("pve2".into(), Some("fd00::12".into()));
         let more = |discovered: &DiscoveredCluster, args| {
-            fallback_members_with_urls(discovered, &args, &ExistingSetup::default())
+            ProxmoxSection::from_discover_args(discovered, &args).endpoints.split_off(1)
         };
-        let pve2 = ("pve2".into(), "https://[fd00::12]:8006".to_owned());
+        let pve2 = NodeEndpoint::new(&"pve2".into(), "https://[fd00::12]:8006");
         assert_eq!(more(&discovered, sample_args(Some("ca.pem"), None)), [pve2]);
         assert_eq!(more(&discovered, sample_args(None, Some("AB"))), [], "its certificate is unknown");
         discovered.nodes.insert("pve1".into(), Some("10.0.0.1".into()));
@@ -391,7 +367,7 @@ mod tests {
 
     #[test]
     fn the_configuration_mentions_what_is_missing() {
-        let text = render_config_yaml(
+        let text = render_for_args(
             &sample_discovery(DiscoveredCeph::Hyperconverged { osds: 9 }),
             &sample_args(None, None),
             &ExistingSetup::default(),

@@ -125,7 +125,7 @@ pub(crate) async fn dispatch_command(
         ),
         CliCommand::Policy(command) => local::run_policy_command(command, &cluster_config_file(global)?, printer),
         CliCommand::Config(ConfigCommand::Discover(args)) => {
-            let found = backend.discover_cluster(args).await?;
+            let found = backend.discover_cluster(&discover::ApiConnection::from_args(args)?).await?;
             discover::print_discovered_config(&found, args, printer);
             Ok(CliExit::Done)
         }

@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::files::Secret;
-use super::formats::Sha256;
+use super::formats::{Sha256, is_dns_name};
 use super::section::SectionChecker;
 
 /// Access to the Proxmox VE API. Set `token_file` or `token_env`. Without `ca_file` or `fingerprints`, the system's CAs
@@ -30,7 +30,7 @@ pub struct ProxmoxSettings {
     /// A PEM file with the cluster's CA certificate, usually a copy of `/etc/pve/pve-root-ca.pem`.
     #[schemars(extend("format" = "certificate-path"))]
     pub ca_file: Option<PathBuf>,
-    /// The SHA-256 fingerprints of the certificates to accept, by node name.
+    /// The SHA-256 fingerprints of the certificates to accept, by node name. No CA is trusted for these nodes.
     #[serde(default)]
     #[schemars(with = "BTreeMap<NodeName, Vec<Sha256>>")]
     pub fingerprints: BTreeMap<NodeName, Vec<String>>,
@@ -56,6 +56,9 @@ pub struct ProxmoxEndpoint {
     /// The node's API URL, with port.
     #[schemars(extend("format" = "https-url", "examples" = ["https://192.0.2.11:8006"], "pages" = ["/api2", "/api2/json"]))]
     pub url: String,
+    /// The name in the node's ACME or company certificate. For this name, the system's CAs are trusted beside `ca_file`.
+    #[schemars(extend("format" = "certificate-name"))]
+    pub certificate_name: Option<String>,
 }
 
 /// SSH access to the helper, a restricted script that runs as root on the nodes. It sets HA maintenance mode, which the
@@ -178,7 +181,6 @@ pub(crate) fn report_cluster_section_mistakes(checker: &mut SectionChecker) {
 
 fn report_proxmox_section_mistakes(proxmox: &mut SectionChecker) {
     proxmox.report_unless_exactly_one_key_set(&["token_file", "token_env"]);
-    proxmox.report_if_both_keys_set("ca_file", "fingerprints");
     proxmox.report_duplicate_values_in_list("endpoints", "node");
     proxmox.report_duplicate_values_in_list("endpoints", "url");
     for key in ["token_file", "token_env"] {
@@ -186,14 +188,26 @@ fn report_proxmox_section_mistakes(proxmox: &mut SectionChecker) {
             proxmox.report_mistake(key, "its content is not an API token; it must be one line, USER@REALM!NAME=UUID");
         }
     }
+    if proxmox.is_key_in_file("ca_file") {
+        return;
+    }
+
     let pinned = proxmox.child_keys("fingerprints");
-    let endpoints = proxmox.get_list("endpoints").iter().filter_map(|endpoint| endpoint["node"].as_str());
+    let endpoints = proxmox.get_list("endpoints").iter().filter(|endpoint| !has_public_name(endpoint));
+    let endpoints = endpoints.filter_map(|endpoint| endpoint["node"].as_str());
     for node in
         endpoints.filter(|node| proxmox.has_valid_value("fingerprints") && !pinned.contains(node)).collect::<Vec<_>>()
     {
         let text = format!("none for {node}, so it could not be trusted; add one, or take it out of endpoints");
         proxmox.report_mistake("fingerprints", text);
     }
+}
+
+/// Whether one of the system's authorities could vouch for the endpoint.
+fn has_public_name(endpoint: &serde_json::Value) -> bool {
+    let url = endpoint["url"].as_str().and_then(|url| url.parse::<http::Uri>().ok());
+    let host = url.as_ref().and_then(http::Uri::host);
+    endpoint["certificate_name"].is_string() || host.is_some_and(|host| host.contains('.') && is_dns_name(host))
 }
 
 fn is_api_token(text: &str) -> bool {

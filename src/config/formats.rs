@@ -66,6 +66,10 @@ pub(crate) fn convert_value_by_schema_format(schema: &Value, value: Value) -> Re
         "host" if text.is_empty() || text.contains(|c: char| c.is_whitespace() || c == '/') => {
             Err("write the server's name or address alone".to_owned())
         }
+        "certificate-name" if !is_dns_name(text) && text.parse::<std::net::IpAddr>().is_err() => {
+            Err("write the node's full name alone, such as pve1.example.org, even for a wildcard certificate"
+                .to_owned())
+        }
         "json-pointer" if !text.is_empty() && !text.starts_with('/') => {
             Err(format!("{text:?} is not a JSON pointer; write it with / at the beginning, as in /issues/0/key"))
         }
@@ -267,6 +271,16 @@ text_format!(ClientName, "ClientName", "client-name", "alertmanager.example.org"
 text_format!(MailAddress, "MailAddress", "mail-address", "pitlane@example.org");
 text_format!(Sha256, "Sha256", "sha256", "AB:CD:…");
 text_format!(AlertmanagerUrl, "AlertmanagerUrl", "url", "http://127.0.0.1:9093", "pages": ["/api/v2", "/api/v2/alerts"]);
+
+/// Whether the text is a DNS name without a final dot. An address is none.
+pub fn is_dns_name(text: &str) -> bool {
+    let is_label = |label: &str| {
+        let has_valid_characters = label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+        has_valid_characters && (1..=63).contains(&label.len()) && label.trim_matches('-') == label
+    };
+    let ends_with_number = text.rsplit('.').next().is_some_and(|last| last.chars().all(|c| c.is_ascii_digit()));
+    text.len() <= 253 && text.split('.').all(is_label) && !ends_with_number
+}
 
 #[cfg(test)]
 mod tests {

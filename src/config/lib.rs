@@ -81,7 +81,7 @@ pub use connection::{ClientCertificateSettings, LoginSettings};
 pub use file::{ConfigFile, LogFormat};
 pub use files::{Pem, ReadTextError, Secret, read_piped_text, read_secret, read_text_limited, read_text_or_report};
 pub use fleet::{ServiceConfig, cluster_state_dir, load_service_config, load_usable_service_config};
-pub use formats::validate_cluster_name;
+pub use formats::{is_dns_name, validate_cluster_name};
 pub use hints::{
     config_hints_for_all_clusters, config_hints_for_cluster, config_hints_with_members, hints_that_block_drains,
     warn_if_no_source_of_alerts, warn_if_runtime_directory_is_missing, warn_if_too_few_nodes_can_be_queried,

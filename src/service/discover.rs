@@ -1,59 +1,35 @@
-//! Queries a cluster that is not configured yet, for `config discover`.
+//! Queries a cluster that is not configured yet, for `config discover` and `init`.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 
-use pitlane_adapters::pve::{
-    ApiToken, DetectedCeph, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, PveError, TlsTrust, fetch_node_name,
-};
-use pitlane_cli::{CliError, CliExit, DiscoverArgs, DiscoveredCeph, DiscoveredCluster, DiscoveryError};
-use pitlane_config::read_secret;
+use pitlane_adapters::helper::{HelperConfig, HelperMember, SshHelper};
+use pitlane_adapters::pve::{self, ApiToken, DetectedCeph, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, PveError};
+use pitlane_cli::{ApiConnection, CliError, CliExit, DiscoveredCeph, DiscoveredCluster, DiscoveryError};
+use pitlane_config::{HelperMemberSettings, read_secret};
 use pitlane_decide::REQUIRED_PRIVILEGES;
+use pitlane_model::ids::NodeName;
 use pitlane_model::seen::Seen;
 use pitlane_model::text::address::ensure_unambiguous_host;
 use pitlane_net::format_error_chain;
-use pitlane_ports::{Clock, PvePort};
+use pitlane_net::http::HttpCallError;
+use pitlane_ports::{Clock, HelperPort, PvePort};
 
 use crate::service::usage_error;
+use crate::service::wiring::{HELPER_CALL_TIMEOUT, SSH_PROGRAM};
 
 /// # Errors
 /// The token file or the address is invalid, or the cluster cannot be read.
 pub(crate) async fn discover_cluster(
-    args: &DiscoverArgs,
+    connection: &ApiConnection,
     clock: Arc<dyn Clock>,
 ) -> Result<DiscoveredCluster, DiscoveryError> {
     let unseen = |why: String| CliError::new(CliExit::Unseen, why);
-    let file = &args.api_token_file;
-    let text = read_secret(file)
-        .map_err(|why| usage_error(format!("{why}; an API token is one line, USER@REALM!NAME=UUID")))?;
-    let (id, secret) = text.split_once('=').filter(|(id, _)| id.contains('!')).ok_or_else(|| {
-        usage_error(format!("{} holds no API token; it must be one line, USER@REALM!NAME=UUID", file.display()))
-    })?;
-    if !args.endpoint.starts_with("https://") {
-        return Err(usage_error(format!(
-            "{:?} is not a node's address; write for example https://192.0.2.11:8006",
-            args.endpoint
-        ))
-        .into());
-    }
-    ensure_unambiguous_host(&args.endpoint).map_err(|why| usage_error(format!("--endpoint: {why}")))?;
-    let trust = match (&args.api_ca_file, &args.fingerprint) {
-        (Some(file), _) => TlsTrust::File(file.clone()),
-        (None, Some(pin)) => {
-            TlsTrust::Pinned(vec![pin.parse().map_err(|e| usage_error(format!("--fingerprint: {e}")))?])
-        }
-        (None, None) => TlsTrust::System,
-    };
-    let token = || ApiToken::new(id, secret);
-    let node = fetch_node_name(&args.endpoint, &trust, token()).await.map_err(|error| {
-        let failure = unseen(format_error_chain(&error));
-        match error {
-            PveError::NotAuthenticated { .. } => DiscoveryError::NotAuthenticated(failure),
-            _ => DiscoveryError::Other(failure),
-        }
-    })?;
-    let member = ProxmoxMember { node: node.clone(), url: args.endpoint.clone(), trust };
-    let pve = ProxmoxAdapter::with_https(ProxmoxOptions::new(vec![member], token()), clock)
+    let node = fetch_node_name(connection).await?;
+    let token = read_api_token(&connection.token_file)?;
+    let member = ProxmoxMember { node: node.clone(), url: connection.url.clone(), trust: connection.trust.clone() };
+    let pve = ProxmoxAdapter::with_https(ProxmoxOptions::new(vec![member], token), clock)
         .map_err(|e| unseen(format_error_chain(&e)))?;
     let no_nodes = BTreeSet::new();
     let no_guests = BTreeSet::new();
@@ -93,4 +69,61 @@ pub(crate) async fn discover_cluster(
         lacking,
         backup_storages,
     })
+}
+
+/// # Errors
+/// The token file or the address is invalid, or no trusted node answers.
+pub(crate) async fn fetch_node_name(connection: &ApiConnection) -> Result<NodeName, DiscoveryError> {
+    let ApiConnection { url, token_file, trust } = connection;
+    let token = read_api_token(token_file)?;
+    if !url.starts_with("https://") {
+        let text = format!("{url:?} is not a node's address; write for example https://192.0.2.11:8006");
+        return Err(usage_error(text).into());
+    }
+    ensure_unambiguous_host(url).map_err(|why| usage_error(format!("--endpoint: {why}")))?;
+
+    pve::fetch_node_name(url, trust, token).await.map_err(|error| classify_error(&error))
+}
+
+fn classify_error(error: &PveError) -> DiscoveryError {
+    let unseen = |why: String| CliError::new(CliExit::Unseen, why);
+    match error {
+        PveError::NotAuthenticated { .. } => DiscoveryError::NotAuthenticated(unseen(format_error_chain(error))),
+        PveError::Unreachable { attempts, .. } if let Some(attempt) = attempts.last() => {
+            let failure = unseen(attempt.failure.to_string());
+            match attempt.failure {
+                HttpCallError::NoTls(_) | HttpCallError::NotPinned(_) => DiscoveryError::Untrusted(failure),
+                _ => DiscoveryError::Other(failure),
+            }
+        }
+        _ => DiscoveryError::Other(unseen(format_error_chain(error))),
+    }
+}
+
+fn read_api_token(file: &Path) -> Result<ApiToken, CliError> {
+    let text = read_secret(file)
+        .map_err(|why| usage_error(format!("{why}; an API token is one line, USER@REALM!NAME=UUID")))?;
+    let (id, secret) = text.split_once('=').filter(|(id, _)| id.contains('!')).ok_or_else(|| {
+        usage_error(format!("{} holds no API token; it must be one line, USER@REALM!NAME=UUID", file.display()))
+    })?;
+    Ok(ApiToken::new(id, secret))
+}
+
+pub(crate) async fn is_host_key_proven(
+    member: &HelperMemberSettings,
+    known_hosts: &Path,
+    key_file: &Path,
+    clock: Arc<dyn Clock>,
+) -> bool {
+    let config = HelperConfig {
+        ssh: SSH_PROGRAM.into(),
+        key: key_file.to_owned(),
+        work_key: None,
+        known_hosts: known_hosts.to_owned(),
+        user: "root".to_owned(),
+        members: vec![HelperMember { node: member.node.clone(), address: member.address.clone(), port: member.port }],
+        call_timeout: HELPER_CALL_TIMEOUT,
+        total_timeout: HELPER_CALL_TIMEOUT,
+    };
+    SshHelper::new(config, clock).probe_node_ssh(&member.node).await.is_some()
 }

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pitlane_adapters::store;
 use pitlane_cli::{
-    CapturedHardware, CliError, CommandLoop, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs,
+    ApiConnection, CapturedHardware, CliError, CommandLoop, CommandOutput, ConnectionTestResults, Diagnosis,
     DiscoveredCluster, DiscoveryError, GlobalArgs, LocalBackend, LoopCaller, StatusPageCopy, StoreCommand,
 };
-use pitlane_config::{BmcNode, ClusterConfig, StoreLocation};
+use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, StoreLocation};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::api::hardware::HardwareReport;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
@@ -87,8 +87,16 @@ impl LocalBackend for InProcessBackend {
         store_command::run_store_command(state, command).await
     }
 
-    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, DiscoveryError> {
+    async fn discover_cluster(&self, at: &ApiConnection) -> Result<DiscoveredCluster, DiscoveryError> {
         discover::discover_cluster(at, Arc::new(SystemClock)).await
+    }
+
+    async fn fetch_node_name(&self, connection: &ApiConnection) -> Result<NodeName, DiscoveryError> {
+        discover::fetch_node_name(connection).await
+    }
+
+    async fn is_host_key_proven(&self, member: &HelperMemberSettings, known_hosts: &Path, key_file: &Path) -> bool {
+        discover::is_host_key_proven(member, known_hosts, key_file, Arc::new(SystemClock)).await
     }
 
     async fn test_connections(&self, config: &ClusterConfig) -> ConnectionTestResults {

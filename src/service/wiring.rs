@@ -15,6 +15,7 @@ use pitlane_cli::CliError;
 use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, ProxmoxSettings};
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::NodeName;
+use pitlane_net::tls::NodeTrust;
 use pitlane_ports::{
     AlarmPort, BackupServerPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LetterPorts,
     RestorePort, SensorPort,
@@ -26,8 +27,9 @@ use super::store_handles::StoreHandles;
 use super::tickets::{self, TicketSetup};
 use super::{ClusterContext, command_failed_error, usage_error};
 
+pub(super) const SSH_PROGRAM: &str = "/usr/bin/ssh";
 /// The timeout of one call to a member's helper; a healthy one responds within two seconds.
-const HELPER_CALL_TIMEOUT: Duration = Duration::from_secs(20);
+pub(super) const HELPER_CALL_TIMEOUT: Duration = Duration::from_secs(20);
 /// The timeout of one helper request across all members that it tries. Shorter than the loop's deadline for a step.
 const HELPER_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -148,7 +150,7 @@ fn build_helper_config(config: &ClusterConfig) -> Option<HelperConfig> {
         port: m.port,
     };
     Some(HelperConfig {
-        ssh: "/usr/bin/ssh".into(),
+        ssh: SSH_PROGRAM.into(),
         key: settings.key.clone(),
         work_key: settings.work_key.clone(),
         known_hosts: settings.known_hosts.clone(),
@@ -263,10 +265,14 @@ pub(super) fn bmc_configs(bmcs: &BTreeMap<NodeName, BmcNode>) -> Result<BTreeMap
 pub(super) fn proxmox_settings(proxmox: &ProxmoxSettings) -> Result<pve::ProxmoxOptions, CliError> {
     let mut members = Vec::new();
     for endpoint in &proxmox.endpoints {
-        let trust = match (&proxmox.ca_file, proxmox.fingerprints.get(&endpoint.node)) {
-            (Some(file), _) => TlsTrust::File(file.clone()),
-            (None, Some(pins)) => TlsTrust::Pinned(parse_member_pins(pins)?),
-            (None, None) => TlsTrust::System,
+        let trust = match proxmox.fingerprints.get(&endpoint.node) {
+            Some(pins) => TlsTrust::Pinned(parse_member_pins(pins)?),
+            None => TlsTrust::Node(NodeTrust {
+                node: endpoint.node.to_string(),
+                ca_file: proxmox.ca_file.clone(),
+                certificate_name: endpoint.certificate_name.clone(),
+                remedy: pve::NODE_CERTIFICATE_REMEDY,
+            }),
         };
         members.push(pve::ProxmoxMember { node: endpoint.node.clone(), url: endpoint.url.clone(), trust });
     }
@@ -281,14 +287,11 @@ pub(super) fn proxmox_settings(proxmox: &ProxmoxSettings) -> Result<pve::Proxmox
 /// pinned fingerprints. The system's authorities are never enough, because they do not prove that a machine belongs to
 /// this cluster.
 fn trust_for_discovered_members(proxmox: &ProxmoxSettings) -> Result<DiscoveryTrust, CliError> {
-    if let Some(file) = &proxmox.ca_file {
-        return Ok(DiscoveryTrust::CaFile(file.clone()));
-    }
     let mut pinned = BTreeMap::new();
     for (node, pins) in &proxmox.fingerprints {
         pinned.insert(node.clone(), parse_member_pins(pins)?);
     }
-    Ok(if pinned.is_empty() { DiscoveryTrust::Nobody } else { DiscoveryTrust::Pinned(pinned) })
+    Ok(DiscoveryTrust { ca_file: proxmox.ca_file.clone(), pins: pinned })
 }
 
 fn parse_member_pins(pins: &[String]) -> Result<Vec<pve::CertificateFingerprint>, CliError> {

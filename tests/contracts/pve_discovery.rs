@@ -68,7 +68,7 @@ async fn poll_avoiding_pve1(pve: &ProxmoxAdapter) -> Option<NodeName> {
 #[tokio::test]
 async fn a_found_member_with_a_pin_of_its_own_answers_while_the_first_is_out() {
     let (one, two) = start_two_members("pve2").await;
-    let pinned = DiscoveryTrust::Pinned([("pve2".into(), vec![two.fingerprint])].into());
+    let pinned = DiscoveryTrust { ca_file: None, pins: [("pve2".into(), vec![two.fingerprint])].into() };
     let pve = adapter_for(&one, pinned);
     assert_eq!(poll_avoiding_pve1(&pve).await, Some("pve2".into()));
     assert!(pve.skip_reasons_by_member().is_empty());
@@ -81,7 +81,7 @@ async fn the_clusters_authority_vouches_for_the_nodes_name_and_for_no_other() {
         let dir = tempfile::tempdir().expect("a directory");
         let file = dir.path().join("ca.pem");
         std::fs::write(&file, format!("{}{}", one.authority, two.authority)).expect("writable");
-        let pve = adapter_for(&one, DiscoveryTrust::CaFile(file));
+        let pve = adapter_for(&one, DiscoveryTrust { ca_file: Some(file), ..DiscoveryTrust::default() });
         assert_eq!(poll_avoiding_pve1(&pve).await, answers.then(|| "pve2".into()), "{name}");
         assert_eq!(two.received_requests().is_empty(), !answers, "the token travels to nobody who is not believed");
     }
@@ -90,7 +90,7 @@ async fn the_clusters_authority_vouches_for_the_nodes_name_and_for_no_other() {
 #[tokio::test]
 async fn an_untrusted_member_is_reported_and_never_called() {
     let (one, two) = start_two_members("pve2").await;
-    let pve = adapter_for(&one, DiscoveryTrust::Nobody);
+    let pve = adapter_for(&one, DiscoveryTrust::default());
     assert_eq!(poll_avoiding_pve1(&pve).await, None);
     assert!(two.received_requests().is_empty());
     let skipped = pve.skip_reasons_by_member();

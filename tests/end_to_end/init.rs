@@ -420,7 +420,7 @@ async fn the_script_warns_where_a_ceph_key_can_do_more_than_its_rights_say() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
-async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_all_of_them() {
+async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_them() {
     let mut world = small_cluster(1);
     world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
     let site = TestSite::new(world, 1.0).await;
@@ -437,15 +437,20 @@ async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_al
     let config = || fs::read_to_string(site.path("new/pitlane.yaml")).expect("it was written");
     let url = |node: &str| site.api.endpoints[&NodeName::from(node)].as_str();
 
-    // Certificates are pinned if the system does not trust the authority, or if one URL leads to the wrong member.
-    for (authority, urls) in [("", urls.clone()), (site.api.ca_pem.as_str(), urls.replace(url("pve3"), url("pve2")))] {
-        site.write_file("system.pem", authority);
-        site.write_file("answer", &answer(&urls));
-        let (code, _, err) = run_pitlane_init(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;
-        assert!(code == Some(0) && err.contains("WARNING: the pinned certificate of pve1 expires on "), "{err}");
-        assert!(config().contains("  fingerprints:"), "{}", config());
-        fs::remove_file(site.path("new/pitlane.yaml")).expect("ours");
-    }
+    site.write_file("system.pem", "");
+    site.write_file("answer", &answer(&urls));
+    let (code, _, err) = run_pitlane_init(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;
+    assert!(code == Some(0) && err.contains("WARNING: the pinned certificate of pve1 expires on "), "{err}");
+    assert!(config().contains("  fingerprints:"), "{}", config());
+    fs::remove_file(site.path("new/pitlane.yaml")).expect("ours");
+
+    // A URL that leads to the wrong member is not written.
+    site.write_file("system.pem", &site.api.ca_pem);
+    site.write_file("answer", &answer(&urls.replace(url("pve3"), url("pve2"))));
+    let (code, _, err) = run_pitlane_init(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;
+    assert!(code == Some(0) && err.contains("pve2 answers there, and not pve3"), "{err}");
+    assert!(!config().contains("{node: pve3, url"), "{}", config());
+    fs::remove_file(site.path("new/pitlane.yaml")).expect("ours");
 
     site.write_file("answer", &answer(&urls));
     let (code, out, err) = run_pitlane_init(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;

@@ -16,7 +16,7 @@ use std::{
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::TokenPrivileges;
-use pitlane_net::tls::{CertificateFingerprint, TlsTrust};
+use pitlane_net::tls::{CertificateFingerprint, NodeTrust, TlsTrust};
 
 use super::{
     calls,
@@ -33,17 +33,18 @@ use super::{
 /// The most members that are discovered in one cluster; Proxmox itself allows fewer.
 const MEMBERS_MAX: usize = 256;
 
-/// Which discovered members are trusted.
+/// What to do about a node's certificate that is not trusted. It works whichever kind of trust is configured.
+pub const NODE_CERTIFICATE_REMEDY: &str =
+    "run `pitlane init` again, or write that SHA-256 for the node under proxmox.fingerprints";
+
+/// Which discovered members are trusted. By default, none.
 #[derive(Debug, Clone, Default)]
-pub enum DiscoveryTrust {
-    /// No discovered member is trusted; only configured members are used.
-    #[default]
-    Nobody,
+pub struct DiscoveryTrust {
     /// Trusts a member that has a certificate for its node name from the authority in this file. Every member's own
     /// certificate carries its node name.
-    CaFile(PathBuf),
-    /// Trusts a member whose certificate is pinned.
-    Pinned(BTreeMap<NodeName, Vec<CertificateFingerprint>>),
+    pub ca_file: Option<PathBuf>,
+    /// A member that is listed here is trusted only with one of these certificates.
+    pub pins: BTreeMap<NodeName, Vec<CertificateFingerprint>>,
 }
 
 /// Turns the cluster's member list into additional endpoints.
@@ -95,15 +96,18 @@ impl MemberDiscovery {
 
     /// Registers an endpoint for this member, or returns why it cannot be used.
     fn register_endpoint(&self, name: &str, ip: Option<&str>) -> Result<PveEndpoint, String> {
-        let trust = match &self.trust {
-            DiscoveryTrust::Nobody => {
+        let trust = match (self.trust.pins.get(&NodeName::from(name)), &self.trust.ca_file) {
+            (Some(pins), _) => TlsTrust::Pinned(pins.clone()),
+            (None, Some(file)) => TlsTrust::Node(NodeTrust {
+                node: name.to_owned(),
+                ca_file: Some(file.clone()),
+                certificate_name: None,
+                remedy: NODE_CERTIFICATE_REMEDY,
+            }),
+            (None, None) if self.trust.pins.is_empty() => {
                 return Err("its certificate cannot be verified; set proxmox.ca_file, or name it as an endpoint".into());
             }
-            DiscoveryTrust::CaFile(file) => TlsTrust::File(file.clone()),
-            DiscoveryTrust::Pinned(pins) => match pins.get(&NodeName::from(name)) {
-                Some(pins) => TlsTrust::Pinned(pins.clone()),
-                None => return Err("proxmox.fingerprints has no entry for it".into()),
-            },
+            (None, None) => return Err("proxmox.fingerprints has no entry for it".into()),
         };
         let address: IpAddr = ip
             .and_then(|ip| ip.parse().ok())
@@ -231,7 +235,8 @@ mod tests {
     }
 
     fn trust_with_pin_for(node: &str) -> DiscoveryTrust {
-        DiscoveryTrust::Pinned([(NodeName::from(node), vec!["BB".repeat(32).parse().expect("64 digits")])].into())
+        let pins = [(NodeName::from(node), vec!["BB".repeat(32).parse().expect("64 digits")])].into();
+        DiscoveryTrust { ca_file: None, pins }
     }
 
     #[test]
@@ -249,7 +254,7 @@ mod tests {
     #[test]
     fn without_trust_no_new_member_is_used() {
         let (client, https, configured) = client_for_pve1();
-        let others = MemberDiscovery::new(https, DiscoveryTrust::Nobody, &configured);
+        let others = MemberDiscovery::new(https, DiscoveryTrust::default(), &configured);
         others.update_members(&client, &serde_json::from_str(THREE_MEMBERS).expect("a status"));
         assert_eq!(endpoint_names(&client).len(), 1);
         assert_eq!(others.exclusion_reasons_by_member().len(), 2);

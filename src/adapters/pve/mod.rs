@@ -62,7 +62,7 @@ pub mod wire;
 
 pub use backup_description::parse_backup_description;
 pub use client::{MemberRoute, PveCallLimits, PveClient, PveResponse};
-pub use discovery::{DetectedCeph, DiscoveryTrust, fetch_node_name};
+pub use discovery::{DetectedCeph, DiscoveryTrust, NODE_CERTIFICATE_REMEDY, fetch_node_name};
 pub use endpoint::PveEndpoint;
 pub use error::{PveError, PveRefusal};
 pub use https::{HttpsTransport, PveConnectionLimits};

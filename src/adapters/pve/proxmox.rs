@@ -72,7 +72,7 @@ impl ProxmoxOptions {
     pub fn new(members: Vec<ProxmoxMember>, token: ApiToken) -> ProxmoxOptions {
         ProxmoxOptions {
             members,
-            discovery_trust: DiscoveryTrust::Nobody,
+            discovery_trust: DiscoveryTrust::default(),
             token,
             limits: PveCallLimits::default(),
             connection: PveConnectionLimits::default(),

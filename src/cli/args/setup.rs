@@ -62,7 +62,7 @@ pub enum ConfigCommand {
 
 #[derive(Clone, Debug, Args)]
 pub struct InitArgs {
-    /// A node on which you can sign in as root by SSH, such as root@192.0.2.11.
+    /// A node on which you can sign in as root by SSH, such as root@192.0.2.11 or root@pve1:2222.
     pub member: Option<String>,
     /// Only print the script that would run on the node.
     #[arg(long, conflicts_with_all = ["member", "answer"])]

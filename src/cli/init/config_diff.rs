@@ -4,14 +4,13 @@
 use pitlane_config::{ConfigFile, Mistakes, parse_document};
 use serde_json::Value;
 
-/// The keys of the settings whose values `init` discovers or whose files it creates. The endpoints are compared
-/// separately.
-const DISCOVERED_KEYS: [&str; 12] = [
+use super::access::SSH_PORT;
+
+/// The keys of the settings whose values `init` discovers or whose files it creates.
+const DISCOVERED_KEYS: [&str; 10] = [
     "self",
     "policies",
     "proxmox.token_file",
-    "proxmox.ca_file",
-    "proxmox.fingerprints",
     "proxmox.maintenance_api",
     "hand",
     "backup_servers",
@@ -21,10 +20,15 @@ const DISCOVERED_KEYS: [&str; 12] = [
     "bmc",
 ];
 
-pub(crate) fn differing_config_keys(existing_config: &str, discovered_config: &str) -> Vec<&'static str> {
-    let [existing_config, discovered_config] = [existing_config, discovered_config].map(|text| {
-        parse_document::<ConfigFile>(text, &mut Mistakes::default()).map_or(Value::Null, |document| document.json)
-    });
+/// These keys work only together. So if the configured ones fail, each difference counts, also an entry that must go.
+const API_KEYS: [&str; 3] = ["proxmox.endpoints", "proxmox.ca_file", "proxmox.fingerprints"];
+
+pub(crate) fn differing_config_keys(
+    existing_config: &str,
+    discovered_config: &str,
+    is_api_configured_well: bool,
+) -> Vec<&'static str> {
+    let [existing_config, discovered_config] = [existing_config, discovered_config].map(parse_with_ssh_ports);
     let mut keys = DISCOVERED_KEYS.to_vec();
     keys.retain(|key| {
         !has_all_discovered_settings(
@@ -32,9 +36,10 @@ pub(crate) fn differing_config_keys(existing_config: &str, discovered_config: &s
             value_at_dotted_key(&discovered_config, key),
         )
     });
-    let key = "proxmox.endpoints";
-    if needs_endpoint_update(value_at_dotted_key(&existing_config, key), value_at_dotted_key(&discovered_config, key)) {
-        keys.push(key);
+    if !is_api_configured_well {
+        let differs =
+            |key: &&str| value_at_dotted_key(&existing_config, key) != value_at_dotted_key(&discovered_config, key);
+        keys.extend(API_KEYS.into_iter().filter(differs));
     }
     // Report the domains only if none are configured. The operator's domains are more likely to match the alerts than
     // those discovered with `hostname -d`.
@@ -43,6 +48,18 @@ pub(crate) fn differing_config_keys(existing_config: &str, discovered_config: &s
         keys.push(key);
     }
     keys
+}
+
+/// Fills in the default port, so that a port that must go is a difference.
+fn parse_with_ssh_ports(text: &str) -> Value {
+    let document = parse_document::<ConfigFile>(text, &mut Mistakes::default());
+    let mut config = document.map_or(Value::Null, |document| document.json);
+
+    let members = config.pointer_mut("/hand/members").and_then(Value::as_array_mut);
+    for member in members.into_iter().flatten().filter_map(Value::as_object_mut) {
+        member.entry("port").or_insert(SSH_PORT.into());
+    }
+    config
 }
 
 fn value_at_dotted_key<'a>(document: &'a Value, key: &str) -> &'a Value {
@@ -63,21 +80,12 @@ fn has_all_discovered_settings(existing: &Value, discovered: &Value) -> bool {
     }
 }
 
-/// Whether the configured endpoints need an update. They do if a member's address changed, or if only one endpoint is
-/// configured and a second was discovered. Two endpoints are enough, because any member lists all the others.
-fn needs_endpoint_update(existing: &Value, discovered: &Value) -> bool {
-    let [existing, discovered] = [existing, discovered].map(|list| list.as_array().map_or(&[][..], Vec::as_slice));
-    discovered.iter().any(|new| match existing.iter().find(|old| old["node"] == new["node"]) {
-        Some(old) => old["url"] != new["url"],
-        None => existing.len() < 2,
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::differing_config_keys;
     use crate::args::DiscoverArgs;
     use crate::discover::{DiscoveredCeph, DiscoveredCluster, ExistingSetup, render_config_yaml};
+    use crate::proxmox_section::ProxmoxSection;
 
     fn config_yaml_discovered_via_member(member_number: usize, member_count: usize) -> String {
         let name = |n| format!("pve{n}").as_str().into();
@@ -98,7 +106,8 @@ mod tests {
             api_ca_file: Some("ca.pem".into()),
             fingerprint: None,
         };
-        render_config_yaml(&found, &args, &ExistingSetup { helper: true, ..ExistingSetup::default() })
+        let proxmox = ProxmoxSection::from_discover_args(&found, &args);
+        render_config_yaml(&found, &proxmox, &ExistingSetup { helper: true, ..ExistingSetup::default() })
     }
 
     #[test]
@@ -109,13 +118,23 @@ mod tests {
             (config_yaml_discovered_via_member(5, 5), &[]),
             (config_yaml_discovered_via_member(1, 6), &["hand"]),
             (config_yaml_discovered_via_member(1, 4), &["hand"]),
-            (
-                config_yaml_discovered_via_member(1, 5).replace("192.0.2.2", "192.0.2.22"),
-                &["hand", "proxmox.endpoints"],
-            ),
             (config_yaml_discovered_via_member(1, 5).replace("setup: none", "setup: external"), &["ceph"]),
         ] {
-            assert_eq!(differing_config_keys(&existing, &found), expected, "{found}");
+            assert_eq!(differing_config_keys(&existing, &found, true), expected, "{found}");
+        }
+    }
+
+    #[test]
+    fn a_changed_address_and_an_entry_that_must_go_are_named() {
+        let found = config_yaml_discovered_via_member(1, 3);
+        let pin = format!("  fingerprints: {{pve1: [{}]}}\n  ca_file", "AB".repeat(32));
+        for (existing, expected) in [
+            (found.replace("192.0.2.2", "192.0.2.22"), &["hand", "proxmox.endpoints"][..]),
+            (found.replace("  ca_file", &pin), &["proxmox.fingerprints"]),
+            (found.replace("address:", "port: 2222, address:"), &["hand"]),
+            (found.replace("address:", "port: 22, address:"), &[]),
+        ] {
+            assert_eq!(differing_config_keys(&existing, &found, false), expected, "{existing}");
         }
     }
 }

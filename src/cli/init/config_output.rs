@@ -7,6 +7,7 @@ use pitlane_model::text::words::format_list;
 
 use super::config_dir::ConfigDir;
 use super::{GlobalArgs, config_diff};
+use crate::discover::ExistingSetup;
 use crate::exit::CliError;
 
 pub(crate) struct WrittenConfig {
@@ -20,7 +21,8 @@ pub(crate) fn write_discovered_config(
     global: &GlobalArgs,
     config_dir: &ConfigDir,
     text: &str,
-    asks_before_moving: bool,
+    setup: &ExistingSetup,
+    is_api_configured_well: bool,
 ) -> Result<WrittenConfig, CliError> {
     let name = global.config.file_name();
     let name = name.map_or_else(|| "pitlane.yaml".into(), |name| name.to_string_lossy().into_owned());
@@ -28,7 +30,7 @@ pub(crate) fn write_discovered_config(
     let shown = file.display();
     if !config_dir.has_file(&name) {
         config_dir.write_file(&name, text, false)?;
-        let text = if asks_before_moving {
+        let text = if setup.asks_before_moving {
             message!("{shown} is written, in mode approve.")
         } else {
             message!("{shown} is written, in mode observe: pitlane changes nothing in the cluster.")
@@ -36,7 +38,7 @@ pub(crate) fn write_discovered_config(
         return Ok(WrittenConfig { file, text });
     }
     let existing = pitlane_files::read_text(&file).unwrap_or_default();
-    let changed_keys = config_diff::differing_config_keys(&existing, text);
+    let changed_keys = config_diff::differing_config_keys(&existing, text, is_api_configured_well);
     if existing == text || changed_keys.is_empty() && pitlane_config::load_service_config(&global.config).is_ok() {
         let text = message!("{shown} already matches the cluster, and is unchanged.");
         return Ok(WrittenConfig { file, text });

@@ -2,13 +2,14 @@
 //! member, creates pitlane's access to the cluster. Its output and what the cluster reports become the configuration.
 //! Every step is repeatable, so an interrupted run can be resumed.
 
+mod access;
 pub(crate) mod backup_access;
 mod config_diff;
 mod config_dir;
 mod config_output;
-mod dns_names;
 mod first_operator;
 mod host;
+mod login;
 mod monitor;
 mod optional_scripts;
 mod runs_on;
@@ -23,8 +24,11 @@ use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::path::Path;
 use std::process::Stdio;
 
+pub(crate) use access::SshAddress;
+use access::{CA_FILE, ClusterAccess};
 use config_dir::ConfigDir;
 pub(crate) use config_dir::service_uid_gid;
+use login::RootLogin;
 pub(crate) use monitor::MonitorSetup;
 use optional_scripts::{RESTORE_SCRIPT, UPDATE_SCRIPT};
 use pitlane_config::shipped;
@@ -36,7 +40,7 @@ use ssh_keys::read_or_generate_ssh_public_key;
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
-use super::args::{DiscoverArgs, InitArgs};
+use super::args::InitArgs;
 use super::check;
 use super::discover::{DiscoveryError, ExistingSetup, render_config_yaml};
 use super::exit::{CliError, CliExit, CliResult};
@@ -76,7 +80,7 @@ pub(crate) async fn run_init(
     }
 
     let dir = global.config.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    args.member.as_deref().map_or(Ok(()), validate_root_ssh_destination)?;
+    args.member.as_deref().map(RootLogin::parse).transpose()?;
     if args.undo {
         let config_dir = ConfigDir::open(dir)?;
         return run_until_interrupted(
@@ -174,30 +178,12 @@ async fn perform_setup(
     })?;
     save_setup_files(config_dir, &sections)?;
     let token = first_operator::ensure_first_operator_token_file(config_dir)?;
-    let mut urls = dns_names::find_ca_trusted_urls_by_member(config_dir, &sections, backend).await;
-    if args.endpoint.as_ref().is_some_and(|given| !urls.values().any(|url| url == given)) {
-        urls.clear();
+    let ClusterAccess { cluster: found, proxmox, ssh_addresses, is_api_configured_well, warnings } =
+        connect_to_cluster(global, args, &sections, config_dir, backend).await?;
+    warnings.iter().for_each(|warning| printer.print_hint(message!("WARNING: {warning}")));
+    if !warnings.is_empty() {
+        printer.print_hint("Run the same command again when this host can reach every node.\n");
     }
-    let discover_args = match urls.values().next() {
-        Some(url) => dns_names::discover_args_for_url(config_dir, url),
-        None => choose_discovery_endpoint(config_dir, &sections, args)?,
-    };
-    let found = match backend.discover_cluster(&discover_args).await {
-        // The token was deleted on the cluster, so the stored secret is useless.
-        Err(DiscoveryError::NotAuthenticated(error)) if !sections.contains_key("proxmox") => {
-            config_dir.remove_file("secrets/proxmox")?;
-            let text = message!(
-                "{error}\nThe stored API token is no longer valid, and was removed. Run the same command again to create a new one"
-            );
-            return Err(CliError::new(error.exit, text));
-        }
-        found => found?,
-    };
-    let in_file = DiscoverArgs {
-        api_token_file: "secrets/proxmox".into(),
-        api_ca_file: discover_args.api_ca_file.as_ref().map(|_| "pve-root-ca.pem".into()),
-        ..discover_args
-    };
     let members: Vec<_> = found.nodes.keys().collect();
     let backup_token_files = match &found.backup_storages {
         Some(storages) => backup_access::adopt_token_files(storages, config_dir)?,
@@ -213,15 +199,14 @@ async fn perform_setup(
         tokens: config_dir.has_file("tokens.yaml"),
         policies: true,
         maintenance_api: args.maintenance_api || sections.contains_key("maintenance-api"),
-        fingerprints: parse_section_key_values(&sections, "fingerprints"),
-        urls,
-        domains: dns_names::parse_member_dns_domains(&sections),
+        ssh_addresses,
+        domains: access::parse_dns_domains_by_node(&sections).into_values().collect(),
         runs_on: runs_on::determine_own_location(global, args, &members).await?,
         monitor: monitor::determine_monitor_setup(monitor_options, args, &members, backend, printer).await?,
     };
     ready.monitor.iter().try_for_each(|monitor| monitor.write_password_files(config_dir))?;
-    let yaml = render_config_yaml(&found, &in_file, &ready);
-    let written = config_output::write_discovered_config(global, config_dir, &yaml, ready.asks_before_moving)?;
+    let yaml = render_config_yaml(&found, &proxmox, &ready);
+    let written = config_output::write_discovered_config(global, config_dir, &yaml, &ready, is_api_configured_well)?;
     printer.print_hint(&written.text);
     let discovered = GlobalArgs { config: written.file, ..global.clone() };
     warn_about_pin_expiry(&discovered, backend, printer).await;
@@ -239,6 +224,33 @@ async fn perform_setup(
     Ok(CliExit::Done)
 }
 
+/// Finds the addresses at which the nodes answer, and saves their host keys for these addresses.
+async fn connect_to_cluster(
+    global: &GlobalArgs,
+    args: &InitArgs,
+    sections: &BTreeMap<String, String>,
+    config_dir: &ConfigDir,
+    backend: &dyn LocalBackend,
+) -> Result<ClusterAccess, CliError> {
+    let service = pitlane_config::load_service_config(&global.config).ok();
+    let existing = service.as_ref().and_then(|service| service.find_cluster(global.cluster.as_deref()).ok());
+    let access = match access::find_cluster_access(sections, args, existing, config_dir, backend).await {
+        // The token was deleted on the cluster, so the stored secret is useless.
+        Err(DiscoveryError::NotAuthenticated(error)) if !sections.contains_key("proxmox") => {
+            config_dir.remove_file("secrets/proxmox")?;
+            let text = message!(
+                "{error}\nThe stored API token is no longer valid, and was removed. Run the same command again to create a new one"
+            );
+            return Err(CliError::new(error.exit, text));
+        }
+        access => access?,
+    };
+
+    let lines = access.ssh_addresses.iter().filter_map(|address| address.known_hosts_line.as_deref());
+    ssh_keys::save_host_keys(config_dir, &lines.collect::<String>())?;
+    Ok(access)
+}
+
 /// Prints a warning with the expiry date of the pinned certificate that expires first.
 async fn warn_about_pin_expiry(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else { return };
@@ -251,24 +263,6 @@ async fn warn_about_pin_expiry(global: &GlobalArgs, backend: &dyn LocalBackend, 
     if let Some((server, pin)) = first {
         printer.print_hint(message!("WARNING: {:stored}\n", pin.describe(server)));
     }
-}
-
-/// Checks that `member` is `root@HOST` or a bare host.
-fn validate_root_ssh_destination(member: &str) -> Result<(), CliError> {
-    let (user, host) = member.split_once('@').unwrap_or(("root", member));
-    let host = host.split_once("://").map_or(host, |(_, rest)| rest);
-    let bare = match host.split_once(':') {
-        Some((name, port)) if port.trim_end_matches('/').bytes().all(|byte| byte.is_ascii_digit()) => name,
-        _ => host,
-    };
-    let meant = format!("root@{}", bare.trim_end_matches('/'));
-    if user != "root" {
-        return Err(usage_error(message!("it needs a login as root: [pitlane init {meant}]")));
-    }
-    if member != meant && member != bare {
-        return Err(usage_error(message!("write the node as ssh knows it: [pitlane init {meant}]")));
-    }
-    Ok(())
 }
 
 /// Assembles the script that runs on the member. The template's header comment stays at the top, so that anyone who
@@ -330,9 +324,12 @@ fn ask_for_answer(member: &str, question: &Message, skip_prompt: bool, letters: 
 
 /// Runs the script through ssh and returns its output. ssh itself prompts for the password and the host key.
 async fn run_script_on_member(member: &str, script: &str) -> Result<String, CliError> {
-    let (user, host) = member.split_once('@').unwrap_or(("root", member));
+    let login = RootLogin::parse(member)?;
     let mut ssh = Command::new("ssh");
-    ssh.args(["-l", user, "--", host, "sh", "-s"]).stdin(Stdio::piped()).stdout(Stdio::piped());
+    if let Some(port) = login.port {
+        ssh.args(["-p", &port.to_string()]);
+    }
+    ssh.args(["-l", "root", "--", login.host, "sh", "-s"]).stdin(Stdio::piped()).stdout(Stdio::piped());
     let failed = |why: &dyn std::fmt::Display| CliError::new(CliExit::Failed, format!("ssh {member}: {why}"));
     let mut child = ssh.spawn().map_err(|why| failed(&why))?;
     if let Some(mut stdin) = child.stdin.take() {
@@ -356,16 +353,20 @@ fn save_setup_files(config_dir: &ConfigDir, script_output_sections: &BTreeMap<St
         ("proxmox", "secrets/proxmox", true),
         ("ceph.client.pitlane.keyring", "secrets/ceph.client.pitlane.keyring", true),
         ("ceph.conf", "ceph.conf", false),
-        ("pve-root-ca.pem", "pve-root-ca.pem", false),
     ];
     for (part, file, secret) in files {
         if let Some(text) = script_output_sections.get(part).filter(|text| !text.is_empty()) {
             config_dir.write_file(file, text, secret)?;
         }
     }
-    if let Some(reported) = script_output_sections.get("known_hosts").filter(|text| !text.is_empty()) {
-        let earlier = config_dir.read_file_if_present("known_hosts")?;
-        config_dir.write_file("known_hosts", &ssh_keys::merge_known_hosts(&earlier, reported), false)?;
+    // The operator may have added the authority of the nodes' own certificates to this file.
+    if let Some(authority) = script_output_sections.get(CA_FILE)
+        && !config_dir.read_file_if_present(CA_FILE).is_ok_and(|earlier| earlier.contains(authority))
+    {
+        config_dir.write_file(CA_FILE, authority, false)?;
+    }
+    if let Some(reported) = script_output_sections.get("known_hosts") {
+        ssh_keys::save_host_keys(config_dir, reported)?;
     }
     // Never overwrite an existing policy or calendar, which the operator may have edited.
     for (path, text) in
@@ -374,30 +375,6 @@ fn save_setup_files(config_dir: &ConfigDir, script_output_sections: &BTreeMap<St
         config_dir.write_file(path, text, false)?;
     }
     Ok(())
-}
-
-/// Chooses the member through which the cluster is discovered: the one that the user named, or else the first one.
-fn choose_discovery_endpoint(
-    config_dir: &ConfigDir,
-    script_output_sections: &BTreeMap<String, String>,
-    args: &InitArgs,
-) -> Result<DiscoverArgs, CliError> {
-    let members = parse_section_key_values(script_output_sections, "members");
-    let host = args.member.as_deref().map(|member| member.rsplit('@').next().unwrap_or(member));
-    let (node, address) = members
-        .iter()
-        .find(|(node, address)| Some(node.as_str()) == host || Some(address.as_str()) == host)
-        .or_else(|| members.iter().next())
-        .ok_or_else(|| usage_error("the script's output names no nodes; is this node in a cluster?"))?;
-    let pins = parse_section_key_values(script_output_sections, "fingerprints");
-    let fingerprint = pins.get(node).cloned();
-    let shown = if address.contains(':') { format!("[{address}]") } else { address.clone() };
-    Ok(DiscoverArgs {
-        endpoint: args.endpoint.clone().unwrap_or_else(|| format!("https://{shown}:8006")),
-        api_token_file: config_dir.path("secrets/proxmox"),
-        api_ca_file: fingerprint.is_none().then(|| config_dir.path("pve-root-ca.pem")),
-        fingerprint,
-    })
 }
 
 /// Parses the section `name` as lines of a key and a value, separated by a space.
@@ -412,7 +389,7 @@ mod tests {
     use pitlane_model::api::rights::{CEPH_CAPABILITIES, TokenRights};
     use pitlane_model::observed::TokenPrivileges;
 
-    use super::{MEMBER_SCRIPT, validate_root_ssh_destination};
+    use super::MEMBER_SCRIPT;
 
     fn rights_for_grants(root_privileges: &[&str], vm_privileges: &[&str]) -> TokenRights {
         let owned = |all: &[&str]| all.iter().map(|&one| one.to_owned()).collect();
@@ -455,17 +432,6 @@ mod tests {
 
         assert_eq!(added, ["Sys.PowerMgmt"]);
         assert_eq!(rights_for_grants(&added, &[]).too_much, Vec::<String>::new());
-    }
-
-    #[test]
-    fn a_member_is_written_as_ssh_knows_it_and_the_login_is_roots() {
-        for right in ["root@192.0.2.11", "pve1", "root@pve1.example.org", "2001:db8::1", "root@2001:db8::1"] {
-            assert_eq!(validate_root_ssh_destination(right), Ok(()), "{right}");
-        }
-        for wrong in ["admin@192.0.2.11", "https://192.0.2.11:8006", "https://192.0.2.11:8006/", "192.0.2.11:8006"] {
-            let told = validate_root_ssh_destination(wrong).expect_err(wrong).text;
-            assert!(told.ends_with("pitlane init root@192.0.2.11"), "{told}");
-        }
     }
 
     #[test]

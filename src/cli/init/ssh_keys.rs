@@ -1,4 +1,4 @@
-//! Creates the SSH keys with which pitlane calls its scripts on the nodes.
+//! Creates the SSH keys with which pitlane calls its scripts on the nodes, and saves the nodes' host keys.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -56,16 +56,24 @@ async fn run_ssh_keygen(options: &[&str], private_key: &Path) -> Result<String, 
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Tests that need the real ssh-keygen.
+pub(super) fn save_host_keys(config_dir: &ConfigDir, lines: &str) -> Result<(), CliError> {
+    if lines.is_empty() {
+        return Ok(());
+    }
+    let earlier = config_dir.read_file_if_present("known_hosts")?;
+    config_dir.write_file("known_hosts", &merge_known_hosts(&earlier, lines), false)
+}
+
 /// The reported host keys, and the earlier ones of hosts that were not reported. A node that is down reports none, and
 /// must still be reachable when it returns.
-pub(super) fn merge_known_hosts(earlier: &str, reported: &str) -> String {
+fn merge_known_hosts(earlier: &str, reported: &str) -> String {
     let host_of = |line: &str| line.split_whitespace().next().map(str::to_owned);
     let is_unreported =
         |line: &&str| host_of(line).is_some() && reported.lines().all(|new| host_of(new) != host_of(line));
     reported.lines().chain(earlier.lines().filter(is_unreported)).map(|line| format!("{line}\n")).collect()
 }
 
+/// Tests that need the real ssh-keygen.
 #[cfg(test)]
 mod real {
     use super::*;

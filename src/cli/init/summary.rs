@@ -6,6 +6,7 @@ use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::message::{Message, message};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::wait::Wait;
 
 use super::config_dir::ConfigDir;
 use super::{InitArgs, backup_access, optional_scripts};
@@ -66,11 +67,26 @@ impl SetupSummary<'_> {
         format!("Connected: {nodes}, {}.", format_count(self.found.guests, "guest"))
     }
 
+    /// Returns what pitlane cannot read or may not do, unless a node can be drained all the same.
+    fn find_missing_access(&self) -> Option<Wait> {
+        if self.verdicts.iter().any(|judged| judged.verdict.is_clear()) {
+            return None;
+        }
+        let mut reasons = self.verdicts.iter().flat_map(|judged| judged.verdict.blocking_reasons());
+        reasons.find(|reason| matches!(reason, Wait::Access(_)))
+    }
+
     fn describe_next_command(&self) -> Message {
         let service = pitlane_config::load_service_config(&self.global.config).ok();
         let config = service.as_ref().and_then(|service| service.find_cluster(self.global.cluster.as_deref()).ok());
         let mut text = match config.map(|config| config.mode) {
             _ if self.is_upgrade => message!("Next: [pitlane doctor]"),
+            _ if let Some(reason) = self.find_missing_access() => {
+                message!(
+                    "No node can be drained now: {reason}.\nTo fix it: {}.\nNext: [pitlane doctor]",
+                    reason.remedy()
+                )
+            }
             Some(AutomationMode::Approve) => message!("Nothing moves until you say yes.\nNext: [pitlane drain NODE]"),
             Some(AutomationMode::Observe) => {
                 message!("To see what a drain would do: [pitlane check NODE]\nTo let it happen, set mode: approve.")

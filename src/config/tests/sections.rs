@@ -150,6 +150,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "token_file: token\n  fingerprints: {pve1: []}",
                 "8:17: proxmox.fingerprints: none for pve2",
             ),
+            ("node: pve2", "certificate_name: '*.example.org', node: pve2", "write the node's full name alone"),
             ("setup: none", "setup: nome", "9:10: ceph.setup cannot be \"nome\"; did you mean none?"),
             (
                 "setup: none",

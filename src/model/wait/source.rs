@@ -50,7 +50,10 @@ impl ReadingSource {
     pub(super) fn remedy(self, case: CaseArgument) -> Message {
         match self {
             Self::Ceph | Self::OkToStop => message!("check Ceph's monitors and pitlane's key"),
-            Self::Helper => message!("check the SSH key and that pitlane-hand is installed on the nodes"),
+            Self::Helper => message!(
+                "check that pitlane-hand and its SSH key are installed on the nodes, and that root may log in there \
+                 directly from this host; PermitRootLogin forced-commands-only is enough"
+            ),
             Self::Alarms => {
                 message!("check that every Alertmanager answers; [pitlane drain NODE --when-clear] does not need it")
             }

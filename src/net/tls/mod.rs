@@ -3,6 +3,7 @@
 //! There is deliberately no way to switch verification off.
 
 mod expiry;
+mod node;
 mod pins;
 mod reason;
 mod trusted;
@@ -14,6 +15,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 pub use expiry::{fetch_pin_state, is_trusted_by_system};
+use node::NodeCertificates;
+pub use node::NodeTrust;
 pub use pins::{BadFingerprint, CertificateFingerprint, NotPinned};
 use pitlane_model::locks::MutexExt;
 pub use reason::describe_tls_error;
@@ -44,6 +47,8 @@ pub enum TlsTrust {
     File(PathBuf),
     /// The machine's authorities, and those of this file (PEM).
     SystemAndFile(PathBuf),
+    /// A certificate for one of the names of a cluster's node.
+    Node(NodeTrust),
     /// Only these certificates, whatever their names and dates. There may be several, to allow for renewal.
     Pinned(Vec<CertificateFingerprint>),
 }
@@ -121,6 +126,7 @@ impl TlsTrust {
                 let machine = system_roots().as_ref().clone();
                 listed(machine, &read_pem_file(path)?, &path.display().to_string(), HostNameCheck::MustMatch)?
             }
+            Self::Node(trust) => VerificationRule::Node(NodeCertificates::new(&provider, trust)?),
             Self::Pinned(pins) if pins.is_empty() => {
                 return Err(TlsSetupError("the list of fingerprints is empty".to_owned()));
             }

@@ -18,12 +18,11 @@ use super::{CertificateFingerprint, TlsSetupError};
 
 /// Why a certificate is not trusted, with the fingerprint by which it could be pinned.
 #[derive(Debug, thiserror::Error)]
-#[error(
-    "{why}; its SHA-256 is {observed}: if it is the right one, write that as fingerprint, or name its file as ca_file"
-)]
+#[error("{why}; its SHA-256 is {observed}: if it is the right one, {remedy}")]
 struct UntrustedCertificate {
     why: String,
     observed: CertificateFingerprint,
+    remedy: &'static str,
 }
 
 /// Whether a certificate must match the host name.
@@ -34,7 +33,7 @@ pub(super) enum HostNameCheck {
     Any,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct TrustedCertificates {
     /// `None` if no authority is trusted.
     authorities: Option<Arc<WebPkiServerVerifier>>,
@@ -70,27 +69,36 @@ impl TrustedCertificates {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<(), rustls::Error> {
+        let Some(why) = self.find_objection(leaf, intermediates, name, ocsp, now)? else { return Ok(()) };
+        let remedy = match why {
+            CertificateError::UnknownIssuer | CertificateError::BadSignature | CertificateError::Other(_) => {
+                "add its issuer's certificate to ca_file, or write that SHA-256 as fingerprint instead of ca_file"
+            }
+            // No authority helps against a wrong name or date.
+            _ => "write that as fingerprint instead of ca_file",
+        };
+        Err(explain_rejection(leaf, &why, remedy))
+    }
+
+    /// Returns why the certificate is not trusted for `name`, or `None` if it is.
+    pub(super) fn find_objection(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<Option<CertificateError>, rustls::Error> {
         let verified = match &self.authorities {
             Some(authorities) => authorities.verify_server_cert(leaf, intermediates, name, ocsp, now),
             None => Err(CertificateError::UnknownIssuer.into()),
         };
-        let why = match verified {
-            Err(rustls::Error::InvalidCertificate(why)) => why,
-            other => return other.map(drop),
-        };
-        let Err(why) = self.override_rejection_if_allowed(leaf, name, why) else { return Ok(()) };
-        let why = match why {
-            CertificateError::UnknownIssuer => "no authority that is trusted here signed its certificate".to_owned(),
-            CertificateError::BadSignature => {
-                "its certificate was signed by another authority of the same name".to_owned()
+        match verified {
+            Err(rustls::Error::InvalidCertificate(why)) => {
+                Ok(self.override_rejection_if_allowed(leaf, name, why).err())
             }
-            CertificateError::Other(_) => {
-                format!("its certificate is signed by itself, or is no server's ({why})")
-            }
-            why => why.to_string(),
-        };
-        let observed = CertificateFingerprint::from_certificate(leaf);
-        Err(CertificateError::Other(OtherError(Arc::new(UntrustedCertificate { why, observed }))).into())
+            other => other.map(|_| None),
+        }
     }
 
     /// Accepts a certificate that rustls rejected with the error `why`, in two cases: the operator listed exactly this
@@ -122,6 +130,23 @@ impl TrustedCertificates {
             _ => Err(why),
         }
     }
+}
+
+pub(super) fn explain_rejection(
+    leaf: &CertificateDer<'_>,
+    why: &CertificateError,
+    remedy: &'static str,
+) -> rustls::Error {
+    let why = match why {
+        CertificateError::UnknownIssuer => "no authority that is trusted here signed its certificate".to_owned(),
+        CertificateError::BadSignature => "its certificate was signed by another authority of the same name".to_owned(),
+        CertificateError::Other(_) => {
+            format!("its certificate is signed by itself, or is no server's ({why})")
+        }
+        why => why.to_string(),
+    };
+    let observed = CertificateFingerprint::from_certificate(leaf);
+    CertificateError::Other(OtherError(Arc::new(UntrustedCertificate { why, observed, remedy }))).into()
 }
 
 fn verify_host_name(leaf: &CertificateDer<'_>, name: &ServerName<'_>) -> Result<(), CertificateError> {

@@ -7,12 +7,14 @@ use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signat
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{DigitallySignedStruct, SignatureScheme};
 
+use super::node::NodeCertificates;
 use super::pins::{self, CertificateFingerprint};
 use super::trusted::TrustedCertificates;
 
 #[derive(Debug)]
 pub(super) enum VerificationRule {
     Trusted(TrustedCertificates),
+    Node(NodeCertificates),
     Pins(Vec<CertificateFingerprint>),
 }
 
@@ -33,6 +35,7 @@ impl ServerCertVerifier for CertificateVerifier {
     ) -> Result<ServerCertVerified, rustls::Error> {
         match &self.rule {
             VerificationRule::Trusted(trusted) => trusted.verify_certificate(leaf, intermediates, name, ocsp, now)?,
+            VerificationRule::Node(node) => node.verify_certificate(leaf, intermediates, name, ocsp, now)?,
             VerificationRule::Pins(pins) => pins::verify_certificate_is_pinned(pins, leaf)?,
         }
         Ok(ServerCertVerified::assertion())
