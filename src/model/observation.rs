@@ -49,6 +49,10 @@ pub struct Observed {
     #[serde(default)]
     pub memory_use: BTreeMap<NodeName, MemoryUse>,
     pub ceph: Seen<CephView>,
+    /// Whether Ceph needs each node that is being judged. It is read only if the configuration declares that no node
+    /// runs Ceph.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub runs_ceph: BTreeMap<NodeName, Seen<bool>>,
     /// For each relevant host, the answer of `osd ok-to-stop` for all of its OSDs together.
     pub ok_to_stop: BTreeMap<HostName, Seen<OkToStop>>,
     /// The answer of `osd ok-to-stop` for the affected OSDs of each node whose disks are replaced in place.
@@ -177,6 +181,7 @@ impl Observed {
             pve: PveView::default(),
             memory_use: BTreeMap::new(),
             ceph: Seen::NotAsked,
+            runs_ceph: BTreeMap::new(),
             ok_to_stop: BTreeMap::new(),
             may_stop: BTreeMap::new(),
             helper: Seen::NotAsked,

@@ -111,6 +111,14 @@ pub trait PvePort: Send + Sync {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<BTreeSet<String>, PortError>;
 
+    /// Finds out for each node whether it runs OSDs, or a monitor of a Ceph that has OSDs. Nodes that are offline may be
+    /// left out.
+    async fn detect_ceph_on_nodes(
+        &self,
+        nodes: &BTreeSet<NodeName>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> BTreeMap<NodeName, Result<bool, PortError>>;
+
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<HaRules, PortError>;
 
     /// Reads the guest configuration in a backup, on this node. This takes seconds, so never call it within a turn.

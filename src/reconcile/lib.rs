@@ -9,6 +9,7 @@ mod alarms;
 mod backup_descriptions;
 mod backup_lists;
 mod budget_slots;
+mod ceph;
 mod clock_check;
 mod cluster_stop;
 mod command_run;

@@ -10,10 +10,10 @@ use pitlane_model::case::{Case, Phase, Worker};
 use pitlane_model::clock::STEP_MIN;
 use pitlane_model::customers::CustomerList;
 use pitlane_model::fault::FaultKey;
-use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::ids::NodeName;
 use pitlane_model::observation::{Observed, ReadPlan};
-use pitlane_model::observed::{CephView, ClusterSnapshot, MemoryUse, OkToStop, PveView};
-use pitlane_model::rules::{CephSetup, HelperSetup, Rules};
+use pitlane_model::observed::{ClusterSnapshot, MemoryUse, PveView};
+use pitlane_model::rules::{HelperSetup, Rules};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::{StepId, StepOutcome};
@@ -21,6 +21,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Period, Time, age_at, time_before};
 use pitlane_model::wait::ReadingSource;
 
+use super::ceph::{CephReadings, detect_undeclared_ceph, observe_ceph};
 use super::{Ports, alarms, budget_slots, clock_check, machines, recovery, rounds, silences, storage_readings, survey};
 
 /// The timeout of each source. All readings must still be fresh when the slowest arrives, and `check` must answer
@@ -64,6 +65,7 @@ pub(crate) async fn observe_all(
         (pve, storage),
         maintenance,
         ceph,
+        runs_ceph,
         helper,
         sensors,
         work_orders,
@@ -93,6 +95,7 @@ pub(crate) async fn observe_all(
         ),
         super::maintenance::read_maintenance_api(ports, rules, read_plan, &previous.pve),
         observe_ceph(ports, rules, read_plan, state),
+        detect_undeclared_ceph(ports, rules, read_plan, previous),
         observe_helper(ports, rules, read_plan),
         read_sensors(ports, rules, read_plan, state),
         read_work_orders(ports, read_plan, state),
@@ -139,6 +142,7 @@ pub(crate) async fn observe_all(
         pve: PveView { maintenance, ..pve },
         memory_use: memory_use.unwrap_or_default(),
         ceph,
+        runs_ceph,
         ok_to_stop,
         may_stop,
         helper,
@@ -296,68 +300,6 @@ async fn read_customers(ports: &Ports, state: &StoredState) -> Seen<Arc<Customer
         Ok(list) => list.map_or_else(Seen::from, |list| Seen::known(list, ports.clock.now())),
         Err(_) => timed_out_reading("the list of customers"),
     }
-}
-
-/// The state of Ceph, and its answers on which OSDs may stop.
-struct CephReadings {
-    ceph: Seen<CephView>,
-    ok_to_stop: BTreeMap<HostName, Seen<OkToStop>>,
-    may_stop: BTreeMap<NodeName, Seen<OkToStop>>,
-}
-
-async fn observe_ceph(ports: &Ports, rules: &Rules, read_plan: &ReadPlan, state: &StoredState) -> CephReadings {
-    let (Some(ceph), CephSetup::Hyperconverged) = (&ports.ceph, rules.ceph) else {
-        let why = "no Ceph client is configured; write ceph: with its client, or ceph: {setup: none}".to_owned();
-        let ceph = PortError::NotConfigured(why).into();
-        return CephReadings { ceph, ok_to_stop: BTreeMap::new(), may_stop: BTreeMap::new() };
-    };
-    let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
-    let view = match tokio::time::timeout_at(deadline, ceph.observe_ceph()).await {
-        Ok(view) => view,
-        Err(_) => timed_out_reading("Ceph"),
-    };
-    let mut ok_to_stop = BTreeMap::new();
-    let mut may_stop = BTreeMap::new();
-    if let Some(seen) = view.last_value() {
-        for (node, host) in read_plan.nodes.iter().filter_map(|node| Some((node, seen.hosts.get(node)?))) {
-            let mut osds = osds_of_other_cases(state, node, seen);
-            let check = async {
-                if osds.is_empty() {
-                    return ceph.check_host_ok_to_stop(host, seen).await;
-                }
-                osds.extend(seen.osds_on_host(host).map(|(id, _)| *id));
-                ceph.check_osds_ok_to_stop(&osds, seen).await
-            };
-            // `ok-to-stop` hangs if Ceph has no manager. Give it a separate timeout, so that the state already read
-            // from the monitors is kept.
-            let answer = match tokio::time::timeout_at(deadline, check).await {
-                Ok(answer) => answer,
-                Err(_) => timed_out_reading("Ceph's manager"),
-            };
-            ok_to_stop.insert(host.clone(), answer);
-        }
-        for (node, osds) in &read_plan.osds {
-            let osds = osds.union(&osds_of_other_cases(state, node, seen)).copied().collect();
-            let answer = match tokio::time::timeout_at(deadline, ceph.check_osds_ok_to_stop(&osds, seen)).await {
-                Ok(answer) => answer,
-                Err(_) => timed_out_reading("Ceph's manager"),
-            };
-            may_stop.insert(node.clone(), answer);
-        }
-    }
-    CephReadings { ceph: view, ok_to_stop, may_stop }
-}
-
-/// Returns the OSDs on nodes that other cases have handed over or are about to hand over. These OSDs are still up, but
-/// may stop right after Ceph has answered `ok-to-stop`.
-fn osds_of_other_cases(state: &StoredState, node: &NodeName, ceph: &CephView) -> BTreeSet<OsdId> {
-    let others = state.cases.iter().filter(|case| &case.node != node && case.is_holding_node());
-    let taken = others.flat_map(|case| match (&case.in_place, ceph.hosts.get(&case.node)) {
-        (Some(parts), _) => parts.osds.iter().copied().filter(|id| ceph.osds.contains_key(id)).collect(),
-        (None, Some(host)) => ceph.osds_on_host(host).map(|(id, _)| *id).collect::<Vec<OsdId>>(),
-        (None, None) => Vec::new(),
-    });
-    taken.collect()
 }
 
 async fn observe_helper(

@@ -137,6 +137,14 @@ impl PvePort for CrashingPorts {
         self.ports.read_inactive_storages(node, avoid).await
     }
 
+    async fn detect_ceph_on_nodes(
+        &self,
+        nodes: &BTreeSet<NodeName>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> BTreeMap<NodeName, Result<bool, PortError>> {
+        self.ports.detect_ceph_on_nodes(nodes, avoid).await
+    }
+
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<pitlane_model::observed::HaRules, PortError> {
         self.ports.read_ha_rules(avoid).await
     }

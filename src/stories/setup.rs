@@ -75,6 +75,10 @@ fn apply_setup_line(
     let id = |word: &str| word.parse::<u32>().map_err(|_| format!("{word} is not a guest"));
     let ids = |words: &[&str]| words.iter().map(|w| id(w)).collect::<Result<Vec<u32>, String>>();
     Ok(match words {
+        ["ceph", "declared", setup] => {
+            rules.ceph = serde_json::from_value(json!(setup)).map_err(|why| why.to_string())?;
+            builder
+        }
         ["ceph", osds] => {
             rules.ceph = CephSetup::Hyperconverged;
             builder.with_ceph(u32::try_from(parse_number(osds)?).map_err(|e| e.to_string())?)

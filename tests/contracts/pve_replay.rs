@@ -65,6 +65,7 @@ fn replay_cluster_read(exchange: &RecordedExchange, rest: &[&str], segments: &[&
         ["ha", "resources"] => run_recorded_call(exchange, calls::ha_resources()),
         ["ha", "rules"] => run_recorded_call(exchange, calls::ha_rules()),
         ["ha", "groups"] => run_recorded_call(exchange, calls::ha_groups()),
+        ["ceph", "metadata"] => run_recorded_call(exchange, calls::ceph_metadata()),
         ["ceph", "status"] => run_recorded_call(exchange, calls::ceph_status()),
         _ => replay_unused_path(exchange, segments),
     }

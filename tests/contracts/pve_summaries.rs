@@ -161,6 +161,13 @@ impl OneLineSummary for PveCephStatusResponse {
     }
 }
 
+impl OneLineSummary for CephMetadataResponse {
+    fn summary_line(&self) -> String {
+        let hosts: Vec<&str> = self.osd.iter().filter_map(|osd| osd.hostname.as_deref()).collect();
+        format!("osds on {}", hosts.join(","))
+    }
+}
+
 impl OneLineSummary for NodeStatusResponse {
     fn summary_line(&self) -> String {
         format!("version={}", self.version().unwrap_or("-"))

@@ -18,6 +18,7 @@ const SERVED_CALLS: &[(&str, &str)] = &[
     ("GET", "/cluster/backup"),
     ("GET", "/cluster/ceph/flags"),
     ("GET", "/cluster/ceph/flags/{flag}"),
+    ("GET", "/cluster/ceph/metadata"),
     ("GET", "/cluster/ceph/status"),
     ("GET", "/cluster/config/nodes"),
     ("GET", "/cluster/config/qdevice"),

@@ -108,6 +108,8 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         example!(ha_resources(), AUDIT_CLUSTER),
         example!(ha_groups(), AUDIT_CLUSTER),
         example!(ceph_status(), "Sys.Audit or Datastore.Audit on /"),
+        example!(node_ceph_status(NODE), "Sys.Audit or Datastore.Audit on /"),
+        example!(ceph_metadata(), "Sys.Audit or Datastore.Audit on /"),
         example!(ceph_health(), "Sys.Audit or Datastore.Audit on /"),
         example!(node_status(NODE), AUDIT_NODE),
         example!(shutdown_node(NODE), "Sys.PowerMgmt on /nodes/NODE"),

@@ -128,6 +128,13 @@ pub fn ha_groups() -> PveCall<Vec<HaGroupRow>> {
 pub fn ceph_status() -> PveCall<PveCephStatusResponse> {
     PveCall::get(&["cluster", "ceph", "status"])
 }
+/// Like [`ceph_status`], but asks this node, because a member without Ceph's packages cannot answer.
+pub(crate) fn node_ceph_status(node: &str) -> PveCall<PveCephStatusResponse> {
+    PveCall::on_node(Method::GET, node, &["ceph", "status"])
+}
+pub fn ceph_metadata() -> PveCall<CephMetadataResponse> {
+    PveCall::get(&["cluster", "ceph", "metadata"])
+}
 /// Reads the part of the status that holds `ceph health detail`.
 pub(crate) fn ceph_health() -> PveCall<CephHealthResponse> {
     PveCall::get(&["cluster", "ceph", "status"])

@@ -22,7 +22,7 @@ use super::{
     calls,
     client::{MemberRoute, PveCallLimits, PveClient},
     endpoint::PveEndpoint,
-    error::{PveError, PveRefusal},
+    error::PveError,
     https::{HttpsTransport, PveConnectionLimits},
     proxmox::ProxmoxAdapter,
     request::ApiToken,
@@ -125,23 +125,6 @@ impl MemberDiscovery {
     }
 }
 
-/// The kind of Ceph that a cluster appears to have, for writing its first configuration.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum DetectedCeph {
-    None,
-    /// There are Ceph storages, but the members run no Ceph cluster of their own.
-    External {
-        storages: Vec<String>,
-    },
-    Hyperconverged {
-        osds: u64,
-    },
-    /// The detection failed.
-    Unclear {
-        why: String,
-    },
-}
-
 /// Returns the node name of the member at `url`.
 ///
 /// # Errors
@@ -159,28 +142,6 @@ pub async fn fetch_node_name(url: &str, trust: &TlsTrust, token: ApiToken) -> Re
 }
 
 impl ProxmoxAdapter {
-    /// Detects the cluster's kind of Ceph. It runs on an operator's request, never in the loop.
-    pub async fn detect_ceph(&self) -> DetectedCeph {
-        let route = MemberRoute::default();
-        let unclear = |e: PveError| DetectedCeph::Unclear { why: e.to_string() };
-        match self.client.send_call(&calls::ceph_status(), &route).await {
-            Ok(answer) => {
-                let osds = answer.value.osdmap.and_then(|map| map.num_osds).map_or(0, |n| n.0);
-                DetectedCeph::Hyperconverged { osds: u64::try_from(osds).unwrap_or(0) }
-            }
-            Err(e) if e.refusal_reason() == Some(PveRefusal::CephNotConfigured) => {
-                match self.client.send_call(&calls::storage_configs(), &route).await {
-                    Ok(answer) => {
-                        let of_ceph = answer.value.iter().filter(|s| matches!(&*s.kind, "rbd" | "cephfs"));
-                        detect_external_ceph_from_storages(of_ceph.map(|storage| storage.storage.to_string()))
-                    }
-                    Err(e) => unclear(e),
-                }
-            }
-            Err(e) => unclear(e),
-        }
-    }
-
     /// Returns our token's privileges. Every token may read its own, so this works even if everything else is refused.
     ///
     /// # Errors
@@ -205,11 +166,6 @@ impl ProxmoxAdapter {
         let answer = self.client.send_call(&calls::api_version(), &MemberRoute::default()).await.ok()?;
         Some(answer.value.version.to_string())
     }
-}
-
-fn detect_external_ceph_from_storages(storages: impl Iterator<Item = String>) -> DetectedCeph {
-    let storages: Vec<String> = storages.collect();
-    if storages.is_empty() { DetectedCeph::None } else { DetectedCeph::External { storages } }
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@ pub(crate) mod bindings;
 pub mod call_list;
 pub mod calls;
 mod capture;
+mod ceph_detection;
 pub mod classify;
 pub mod client;
 mod clocks;
@@ -61,8 +62,9 @@ mod votes;
 pub mod wire;
 
 pub use backup_description::parse_backup_description;
+pub use ceph_detection::DetectedCeph;
 pub use client::{MemberRoute, PveCallLimits, PveClient, PveResponse};
-pub use discovery::{DetectedCeph, DiscoveryTrust, NODE_CERTIFICATE_REMEDY, fetch_node_name};
+pub use discovery::{DiscoveryTrust, NODE_CERTIFICATE_REMEDY, fetch_node_name};
 pub use endpoint::PveEndpoint;
 pub use error::{PveError, PveRefusal};
 pub use https::{HttpsTransport, PveConnectionLimits};

@@ -277,6 +277,14 @@ impl PvePort for ProxmoxAdapter {
         Ok(super::wire::StorageStatusRow::inactive_storage_names(rows.into_iter()))
     }
 
+    async fn detect_ceph_on_nodes(
+        &self,
+        nodes: &BTreeSet<NodeName>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> BTreeMap<NodeName, Result<bool, PortError>> {
+        super::ceph_detection::detect_ceph_on_nodes(self, nodes, avoid).await
+    }
+
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<pitlane_model::observed::HaRules, PortError> {
         super::observe::read_ha_rules(self, avoid).await
     }

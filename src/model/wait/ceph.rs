@@ -134,7 +134,7 @@ impl Reason for CephWait {
                 message!("bring the missing monitors back first")
             }
             Self::CephUnexpected { .. } => {
-                message!("write ceph: {{setup: none}}, external or hyperconverged, to match the cluster")
+                message!("write ceph: {{setup: hyperconverged}} in the configuration")
             }
             Self::CephHealth { code, .. } => mark_leading_program(&health_code_advice(code)),
             Self::CephMixedVersions { .. } => message!("finish the upgrade first: [$ ceph versions]"),

@@ -185,6 +185,19 @@ impl PvePort for SimulatedPorts {
         })
     }
 
+    async fn detect_ceph_on_nodes(
+        &self,
+        nodes: &BTreeSet<NodeName>,
+        _: &BTreeSet<NodeName>,
+    ) -> BTreeMap<NodeName, Result<bool, PortError>> {
+        let detect = |node| {
+            self.run_query(PortCall::PveCeph, |world| {
+                Ok(world.ceph.iter().any(|ceph| ceph.hosts.values().chain(ceph.mons.values()).any(|host| host == node)))
+            })
+        };
+        nodes.iter().map(|node| (node.clone(), detect(node))).collect()
+    }
+
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<observed::HaRules, PortError> {
         self.run_query(PortCall::PveSurvey, |world| {
             pick_reachable_member(world, |name| avoid.contains(name))?;

@@ -70,6 +70,7 @@ pub enum PortCall {
     PveForceStop,
     PveNodeShutdown,
     HelperArming,
+    PveCeph,
 }
 
 impl PortCall {

@@ -24,7 +24,7 @@ pub use access::{PermissionsResponse, VersionResponse};
 pub(crate) use accounts::{AccountResponse, AccountRow, RealmRow, TicketResponse};
 pub use backup_job::BackupJobRow;
 pub(crate) use ceph::CephHealthResponse;
-pub use ceph::PveCephStatusResponse;
+pub use ceph::{CephMetadataResponse, PveCephStatusResponse};
 pub(crate) use cluster::QdeviceResponse;
 pub use cluster::{ClusterMemberRow, ClusterOptionsResponse, ClusterStatusResponse, ResourceRow};
 pub(crate) use disk_health::{SmartAttributeRow, SmartResponse, ZfsDeviceRow, ZfsPoolRow, ZfsPoolStatusResponse};

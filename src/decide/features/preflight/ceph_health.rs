@@ -11,9 +11,14 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
+use crate::rules::cluster_needs::ensure_no_undeclared_ceph;
 use crate::view::unknown_daemon_host_wait;
 
 pub(super) fn check_ceph_health(context: &CheckContext) -> VerdictCheck {
+    if let Err(wait) = ensure_no_undeclared_ceph(context.node, context.view) {
+        return context.finish_check(CheckName::CephHealth, &context.view.seen.ceph, Err(wait));
+    }
+
     match context.view.rules.ceph {
         CephSetup::None => context.not_applicable_check(CheckName::CephHealth, "configured: no Ceph"),
         CephSetup::External => context.not_applicable_check(CheckName::CephHealth, "configured: Ceph on other servers"),

@@ -67,7 +67,8 @@ impl CheckContext<'_> {
                 // These prevent a plan, but they are observed facts, so the answer is a refusal and not "unknown".
                 let seen = matches!(
                     wait,
-                    Wait::Ceph(CephWait::HostSplit { .. }) | Wait::Backup(BackupWait::ReplicationInterrupted { .. })
+                    Wait::Ceph(CephWait::HostSplit { .. } | CephWait::CephUnexpected { .. })
+                        | Wait::Backup(BackupWait::ReplicationInterrupted { .. })
                 );
                 let answer = if seen { CheckAnswer::Block } else { CheckAnswer::Unknown };
                 VerdictCheck { name, answer, reading: wait.message(), age, reasons: vec![wait], notes: Vec::new() }

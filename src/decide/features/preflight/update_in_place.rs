@@ -9,7 +9,7 @@ use pitlane_model::wait::{AccessWait, AlarmWait, ClusterWait, MaintenanceWait, R
 
 use super::budgets::blocking_budgets;
 use super::ceph_flags::check_ceph_flags;
-use super::ceph_health::evaluate_ceph_health_with_all_nodes;
+use super::ceph_health::{check_ceph_health, evaluate_ceph_health_with_all_nodes};
 use super::context::{CheckContext, CheckResult};
 use super::in_place::evaluate_foreign_maintenance;
 use crate::rules::cluster_needs::is_off_on_purpose;
@@ -28,6 +28,8 @@ pub(crate) fn reasons_against_update_in_place(case: &Case, view: &DecisionView) 
     if view.has_ceph() {
         let health = evaluate_ceph_health_with_all_nodes(&context);
         checks.push(context.finish_check(CheckName::CephHealth, &view.seen.ceph, health));
+    } else {
+        checks.push(check_ceph_health(&context));
     }
     Verdict { node: case.node.clone(), at: view.now, checks, cards: Vec::new() }.blocking_reasons()
 }

@@ -13,6 +13,7 @@ pub(super) mod replicated_storage;
 pub(super) mod served_storage;
 pub(super) mod spare_nodes;
 pub(super) mod storage_servers;
+mod undeclared_ceph;
 
 pub(crate) use ceph::{
     CephStoppage, CopyMargin, copies_left_without_host, count_pool_osds, ensure_no_other_copy_is_missing,
@@ -32,6 +33,7 @@ pub(crate) use served_storage::{
 };
 pub(crate) use spare_nodes::is_off_on_purpose;
 pub(crate) use storage_servers::{ServerCandidate, ServerFinder, ServerHost, StorageServer};
+pub(crate) use undeclared_ceph::ensure_no_undeclared_ceph;
 
 use crate::view::DecisionView;
 
@@ -44,6 +46,7 @@ pub(crate) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Res
     if !view.cluster()?.is_online(node) {
         return Ok(None);
     }
+    ensure_no_undeclared_ceph(node, view)?;
     let needs = [ceph::obstacle_to_power_off, quorum::obstacle_to_power_off, served_storage::obstacle_to_power_off];
     needs.into_iter().find_map(|need| need(node, view).transpose()).transpose()
 }

@@ -68,6 +68,15 @@ impl SimApiCall<'_> {
         })
     }
 
+    /// Of each daemon's metadata, only its machine is simulated.
+    pub(crate) fn get_ceph_metadata(&self) -> CallResult {
+        self.respond_from_ceph(|ceph, view| {
+            let describe = |(name, node)| (format!("{name}@{node}"), json!({ "name": name, "hostname": node }));
+            let monitors: Value = ceph.mons.iter().map(describe).collect();
+            json!({ "osd": ceph_json::render_osd_metadata(view), "mon": monitors, "mgr": {}, "mds": {}, "node": {} })
+        })
+    }
+
     pub(crate) fn get_osd_tree(&self) -> CallResult {
         self.respond_from_ceph(|ceph, view| ceph_json::render_pve_osd_tree(view, ceph))
     }

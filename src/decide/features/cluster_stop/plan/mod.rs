@@ -24,6 +24,7 @@ use scope::{Servers, find_scope, find_setup};
 use super::flags::hosts_lacking_noout;
 use super::guest_stops::{lock_wait, share_of_time};
 use crate::rules::approval::ApprovalRule;
+use crate::rules::cluster_needs::ensure_no_undeclared_ceph;
 use crate::rules::cluster_stop::{ensure_pgs_are_active, find_running_work};
 use crate::view::{DecisionView, Reading};
 
@@ -57,6 +58,7 @@ pub(super) fn plan_stop(options: StopOptions, view: &DecisionView) -> Result<Sto
         obstacles::ensure_no_other_work(view),
         disarming.map(drop),
         ensure_pgs_are_active(view),
+        scope.nodes.keys().try_for_each(|node| ensure_no_undeclared_ceph(node, view)),
         obstacles::ensure_own_guest_outlasts_storages(&scope, &servers, view),
         if options.powers_off() { obstacles::ensure_nodes_answer_directly(&scope, view) } else { Ok(()) },
     ];
