@@ -1,0 +1,1 @@
+-- No table changes. An earlier version cannot read the newer reasons to wait.
