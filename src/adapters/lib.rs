@@ -8,6 +8,7 @@ pub mod ceph;
 mod child;
 pub mod customers;
 pub mod helper;
+mod helper_calls;
 pub mod local_times;
 pub mod notify;
 pub mod oidc;
@@ -27,7 +28,7 @@ use pitlane_model::api::call_catalog::ExternalCall;
 pub fn list_possible_external_calls() -> Vec<ExternalCall> {
     let mut all = [
         pve::call_list::list_possible_proxmox_calls(),
-        helper::HelperVerb::list_possible_calls(),
+        helper_calls::HelperVerb::list_possible_calls(),
         helper::SshRestoreScript::list_possible_calls(),
         backup_server::BackupServerCall::list_possible_calls(),
         ceph::CephCommand::list_possible_calls(),

@@ -31,11 +31,7 @@ hand:                               # the helper; asked in this order, and never
 
 ceph:
   setup: hyperconverged             # none: no Ceph; external: no OSD on the nodes
-  client:
-    keyring: secrets/ceph.client.pitlane.keyring
-    # conf: /etc/ceph/ceph.conf
-    # name: client.pitlane
-    # program: ceph
+  # client: {keyring: secrets/ceph.client.pitlane.keyring}   # a local client instead of the helper: docs/reference/ceph.md
 
 prometheus:
   url: "http://127.0.0.1:9090"      # sensors are read from here

@@ -126,7 +126,8 @@ fn format_alertmanager_result(result: Option<&Result<(), PortError>>) -> String 
 fn format_ceph_result(result: Option<&Result<CephRights, PortError>>) -> String {
     match result {
         None => String::new(),
-        Some(Err(why)) => format!("ceph: the key's capabilities cannot be read: {why}.\n"),
+        Some(Err(why)) => format!("ceph: {why}.\n"),
+        Some(Ok(found)) if found.through_helper => "ceph: it answers through the helper.\n".to_owned(),
         Some(Ok(found)) if found.is_acceptable() => {
             format!("ceph: the key {} may do what pitlane needs.\n", found.key)
         }
@@ -144,7 +145,7 @@ fn format_helper_results(result: &[HelperTestResult]) -> String {
     let line = |(node, result): &HelperTestResult| match result {
         Err(why) => format!("helper: {}; to fix it, see docs/reference/permissions.md#helper\n", why.message()),
         Ok(version) if version.is_outdated() => format!(
-            "helper: {node}: version {} is older than this pitlane's, {}; install the new one: docs/reference/permissions.md#helper\n",
+            "helper: {node}: version {} is older than this pitlane's, {}; run pitlane init again, or install the new one: docs/reference/permissions.md#helper\n",
             version.installed, version.brought
         ),
         Ok(version) => format!("helper: {node}: version {} answers.\n", version.installed),

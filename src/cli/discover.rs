@@ -1,7 +1,7 @@
 //! `config discover`: prints a complete starter configuration from what a cluster reports about itself.
 //!
 //! It writes nothing, and reads only what the token may see. Settings that cannot be discovered (the helper's key,
-//! Ceph's key, users' tokens) appear as comments that point to the instructions.
+//! users' tokens) appear as comments that point to the instructions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -108,7 +108,7 @@ pub(crate) struct ExistingSetup {
     pub update_key: bool,
     /// The files with tokens for Backup Servers that exist.
     pub backup_token_files: BTreeSet<String>,
-    /// Whether `secrets/ceph.client.pitlane.keyring` and `ceph.conf` exist.
+    /// Whether the site uses `secrets/ceph.client.pitlane.keyring` and `ceph.conf`.
     pub ceph_key: bool,
     /// Whether `tokens.yaml` exists.
     pub tokens: bool,
@@ -255,14 +255,14 @@ fn render_ceph_section(discovered: &DiscoveredCeph, existing: &ExistingSetup) ->
         ),
         DiscoveredCeph::Hyperconverged { osds } => writeln!(
             out,
-            "# Ceph runs on the nodes: {osds} OSDs. Until its key is there Ceph cannot be read, and no node can be drained.\n\
+            "# Ceph runs on the nodes: {osds} OSDs. pitlane reaches it through the helper.\n\
              ceph:\n  setup: hyperconverged\n  # client: {{keyring: secrets/ceph.client.pitlane.keyring}}   # \
-             docs/reference/permissions.md#ceph"
+             a local client instead: docs/reference/ceph.md"
         ),
         DiscoveredCeph::Unclear { why } => writeln!(
             out,
             "# Whether there is Ceph is unknown ({}). Write none, external or hyperconverged.\n# ceph: {{setup: \
-             none}}",
+             hyperconverged}}",
             why.replace('\n', " ")
         ),
     };

@@ -219,6 +219,7 @@ async fn add_external_system_findings(
         None => {}
     }
     match ceph {
+        Some(Ok(found)) if found.through_helper => works.push(message!("Ceph answers through the helper")),
         Some(Ok(found)) => {
             if found.describe_problems().is_empty() {
                 works.push(message!("Ceph answers, and the key may do all that is needed"));
@@ -228,7 +229,7 @@ async fn add_external_system_findings(
                 found.grant_command().map(|command| message!("to fix Ceph's key, run on a node: [$ {command}]")),
             );
         }
-        Some(Err(why)) => missing.push(message!("ceph: the key's capabilities cannot be read: {why}")),
+        Some(Err(why)) => missing.push(message!("ceph: {why}")),
         None => {}
     }
     let helped: Vec<_> = helpers.iter().filter(|(_, helper)| helper.is_ok()).map(|(node, _)| node.clone()).collect();
@@ -238,11 +239,10 @@ async fn add_external_system_findings(
     for (node, helper) in helpers {
         match helper {
             Err(why) => missing.push(message!("the helper on {node}: {why}")),
-            Ok(version) if version.is_outdated() => could_be_added.push(message!(
-                "the helper on {node} has version {}, and this pitlane brings {}; install it",
-                version.installed,
-                version.brought
-            )),
+            Ok(version) if version.is_outdated() => {
+                let list = if version.reads_ceph { &mut *missing } else { &mut *could_be_added };
+                list.push(message!("the helper on {node} has version {}, and this pitlane brings {}; run [pitlane init root@NODE] again", version.installed, version.brought));
+            }
             Ok(_) => {}
         }
     }

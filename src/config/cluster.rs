@@ -117,7 +117,7 @@ pub struct CephSettings {
     /// `hyperconverged`: the nodes run OSDs. `external`: Ceph runs on other servers. `none`: there is no Ceph.
     #[serde(default)]
     pub setup: CephSetup,
-    /// The `ceph` command line client. If the nodes run OSDs, no drain is allowed without it.
+    /// A `ceph` client on pitlane's host. Without it, pitlane reaches Ceph through the helper on the nodes.
     pub client: Option<CephClientSettings>,
 }
 

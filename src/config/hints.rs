@@ -97,8 +97,10 @@ pub fn hints_that_block_drains(config: &ClusterConfig) -> Vec<String> {
     if let Some(warning) = warn_if_too_few_nodes_can_be_queried(config, &[]) {
         hint(warning);
     }
-    if config.ceph.setup == CephSetup::Hyperconverged && config.ceph.client.is_none() {
-        hint("no ceph.client: Ceph cannot be read, so no drain is allowed; add it, or declare ceph.setup: none");
+    if config.ceph.setup == CephSetup::Hyperconverged && config.ceph.client.is_none() && config.helper.is_none() {
+        hint(
+            "no hand section and no ceph.client: Ceph cannot be read, so no drain is allowed; pitlane init finds out whether there is Ceph, and sets up the helper",
+        );
     }
     if let Some(unsaid) = &config.missing_self {
         hint(&unsaid.to_string());

@@ -9,7 +9,7 @@ use pitlane_model::calendar::Calendar;
 use pitlane_model::people::People;
 use pitlane_model::rules::recovery::RecoveryRules;
 use pitlane_model::rules::rounds::{FleetPeers, RoundRules};
-use pitlane_model::rules::{AlarmsSetup, BackupRequired, HelperSetup, Policy, RecoveryLimits, Rules};
+use pitlane_model::rules::{AlarmsSetup, BackupRequired, CephSetup, HelperSetup, Policy, RecoveryLimits, Rules};
 use pitlane_model::text::translations::Translations;
 
 use super::file::{self, ConfigFile};
@@ -184,6 +184,9 @@ fn build_rules(
         mode: file.mode,
         policies,
         ceph: file.ceph.setup,
+        ceph_through_helper: file.ceph.setup == CephSetup::Hyperconverged
+            && file.ceph.client.is_none()
+            && file.helper.is_some(),
         helper: if file.helper.is_some() { HelperSetup::Installed } else { HelperSetup::Absent },
         maintenance_api: file.proxmox.as_ref().is_some_and(|proxmox| proxmox.maintenance_api),
         alarms: if file.alertmanager.is_some() { AlarmsSetup::Polled } else { AlarmsSetup::Delivered },

@@ -132,6 +132,7 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
         policies,
         mapping: Default::default(),
         ceph: CephSetup::None,
+        ceph_through_helper: false,
         helper: HelperSetup::Absent,
         maintenance_api: false,
         alarms: Default::default(),

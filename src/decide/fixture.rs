@@ -77,6 +77,7 @@ pub(crate) fn test_rules() -> Rules {
         policies: vec![psu],
         mapping: Default::default(),
         ceph: CephSetup::None,
+        ceph_through_helper: false,
         alarms: Default::default(),
         helper: Default::default(),
         maintenance_api: false,

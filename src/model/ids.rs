@@ -176,6 +176,11 @@ impl HostName {
         Self(format!("{}{class}", Self::DEVICE_CLASS_PREFIX))
     }
 
+    /// Whether it names a CRUSH bucket, and neither a device class nor a single OSD.
+    pub fn is_bucket(&self) -> bool {
+        !self.0.starts_with(Self::DEVICE_CLASS_PREFIX) && !self.0.starts_with("osd.")
+    }
+
     /// The name of the bucket or device class, as `ceph osd unset-group` expects it.
     pub(crate) fn bucket_or_device_class_name(&self) -> &str {
         self.0.strip_prefix(Self::DEVICE_CLASS_PREFIX).unwrap_or(&self.0)

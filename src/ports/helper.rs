@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use pitlane_model::helper_job::HelperJob;
-use pitlane_model::ids::{HostName, NodeName};
+use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{GuestBackup, HelperView};
 use pitlane_model::on_off::OnOff;
@@ -21,8 +21,6 @@ pub trait HelperPort: Send + Sync {
     async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError>;
     /// Arms HA, or disarms it in the mode `ignore`. Success only means that the request is queued.
     async fn set_ha_armed(&self, state: OnOff) -> Result<(), PortError>;
-    async fn set_noout(&self, host: &HostName, state: OnOff, avoided_node: &NodeName) -> Result<(), PortError>;
-    async fn fail_mgr(&self, mgr: &str, avoided_node: &NodeName) -> Result<(), PortError>;
     /// Lists all backups on a storage, on the first of `nodes` that answers. This is slow, so call it rarely.
     ///
     /// # Errors

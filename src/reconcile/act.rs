@@ -10,6 +10,7 @@ use pitlane_model::time::Time;
 use pitlane_ports::{MigrationRequest, SilenceSelector};
 use tracing::{Instrument, info, info_span, warn};
 
+use super::ceph::require_ceph;
 use super::{Ports, lease};
 
 /// The timeout of one step. It is longer than the deadline of any adapter. It also allows for two timeouts of Proxmox's
@@ -84,19 +85,11 @@ async fn perform_step_action(
     let no_alertmanager = || PortError::NotConfigured("no Alertmanager is configured".to_owned());
     let avoid = &step.node;
     match &step.action {
-        StepAction::FailMgr { mgr } => match (&ports.ceph, &ports.helper) {
-            (Some(ceph), _) => ceph.fail_mgr(mgr).await?,
-            (None, Some(helper)) => helper.fail_mgr(mgr, avoid).await?,
-            (None, None) => return Err(no_helper()),
-        },
+        StepAction::FailMgr { mgr } => require_ceph(ports)?.fail_mgr(mgr, &[avoid.clone()].into()).await?,
         StepAction::Maintenance { node, to, via_api } => {
             super::maintenance::switch_maintenance(ports, node, *to, *via_api).await?;
         }
-        StepAction::Noout { host, to } => match (&ports.ceph, &ports.helper) {
-            (Some(ceph), _) => ceph.set_noout(host, *to).await?,
-            (None, Some(helper)) => helper.set_noout(host, *to, avoid).await?,
-            (None, None) => return Err(no_helper()),
-        },
+        StepAction::Noout { host, to } => require_ceph(ports)?.set_noout(host, *to, &[avoid.clone()].into()).await?,
         StepAction::Migrate { guest, kind, from, to, how, .. } => {
             let order = MigrationRequest {
                 guest: *guest,

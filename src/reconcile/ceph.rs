@@ -9,12 +9,22 @@ use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::rules::{CephSetup, Rules};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
+use pitlane_ports::CephPort;
 
 use super::Ports;
 use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
 
 /// Nodes rarely gain OSDs, and the remains of a removed Ceph take five seconds to fail.
 const DETECTION_REUSED_FOR: Duration = Duration::from_secs(60);
+
+pub(super) fn require_ceph(ports: &Ports) -> Result<&dyn CephPort, PortError> {
+    ports.ceph.as_deref().ok_or_else(no_access_error)
+}
+
+fn no_access_error() -> PortError {
+    let why = "it needs ceph: {setup: hyperconverged} and the root helper, which pitlane init sets up";
+    PortError::NotConfigured(why.to_owned())
+}
 
 /// The state of Ceph, and its answers on which OSDs may stop.
 pub(super) struct CephReadings {
@@ -30,13 +40,13 @@ pub(super) async fn observe_ceph(
     state: &StoredState,
 ) -> CephReadings {
     let (Some(ceph), CephSetup::Hyperconverged) = (&ports.ceph, rules.ceph) else {
-        let why =
-            "pitlane needs ceph: {setup: hyperconverged} and the root helper, which pitlane init sets up".to_owned();
-        let ceph = PortError::NotConfigured(why).into();
+        let ceph = no_access_error().into();
         return CephReadings { ceph, ok_to_stop: BTreeMap::new(), may_stop: BTreeMap::new() };
     };
+
+    let avoid = &read_plan.avoided_members;
     let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
-    let view = match tokio::time::timeout_at(deadline, ceph.observe_ceph()).await {
+    let view = match tokio::time::timeout_at(deadline, ceph.observe_ceph(avoid)).await {
         Ok(view) => view,
         Err(_) => timed_out_reading("Ceph"),
     };
@@ -47,10 +57,10 @@ pub(super) async fn observe_ceph(
             let mut osds = osds_of_other_cases(state, node, seen);
             let check = async {
                 if osds.is_empty() {
-                    return ceph.check_host_ok_to_stop(host, seen).await;
+                    return ceph.check_host_ok_to_stop(host, seen, avoid).await;
                 }
                 osds.extend(seen.osds_on_host(host).map(|(id, _)| *id));
-                ceph.check_osds_ok_to_stop(&osds, seen).await
+                ceph.check_osds_ok_to_stop(&osds, seen, avoid).await
             };
             // `ok-to-stop` hangs if Ceph has no manager. Give it a separate timeout, so that the state already read
             // from the monitors is kept.
@@ -62,7 +72,7 @@ pub(super) async fn observe_ceph(
         }
         for (node, osds) in &read_plan.osds {
             let osds = osds.union(&osds_of_other_cases(state, node, seen)).copied().collect();
-            let answer = match tokio::time::timeout_at(deadline, ceph.check_osds_ok_to_stop(&osds, seen)).await {
+            let answer = match tokio::time::timeout_at(deadline, ceph.check_osds_ok_to_stop(&osds, seen, avoid)).await {
                 Ok(answer) => answer,
                 Err(_) => timed_out_reading("Ceph's manager"),
             };

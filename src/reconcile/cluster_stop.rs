@@ -22,6 +22,7 @@ use pitlane_model::wait::{AccessWait, Wait};
 use tokio::time::{Instant, timeout_at};
 use tracing::warn;
 
+use super::ceph::require_ceph;
 use super::observe::{observe_all, timed_out_reading};
 use super::storage_readings::read_layout_and_addresses;
 use super::{Ports, Reconciler, TurnInputs, act};
@@ -194,15 +195,13 @@ async fn make_stop_call(ports: &Ports, call: &Cleared<StopCall>) -> StopCallRepo
 }
 
 async fn perform_stop_action(ports: &Ports, action: &StopAction) -> Result<(), PortError> {
-    let missing = |what: &str| PortError::NotConfigured(format!("{what} is not configured"));
-    let helper = || ports.helper.as_ref().ok_or_else(|| missing("the root helper"));
+    let no_helper = || PortError::NotConfigured("the root helper is not configured".to_owned());
+    let helper = || ports.helper.as_ref().ok_or_else(no_helper);
 
     match action {
         StopAction::DisarmHa => helper()?.set_ha_armed(OnOff::Off).await,
         StopAction::ArmHa => helper()?.set_ha_armed(OnOff::On).await,
-        StopAction::Noout { host, to } => {
-            ports.ceph.as_ref().ok_or_else(|| missing("Ceph"))?.set_noout(host, *to).await
-        }
+        StopAction::Noout { host, to } => require_ceph(ports)?.set_noout(host, *to, &BTreeSet::new()).await,
         StopAction::Shutdown { guest, kind, on } => ports.pve.shut_down_guest(*guest, *kind, on, on).await,
         StopAction::ForceStop { guest, kind, on } => ports.pve.force_guest_off(*guest, *kind, on).await,
         StopAction::Start { guest, kind, on } => ports.pve.start_guest(*guest, *kind, on, on).await,

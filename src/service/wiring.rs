@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use pitlane_adapters::alertmanager::{self, Alertmanagers, AlertmanagersConfig};
 use pitlane_adapters::bmc::{BmcAdapter, BmcConfig, IdentitySettings, IpmiConfig, PowerLogin, RedfishConfig};
-use pitlane_adapters::ceph::{self, CephClient, CephProgram};
-use pitlane_adapters::helper::{self, HelperConfig, SshHelper, SshRestoreScript};
+use pitlane_adapters::ceph::{self, CephClient, CephProgram, CephRunner, CephThroughHelper};
+use pitlane_adapters::helper::{self, HelperConfig, SharedConnections, SshHelper, SshRestoreScript};
 use pitlane_adapters::pve::{self, ApiToken, DiscoveryTrust, ProxmoxAdapter, TlsTrust};
 use pitlane_adapters::sensors::{PrometheusClient, PrometheusConfig};
 use pitlane_adapters::tickets::{JobLinkTickets, TeamTickets};
@@ -99,11 +99,14 @@ pub(crate) fn build_adapters(
     let bmcs = build_bmc_adapter(config, &clock, previous_bmcs)?;
     // Only the service monitors. A command would leave alerts behind that nothing ends.
     let is_service = context.is_long_running();
+    // A shared connection is a daemon, which nothing would reap if pitlane is the first process of a container.
+    let shares_connections = is_service && std::process::id() != 1;
+    let connections = shares_connections.then(|| shared_ssh_connections(config));
     let ports = Ports {
         pve: pve.clone(),
         helper: build_ssh_helper(config, &clock).map(|helper| Arc::new(helper) as Arc<dyn HelperPort>),
         backup_server: backup_servers.map(|servers| Arc::new(servers) as Arc<dyn BackupServerPort>),
-        ceph: build_ceph_client(config, &clock).map(|ceph| Arc::new(ceph) as Arc<dyn CephPort>),
+        ceph: build_ceph_client(config, &clock, connections).map(|ceph| Arc::new(ceph) as Arc<dyn CephPort>),
         sensors: build_sensor_port(config, &clock)?,
         alarms: build_alarm_port(config, clock.clone())?.map(|all| filter_alarms_by_cluster(all, context)),
         alerts_missed: context.alerts_missed.clone(),
@@ -161,15 +164,32 @@ fn build_helper_config(config: &ClusterConfig) -> Option<HelperConfig> {
     })
 }
 
-pub(super) fn build_ceph_client(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Option<CephClient> {
-    let client = config.ceph.client.as_ref()?;
-    let program = CephProgram {
-        program: client.program.clone(),
-        conf: client.conf.clone(),
-        keyring: client.keyring.clone(),
-        name: client.name.clone(),
+pub(super) fn build_ceph_client(
+    config: &ClusterConfig,
+    clock: &Arc<dyn Clock>,
+    connections: Option<SharedConnections>,
+) -> Option<CephClient> {
+    let runner: Arc<dyn CephRunner> = match &config.ceph.client {
+        Some(client) => Arc::new(CephProgram {
+            program: client.program.clone(),
+            conf: client.conf.clone(),
+            keyring: client.keyring.clone(),
+            name: client.name.clone(),
+        }),
+        None if config.rules.ceph_through_helper => {
+            Arc::new(CephThroughHelper::new(build_helper_config(config)?, connections))
+        }
+        None => return None,
     };
-    Some(CephClient::new(Arc::new(program), clock.clone(), ceph::CephTimeouts::default()))
+    Some(CephClient::new(runner, clock.clone(), ceph::CephTimeouts::default()))
+}
+
+/// A connection outlasts the pause between two quiet turns.
+fn shared_ssh_connections(config: &ClusterConfig) -> SharedConnections {
+    SharedConnections {
+        directory: pitlane_adapters::store::private_subdirectory(&config.state, "ssh"),
+        idle_time: config.rules.limits.turn_quiet.0.saturating_mul(2),
+    }
 }
 
 fn build_sensor_port(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Option<Arc<dyn SensorPort>>, CliError> {

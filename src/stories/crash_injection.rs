@@ -289,14 +289,6 @@ impl HelperPort for CrashingPorts {
     async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {
         self.with_crash_points(self.ports.set_ha_armed(to)).await
     }
-
-    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError> {
-        self.with_crash_points(HelperPort::set_noout(&self.ports, host, to, avoid)).await
-    }
-
-    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError> {
-        self.with_crash_points(HelperPort::fail_mgr(&self.ports, mgr, avoid)).await
-    }
 }
 
 #[async_trait]
@@ -305,24 +297,30 @@ impl CephPort for CrashingPorts {
         &self,
         osds: &BTreeSet<pitlane_model::ids::OsdId>,
         view: &CephView,
+        avoid: &BTreeSet<NodeName>,
     ) -> Seen<OkToStop> {
-        CephPort::check_osds_ok_to_stop(&self.ports, osds, view).await
+        CephPort::check_osds_ok_to_stop(&self.ports, osds, view, avoid).await
     }
 
-    async fn observe_ceph(&self) -> Seen<CephView> {
-        CephPort::observe_ceph(&self.ports).await
+    async fn observe_ceph(&self, avoid: &BTreeSet<NodeName>) -> Seen<CephView> {
+        CephPort::observe_ceph(&self.ports, avoid).await
     }
 
-    async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop> {
-        self.ports.check_host_ok_to_stop(host, view).await
+    async fn check_host_ok_to_stop(
+        &self,
+        host: &HostName,
+        view: &CephView,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Seen<OkToStop> {
+        self.ports.check_host_ok_to_stop(host, view, avoid).await
     }
 
-    async fn set_noout(&self, host: &HostName, to: OnOff) -> Result<(), PortError> {
-        self.with_crash_points(CephPort::set_noout(&self.ports, host, to)).await
+    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
+        self.with_crash_points(CephPort::set_noout(&self.ports, host, to, avoid)).await
     }
 
-    async fn fail_mgr(&self, mgr: &str) -> Result<(), PortError> {
-        self.with_crash_points(CephPort::fail_mgr(&self.ports, mgr)).await
+    async fn fail_mgr(&self, mgr: &str, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
+        self.with_crash_points(CephPort::fail_mgr(&self.ports, mgr, avoid)).await
     }
 }
 

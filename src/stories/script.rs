@@ -1,7 +1,7 @@
 //! Parses a story's script. It has one command per line: first the setup, then the timed events.
 //!
 //! - `nodes 3`: pve1 to pve3 with 128 GiB each; also `nodes 3 gib 32`.
-//! - `ceph 2`: two OSDs per host.
+//! - `ceph 2`: two OSDs per host. pitlane reaches them through the helper, unless `ceph client` follows.
 //! - `vm 101 on pve2 gib 8 ha`, or `ct` or `stopped` instead of `vm`. Further properties are `cpus N`, `device X`,
 //!   `cdrom X`, `disk N` (local, in GiB), `lock X`, `template` and `deaf`.
 //! - `mode act`; also `observe` and `approve`.

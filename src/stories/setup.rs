@@ -26,7 +26,8 @@ static POLICIES: LazyLock<Vec<Policy>> = LazyLock::new(shipped_policies_in_act_m
 pub fn build_cluster_and_rules(script: &StoryScript) -> Result<(SimCluster, Rules), String> {
     let mut builder: Option<SimClusterBuilder> = None;
     let helper = HelperSetup::Installed;
-    let mut rules = Rules { mode: AutomationMode::Act, helper, ..minimal_rules(POLICIES.clone()) };
+    let mut rules =
+        Rules { mode: AutomationMode::Act, helper, ceph_through_helper: true, ..minimal_rules(POLICIES.clone()) };
     rules.recovery.enabled = false;
     for line in &script.setup_lines {
         let words: Vec<&str> = line.iter().map(String::as_str).collect();
@@ -42,7 +43,8 @@ pub fn build_cluster_and_rules(script: &StoryScript) -> Result<(SimCluster, Rule
             (_, None) => return Err("a script begins with: nodes N".to_owned()),
         };
     }
-    let world = builder.ok_or("a script begins with: nodes N")?.build();
+    let mut world = builder.ok_or("a script begins with: nodes N")?.build();
+    world.ceph_through_helper = rules.ceph_through_helper;
     let with_bmc = world.machines.iter().filter(|(_, machine)| machine.bmc.is_some());
     rules.monitor.bmc_endpoints = SimBmc::endpoints_of_nodes(with_bmc.map(|(node, _)| node.clone()));
     Ok((world, rules))
@@ -77,6 +79,10 @@ fn apply_setup_line(
     Ok(match words {
         ["ceph", "declared", setup] => {
             rules.ceph = serde_json::from_value(json!(setup)).map_err(|why| why.to_string())?;
+            builder
+        }
+        ["ceph", "client"] => {
+            rules.ceph_through_helper = false;
             builder
         }
         ["ceph", osds] => {
@@ -197,6 +203,7 @@ fn apply_setup_line(
         }
         ["no-hand"] => {
             rules.helper = HelperSetup::Absent;
+            rules.ceph_through_helper = false;
             builder.without_helper()
         }
         // The operator opts in to HA maintenance through the API, and grants its privilege.

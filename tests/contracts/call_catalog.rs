@@ -91,7 +91,7 @@ fn every_call_is_in_the_list() {
         CephCommand::one_example_of_each_kind().iter().map(|c| format!("{:?}", std::mem::discriminant(c))).collect();
     assert_eq!(kinds.len(), count_variants("src/adapters/ceph/command.rs", "enum CephCommand {"));
     for (system, file, head, words) in [
-        (ExternalSystem::Helper, "src/adapters/helper/verb.rs", "enum HelperVerb<'a> {", 2),
+        (ExternalSystem::Helper, "src/adapters/helper_calls/verb.rs", "enum HelperVerb<'a> {", 2),
         (ExternalSystem::BackupServer, "src/adapters/backup_server/calls.rs", "enum BackupServerCall<'a> {", 9),
         (ExternalSystem::Alertmanager, "src/adapters/alertmanager/calls.rs", "enum AlertmanagerCall<'a> {", 9),
         (ExternalSystem::RequestTracker, "src/adapters/tickets/rt/calls.rs", "enum RtCall<'a> {", 9),
@@ -195,8 +195,8 @@ fn only_listed_files_run_programs() {
         "src/adapters/ceph/runner.rs",
         "src/adapters/ceph/error.rs", // only reads a program's output
         "src/adapters/child.rs",
-        "src/adapters/helper/error.rs", // only reads a program's output
-        "src/adapters/helper/ssh.rs",
+        "src/adapters/helper_calls/error.rs", // only reads a program's output
+        "src/adapters/helper_calls/ssh.rs",
         "src/adapters/status_page/mod.rs",
         "src/build.rs",         // asks git for the commit; it is not part of the program
         "src/cli/init/host.rs", // creates the service's user on this host, after a yes

@@ -74,12 +74,12 @@ fn replay_of_tag(tag: &str) -> Arc<CephReplay> {
 }
 
 async fn read_view(replay: &Arc<CephReplay>) -> CephView {
-    let seen = replay.new_client().observe_ceph().await;
+    let seen = replay.new_client().observe_ceph(&[].into()).await;
     seen.last_value().cloned().unwrap_or_else(|| panic!("{seen:?}"))
 }
 
 async fn query_ok_to_stop(replay: &Arc<CephReplay>, osd: u32, view: &CephView) -> OkToStop {
-    let seen = replay.new_client().check_osds_ok_to_stop(&[OsdId(osd)].into(), view).await;
+    let seen = replay.new_client().check_osds_ok_to_stop(&[OsdId(osd)].into(), view, &[].into()).await;
     seen.last_value().cloned().unwrap_or_else(|| panic!("{seen:?}"))
 }
 

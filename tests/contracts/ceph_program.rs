@@ -45,7 +45,7 @@ fn client_with_script(dir: &Path, body: &str) -> CephClient {
 }
 
 async fn poll_error(dir: &Path, body: &str) -> PortError {
-    match client_with_script(dir, body).observe_ceph().await {
+    match client_with_script(dir, body).observe_ceph(&[].into()).await {
         Seen::Unknown { why } => why,
         other => panic!("{body}: it must be unknown, not {other:?}"),
     }
@@ -104,11 +104,12 @@ async fn each_client_failure_maps_to_its_error_kind() {
 async fn a_missing_client_or_keyring_is_a_configuration_error() {
     let dir = tempfile::tempdir().expect("a directory");
     let no_key = poll_error(dir.path(), "exit 0").await;
-    assert_eq!((no_key.metric_label(), no_key.message()), ("not_configured", "the keyring file is missing"));
+    let expected = "the keyring file is missing; to reach Ceph through the nodes instead, delete ceph.client and run pitlane init again";
+    assert_eq!((no_key.metric_label(), no_key.message()), ("not_configured", expected));
     fs::write(dir.path().join("keyring"), "").expect("a file");
     let client = client_with_script(dir.path(), "exit 0");
     fs::remove_file(dir.path().join("ceph")).expect("it was there");
-    let Seen::Unknown { why } = client.observe_ceph().await else { panic!("nobody answered") };
+    let Seen::Unknown { why } = client.observe_ceph(&[].into()).await else { panic!("nobody answered") };
     assert_eq!(why.metric_label(), "not_configured");
     assert!(why.message().contains("install ceph-common"), "{why}");
 }
@@ -116,7 +117,9 @@ async fn a_missing_client_or_keyring_is_a_configuration_error() {
 /// The client can also read several commands from its input. Any that it does not answer there are run separately.
 #[tokio::test]
 async fn a_batched_poll_starts_the_client_twice_and_gives_the_same_view() {
-    let Seen::Known { value: want, .. } = Arc::new(CephReplay::new_healthy()).new_client().observe_ceph().await else {
+    let Seen::Known { value: want, .. } =
+        Arc::new(CephReplay::new_healthy()).new_client().observe_ceph(&[].into()).await
+    else {
         panic!("a healthy cluster is seen")
     };
     for (left_out, starts) in [("nothing", 2), ("mgr dump", 6)] {
@@ -132,7 +135,7 @@ async fn a_batched_poll_starts_the_client_twice_and_gives_the_same_view() {
         let client = client_with_script(dir.path(), &body);
         for look in ["first", "second"] {
             fs::write(dir.path().join("starts"), "").expect("a file");
-            let seen = client.observe_ceph().await;
+            let seen = client.observe_ceph(&[].into()).await;
             let Seen::Known { value, .. } = &seen else { panic!("{look} without {left_out}: {seen:?}") };
             assert_eq!(value, &want, "{look} without {left_out}");
         }

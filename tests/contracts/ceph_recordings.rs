@@ -77,7 +77,7 @@ pub async fn replay_call(command: &str, call: &Value) -> Option<String> {
     let words: Vec<&str> = command.split(' ').collect();
     if POLLED_COMMANDS.contains(&command) {
         replay.set_outputs(command, [output_of_recorded_call(call)]);
-        return Some(summarize_view(&replay.new_client().observe_ceph().await));
+        return Some(summarize_view(&replay.new_client().observe_ceph(&[].into()).await));
     }
     match words.as_slice() {
         // The recordings keep only the flags of `osd dump`, so overlay them on the full dump.
@@ -87,13 +87,13 @@ pub async fn replay_call(command: &str, call: &Value) -> Option<String> {
                 dump[key] = value.clone();
             }
             replay.set_outputs("osd dump", [scripted_output(0, &dump, "")]);
-            Some(summarize_view(&replay.new_client().observe_ceph().await))
+            Some(summarize_view(&replay.new_client().observe_ceph(&[].into()).await))
         }
         ["health", "detail"] => {
             let mut status = replay.next_json("status");
             status["health"] = call["stdout"].clone();
             replay.set_outputs("status", [scripted_output(0, &status, "")]);
-            Some(summarize_view(&replay.new_client().observe_ceph().await))
+            Some(summarize_view(&replay.new_client().observe_ceph(&[].into()).await))
         }
         ["osd", "ok-to-stop", ids @ ..] => {
             let ids: Vec<OsdId> = ids.iter().map(|id| id.parse().ok().map(OsdId)).collect::<Option<_>>()?;
@@ -102,7 +102,7 @@ pub async fn replay_call(command: &str, call: &Value) -> Option<String> {
             let osd = || Osd { host: host.clone(), up: true, r#in: true, version: None, class: None };
             let view = CephView { osds: ids.iter().map(|id| (*id, osd())).collect(), ..CephView::default() };
             replay.set_outputs(command, [output_of_recorded_call(call)]);
-            Some(match replay.new_client().check_host_ok_to_stop(&host, &view).await {
+            Some(match replay.new_client().check_host_ok_to_stop(&host, &view, &[].into()).await {
                 Seen::Known { value: OkToStop { ok, ok_pgs, bad_pgs, .. }, .. } => {
                     format!("{}: {ok_pgs} good, {bad_pgs} bad", if ok { "YES" } else { "NO" })
                 }
@@ -125,7 +125,7 @@ pub async fn replay_call(command: &str, call: &Value) -> Option<String> {
             let after = if call["rc"].is_null() { None } else { scripted_output(0, &after, "") };
             replay.set_outputs("osd dump", [scripted_output(0, &before, ""), after]);
             replay.set_outputs(command, [output_of_recorded_call(call)]);
-            let end = replay.new_client().set_noout(&HostName((*host).into()), to).await;
+            let end = replay.new_client().set_noout(&HostName((*host).into()), to, &[].into()).await;
             let asked = replay.commands_run().iter().any(|c| c == command);
             Some(format!(
                 "{}{}",
@@ -142,7 +142,9 @@ pub async fn replay_call(command: &str, call: &Value) -> Option<String> {
                 ],
             );
             replay.set_outputs(command, [output_of_recorded_call(call)]);
-            Some(replay.new_client().fail_mgr(name).await.map_or_else(|t| t.to_string(), |()| "done".into()))
+            Some(
+                replay.new_client().fail_mgr(name, &[].into()).await.map_or_else(|t| t.to_string(), |()| "done".into()),
+            )
         }
         ["mgr", "stat"] => {
             let stat = &call["stdout"];
@@ -151,7 +153,7 @@ pub async fn replay_call(command: &str, call: &Value) -> Option<String> {
                 dump[key] = stat[key].clone();
             }
             replay.set_outputs("mgr dump", [scripted_output(0, &dump, "")]);
-            let view = replay.new_client().observe_ceph().await;
+            let view = replay.new_client().observe_ceph(&[].into()).await;
             Some(format!("active manager {:?}", view.last_value().and_then(|v| v.active_mgr.as_deref())))
         }
         _ => None,
@@ -250,7 +252,7 @@ async fn at_every_moment_of_every_timeline_a_lost_quorum_is_unknown() {
             first["quorum_names"] = json!(named(monitors));
             replay.set_outputs("quorum_status", [scripted_output(0, &first, "")]);
             replay.set_outputs("status", [scripted_output(0, &status, "")]);
-            let known = replay.new_client().observe_ceph().await.last_value().is_some();
+            let known = replay.new_client().observe_ceph(&[].into()).await.last_value().is_some();
             assert_eq!(known, quorum * 2 > monitors, "{name}: {moment}");
             *seen.entry(known).or_default() += 1;
         }
@@ -287,7 +289,7 @@ async fn pools_are_read_with_their_size_and_failure_domain() {
     rules.as_array_mut().expect("a list of rules").push(indep);
     replay.set_outputs("osd dump", [scripted_output(0, &dump, "")]);
     replay.set_outputs("osd crush rule dump", [scripted_output(0, &rules, "")]);
-    let seen = replay.new_client().observe_ceph().await;
+    let seen = replay.new_client().observe_ceph(&[].into()).await;
     let pools = &seen.last_value().expect("known").pools;
     let pool = |name: &str| pools.iter().find(|p| p.name == name).unwrap_or_else(|| panic!("no pool {name}"));
     assert_eq!((pool("lab").kind, pool("lab").size, pool("lab").min_size), (PoolKind::Replicated, 3, 2));
@@ -296,7 +298,7 @@ async fn pools_are_read_with_their_size_and_failure_domain() {
     // The requirements of a pool whose profile is missing from the map are unknown, so the whole poll fails.
     dump["erasure_code_profiles"].as_object_mut().expect("a map").remove("e21");
     replay.set_outputs("osd dump", [scripted_output(0, &dump, "")]);
-    let unknown = replay.new_client().observe_ceph().await;
+    let unknown = replay.new_client().observe_ceph(&[].into()).await;
     assert!(
         summarize_view(&unknown).contains("pool pec has no readable erasure profile"),
         "{}",
@@ -311,13 +313,13 @@ async fn metadata_servers_are_listed_by_name() {
     let mut status = replay.next_json("status");
     status["fsmap"] = serde_json::json!({ "epoch": 6, "by_rank": [], "up:standby": 0 });
     replay.set_outputs("status", [scripted_output(0, &status, "")]);
-    let view = replay.new_client().observe_ceph().await.last_value().cloned().expect("a view");
+    let view = replay.new_client().observe_ceph(&[].into()).await.last_value().cloned().expect("a view");
     assert_eq!((view.mds.len(), replay.commands_run().contains(&"fs dump".to_owned())), (0, false));
 
     let serving = serde_json::json!({ "filesystem_id": 1, "rank": 0, "name": "node2", "status": "up:active" });
     status["fsmap"] = serde_json::json!({ "epoch": 6, "by_rank": [serving], "up:standby": 1 });
     replay.set_outputs("status", [scripted_output(0, &status, "")]);
-    let view = replay.new_client().observe_ceph().await.last_value().cloned().expect("a view");
+    let view = replay.new_client().observe_ceph(&[].into()).await.last_value().cloned().expect("a view");
     let servers: Vec<_> = view.mds.iter().map(|mds| (mds.name.as_str(), mds.serves.as_deref())).collect();
     assert_eq!(servers, [("node1", None), ("node2", Some("labfs"))]);
 }
@@ -353,7 +355,7 @@ async fn a_standby_replaces_only_what_ceph_would_give_it() {
         replay.set_outputs("status", [scripted_output(0, &status, "")]);
         replay.set_outputs("fs dump", [scripted_output(0, &dump, "")]);
 
-        let view = replay.new_client().observe_ceph().await.last_value().cloned().expect("a view");
+        let view = replay.new_client().observe_ceph(&[].into()).await.last_value().cloned().expect("a view");
         let server = |name: &str| view.mds.iter().find(|mds| mds.name == name).expect("a server");
         assert_eq!(server("node1").may_replace(server("node2")), expected, "{standby}, flags {flags}");
     }
@@ -375,7 +377,7 @@ async fn the_settings_for_several_metadata_servers_are_read() {
         map.extend(change.as_object().cloned().expect("a map"));
         replay.set_outputs("status", [scripted_output(0, &status, "")]);
         replay.set_outputs("fs dump", [scripted_output(0, &dump, "")]);
-        let view = replay.new_client().observe_ceph().await.last_value().cloned().expect("a view");
+        let view = replay.new_client().observe_ceph(&[].into()).await.last_value().cloned().expect("a view");
         let settings = view.filesystems["labfs"];
         assert_eq!((settings.max_mds, settings.allow_standby_replay), expected);
     }
@@ -392,12 +394,12 @@ async fn fs_dump_is_queried_if_the_status_lacks_the_fsmap() {
         let map = if part == "fsmap" { &mut status } else { &mut status["fsmap"] };
         map.as_object_mut().expect("a map").remove(part);
         replay.set_outputs("status", [scripted_output(0, &status, "")]);
-        let view = replay.new_client().observe_ceph().await.last_value().cloned().expect("a view");
+        let view = replay.new_client().observe_ceph(&[].into()).await.last_value().cloned().expect("a view");
         let serving: Vec<_> = view.mds.iter().filter_map(|mds| mds.serves.as_deref()).collect();
         assert_eq!(serving, ["labfs"], "without {part}");
         // If that query also gets no response, the whole poll is unknown.
         replay.set_outputs("fs dump", [None]);
-        let unknown = replay.new_client().observe_ceph().await;
+        let unknown = replay.new_client().observe_ceph(&[].into()).await;
         assert!(summarize_view(&unknown).contains("fs dump"), "without {part}: {}", summarize_view(&unknown));
     }
 }

@@ -1,6 +1,6 @@
 //! A Ceph command runner that replays output recorded from a real Ceph.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use pitlane::adapters::ceph::{CephClient, CephCommand, CephError, CephOutput, CephRunner, CephTimeouts};
+use pitlane::model::ids::NodeName;
 use pitlane::model::time::Time;
 use pitlane::ports::Clock;
 use serde_json::Value;
@@ -94,7 +95,12 @@ impl CephReplay {
 
 #[async_trait]
 impl CephRunner for CephReplay {
-    async fn run_command(&self, command: &CephCommand, _: Duration) -> Result<CephOutput, CephError> {
+    async fn run_command(
+        &self,
+        command: &CephCommand,
+        _: Duration,
+        _: &BTreeSet<NodeName>,
+    ) -> Result<CephOutput, CephError> {
         let text = command.command_line();
         self.commands.lock().expect("no panic while held").push(text.clone());
         let answer = {

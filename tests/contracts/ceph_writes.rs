@@ -53,11 +53,11 @@ fn error_kind_and_text<T: std::fmt::Debug>(end: Result<T, PortError>) -> (&'stat
 #[tokio::test(start_paused = true)]
 async fn a_flag_in_the_wanted_state_is_not_written() {
     let set = replay_with_flags(&[json!({"node2": ["noout"]})]);
-    assert_eq!(set.new_client().set_noout(&node2_host(), OnOff::On).await, Ok(()));
+    assert_eq!(set.new_client().set_noout(&node2_host(), OnOff::On, &[].into()).await, Ok(()));
     assert_eq!(set.commands_run(), ["osd dump"]);
     // Another flag, or noout on another host, does not count.
     let other = replay_with_flags(&[json!({"node2": ["noin"], "node1": ["noout"]})]);
-    assert_eq!(other.new_client().set_noout(&node2_host(), OnOff::Off).await, Ok(()));
+    assert_eq!(other.new_client().set_noout(&node2_host(), OnOff::Off, &[].into()).await, Ok(()));
     assert_eq!(other.commands_run(), ["osd dump"]);
 }
 
@@ -65,7 +65,7 @@ async fn a_flag_in_the_wanted_state_is_not_written() {
 async fn a_write_is_read_back() {
     let good = replay_with_flags(&[json!({}), json!({"node2": ["noout"]})]);
     good.set_outputs(SET_NOOUT, [success_output()]);
-    assert_eq!(good.new_client().set_noout(&node2_host(), OnOff::On).await, Ok(()));
+    assert_eq!(good.new_client().set_noout(&node2_host(), OnOff::On, &[].into()).await, Ok(()));
     assert_eq!(good.commands_run(), ["osd dump", "osd tree", SET_NOOUT, "osd dump"]);
     // Ceph exits with 0 for a bad name and only prints to stderr, so a write can look successful when it is not.
     let idle = replay_with_flags(&[json!({})]);
@@ -73,7 +73,7 @@ async fn a_write_is_read_back() {
         SET_NOOUT,
         [stderr_output(0, "unable to parse osd id or crush node or device class: \"node2\". ")],
     );
-    let (kind, text) = error_kind_and_text(idle.new_client().set_noout(&node2_host(), OnOff::On).await);
+    let (kind, text) = error_kind_and_text(idle.new_client().set_noout(&node2_host(), OnOff::On, &[].into()).await);
     assert_eq!(kind, "nonsense", "{text}");
 }
 
@@ -81,43 +81,50 @@ async fn a_write_is_read_back() {
 async fn a_write_that_hung_counts_by_what_the_map_shows() {
     let happened = replay_with_flags(&[json!({"node2": ["noout"]}), json!({})]);
     happened.set_outputs(UNSET_NOOUT, [None]);
-    assert_eq!(happened.new_client().set_noout(&node2_host(), OnOff::Off).await, Ok(()));
+    assert_eq!(happened.new_client().set_noout(&node2_host(), OnOff::Off, &[].into()).await, Ok(()));
     let not = replay_with_flags(&[json!({})]);
     not.set_outputs(SET_NOOUT, [None]);
-    assert_eq!(error_kind_and_text(not.new_client().set_noout(&node2_host(), OnOff::On).await).0, "too_slow");
+    assert_eq!(
+        error_kind_and_text(not.new_client().set_noout(&node2_host(), OnOff::On, &[].into()).await).0,
+        "too_slow"
+    );
     // Both the write and the read-back time out, so the outcome is unknown.
     let unanswered = replay_with_flags(&[json!({})]);
     let map = scripted_output(0, &unanswered.next_json("osd dump"), "");
     unanswered.set_outputs("osd dump", [map, None]);
     unanswered.set_outputs(SET_NOOUT, [None]);
-    assert_eq!(error_kind_and_text(unanswered.new_client().set_noout(&node2_host(), OnOff::On).await).0, "too_slow");
+    assert_eq!(
+        error_kind_and_text(unanswered.new_client().set_noout(&node2_host(), OnOff::On, &[].into()).await).0,
+        "too_slow"
+    );
 }
 
 #[tokio::test(start_paused = true)]
 async fn noout_is_set_only_on_a_host_in_the_crush_tree() {
     for name in ["default", "osd.2", "hdd", "nosuch", "node2 node3", "--help", ""] {
         let replay = replay_with_flags(&[json!({})]);
-        let (kind, text) = error_kind_and_text(replay.new_client().set_noout(&name.into(), OnOff::On).await);
+        let (kind, text) =
+            error_kind_and_text(replay.new_client().set_noout(&name.into(), OnOff::On, &[].into()).await);
         assert_eq!(kind, "refused", "{name}: {text}");
         assert!(replay.commands_run().iter().all(|c| !c.contains("set-group")), "{name}: {:?}", replay.commands_run());
     }
     // Clearing does not check the tree, because a host that was removed from it may still have the flag.
     let gone = replay_with_flags(&[json!({"node9": ["noout"]}), json!({})]);
     gone.set_outputs("osd unset-group noout node9", [success_output()]);
-    assert_eq!(gone.new_client().set_noout(&"node9".into(), OnOff::Off).await, Ok(()));
+    assert_eq!(gone.new_client().set_noout(&"node9".into(), OnOff::Off, &[].into()).await, Ok(()));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_lacking_right_is_a_refusal_and_says_which() {
     let replay = replay_with_flags(&[json!({})]);
     replay.set_outputs(SET_NOOUT, [stderr_output(13, "Error EACCES: access denied\n")]);
-    let (kind, text) = error_kind_and_text(replay.new_client().set_noout(&node2_host(), OnOff::On).await);
+    let (kind, text) = error_kind_and_text(replay.new_client().set_noout(&node2_host(), OnOff::On, &[].into()).await);
     assert_eq!(kind, "refused");
     assert!(text.contains("key lacks the right") && text.contains(SET_NOOUT), "{text}");
 }
 
 async fn healthy_view(replay: &Arc<CephReplay>) -> CephView {
-    replay.new_client().observe_ceph().await.last_value().expect("a healthy cluster").clone()
+    replay.new_client().observe_ceph(&[].into()).await.last_value().expect("a healthy cluster").clone()
 }
 
 fn ok_to_stop_output(rc: i32, ok: bool, osds: &Value, good: u64, bad: u64) -> ScriptedOutput {
@@ -128,7 +135,7 @@ fn ok_to_stop_output(rc: i32, ok: bool, osds: &Value, good: u64, bad: u64) -> Sc
 async fn query_node2(replay: &Arc<CephReplay>, answers: impl IntoIterator<Item = ScriptedOutput>) -> Seen<OkToStop> {
     let view = healthy_view(replay).await;
     replay.set_outputs(OK_TO_STOP, answers);
-    replay.new_client().check_host_ok_to_stop(&node2_host(), &view).await
+    replay.new_client().check_host_ok_to_stop(&node2_host(), &view, &[].into()).await
 }
 
 #[tokio::test(start_paused = true)]
@@ -175,14 +182,14 @@ async fn single_osds_are_asked_about_as_one_set_and_only_those_that_are_there() 
     let replay = Arc::new(CephReplay::new_healthy());
     let known = healthy_view(&replay).await;
     replay.set_outputs(OK_TO_STOP_ONE, [ok_to_stop_output(0, true, &json!([3]), 17, 0)]);
-    let seen = replay.new_client().check_osds_ok_to_stop(&[OsdId(3)].into(), &known).await;
+    let seen = replay.new_client().check_osds_ok_to_stop(&[OsdId(3)].into(), &known, &[].into()).await;
     let got = seen.last_value().expect("an answer");
     assert_eq!((got.ok, got.ok_pgs, &got.asked), (true, 17, &[OsdId(3)].into()));
     let asked = replay.commands_run();
     assert_eq!(asked[asked.len() - 2..], ["quorum_status", OK_TO_STOP_ONE]);
     // Ceph approves nonexistent OSDs and the empty set, so the client must refuse them itself.
     for odd in [[OsdId(3), OsdId(99)].into(), BTreeSet::new()] {
-        let seen = replay.new_client().check_osds_ok_to_stop(&odd, &known).await;
+        let seen = replay.new_client().check_osds_ok_to_stop(&odd, &known, &[].into()).await;
         assert!(matches!(&seen, Seen::Unknown { why } if why.metric_label() == "refused"), "{odd:?}: {seen:?}");
     }
     assert_eq!(replay.commands_run().len(), asked.len(), "nothing more was asked");
@@ -192,7 +199,7 @@ async fn single_osds_are_asked_about_as_one_set_and_only_those_that_are_there() 
 async fn a_host_that_is_not_there_or_a_lost_quorum_is_not_asked_about() {
     let replay = Arc::new(CephReplay::new_healthy());
     let known = healthy_view(&replay).await;
-    let seen = replay.new_client().check_host_ok_to_stop(&"nosuch".into(), &known).await;
+    let seen = replay.new_client().check_host_ok_to_stop(&"nosuch".into(), &known, &[].into()).await;
     assert!(matches!(&seen, Seen::Unknown { why } if why.metric_label() == "refused"), "{seen:?}");
     let mut alone = replay.next_json("quorum_status");
     alone["quorum_names"] = json!(["node1"]);
@@ -200,11 +207,13 @@ async fn a_host_that_is_not_there_or_a_lost_quorum_is_not_asked_about() {
     // Ceph would approve, but without quorum the query must not be made.
     let seen = {
         replay.set_outputs(OK_TO_STOP, [ok_to_stop_output(0, true, &json!([2, 3]), 33, 0)]);
-        replay.new_client().check_host_ok_to_stop(&node2_host(), &known).await
+        replay.new_client().check_host_ok_to_stop(&node2_host(), &known, &[].into()).await
     };
     assert!(matches!(&seen, Seen::Unknown { why } if why.metric_label() == "unreachable"), "{seen:?}");
     assert!(!replay.commands_run().contains(&OK_TO_STOP.to_owned()));
-    let Seen::Unknown { why } = replay.new_client().observe_ceph().await else { panic!("a minority knows nothing") };
+    let Seen::Unknown { why } = replay.new_client().observe_ceph(&[].into()).await else {
+        panic!("a minority knows nothing")
+    };
     assert!(why.message().contains("1 of 3"), "{why}");
 }
 
@@ -216,7 +225,7 @@ async fn losing_quorum_during_a_poll_makes_the_view_unknown() {
     status["quorum_names"] = json!([]);
     assert_eq!(status["health"]["status"], "HEALTH_OK");
     replay.set_outputs("status", [scripted_output(0, &status, "")]);
-    let seen = replay.new_client().observe_ceph().await;
+    let seen = replay.new_client().observe_ceph(&[].into()).await;
     assert!(matches!(&seen, Seen::Unknown { why } if why.metric_label() == "unreachable"), "{seen:?}");
 }
 
@@ -226,14 +235,14 @@ async fn what_cannot_have_changed_is_not_asked_for_again() {
     let client = replay.new_client();
     let count = |what: &str| replay.commands_run().iter().filter(|c| *c == what).count();
     for _ in 0..3 {
-        client.observe_ceph().await;
+        client.observe_ceph(&[].into()).await;
     }
     assert_eq!((count("osd metadata"), count("osd crush rule dump"), count("status")), (1, 1, 3));
     // An OSD that has restarted may have moved to another machine.
     let mut dump = replay.next_json("osd dump");
     dump["osds"][0]["up_from"] = json!(999);
     replay.set_outputs("osd dump", [scripted_output(0, &dump, "")]);
-    client.observe_ceph().await;
+    client.observe_ceph(&[].into()).await;
     assert_eq!(count("osd metadata"), 2);
 }
 
@@ -262,13 +271,13 @@ async fn the_manager_fails_over_once_and_only_if_there_is_a_standby() {
         [scripted_output(0, &before, ""), scripted_output(0, &between, ""), scripted_output(0, &after, "")],
     );
     replay.set_outputs(fail, [success_output()]);
-    assert_eq!(replay.new_client().fail_mgr("node1").await, Ok(()));
+    assert_eq!(replay.new_client().fail_mgr("node1", &[].into()).await, Ok(()));
     // The manager is a standby by now, so a second call does nothing.
-    assert_eq!(replay.new_client().fail_mgr("node1").await, Ok(()));
+    assert_eq!(replay.new_client().fail_mgr("node1", &[].into()).await, Ok(()));
     assert_eq!(replay.commands_run().iter().filter(|c| *c == fail).count(), 1);
     let alone = Arc::new(CephReplay::new_healthy());
     alone.set_outputs("mgr dump", [scripted_output(0, &mgr_dump("node1", &[]), "")]);
-    assert_eq!(error_kind_and_text(alone.new_client().fail_mgr("node1").await).0, "refused");
-    assert_eq!(error_kind_and_text(alone.new_client().fail_mgr("nosuch").await).0, "refused");
+    assert_eq!(error_kind_and_text(alone.new_client().fail_mgr("node1", &[].into()).await).0, "refused");
+    assert_eq!(error_kind_and_text(alone.new_client().fail_mgr("nosuch", &[].into()).await).0, "refused");
     assert!(alone.commands_run().iter().all(|c| c == "mgr dump"), "{:?}", alone.commands_run());
 }

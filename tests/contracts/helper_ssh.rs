@@ -15,10 +15,11 @@ use pitlane::model::observed::HelperView;
 use pitlane::model::observed::software::{JobState, NodeSoftware};
 use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::ports::HelperPort;
+use pitlane::ports::{CephPort, HelperPort};
 
 use crate::contracts::ceph_program::write_script;
 use crate::contracts::ceph_replay::{FrozenClock, NOW};
+use crate::contracts::ceph_through_helper::ceph_through_helper;
 
 /// Returns an adapter whose ssh is the shell script `body`. In it, `$host` is the address called and `$verb` the
 /// helper's arguments.
@@ -119,12 +120,12 @@ async fn it_says_whether_it_may_disarm_ha() {
 }
 
 #[tokio::test]
-async fn a_helper_that_only_lacks_the_verbs_for_ha_is_not_outdated() {
-    for (version, is_outdated) in [(2, true), (3, false)] {
+async fn a_helper_is_outdated_only_if_it_lacks_verbs_that_the_site_needs() {
+    for (version, reads_ceph, is_outdated) in [(2, false, true), (3, false, false), (4, true, true), (5, true, false)] {
         let dir = temp_dir();
         let script = show_script("{}").replace(r#""hand":1"#, &format!(r#""hand":{version}"#));
 
-        let (_, installed) = scripted_helper(dir.path(), &script).installed_versions().await.remove(0);
+        let (_, installed) = scripted_helper(dir.path(), &script).installed_versions(reads_ceph).await.remove(0);
 
         assert_eq!(installed.expect("it answers").is_outdated(), is_outdated, "{version}");
     }
@@ -179,7 +180,7 @@ async fn each_helper_failure_maps_to_its_error_kind() {
             "in maintenance already: pve3",
         ),
         ("echo 'ha-manager crm-command failed with 2' >&2; exit 1", "refused", "a tool failed: ha-manager"),
-        ("echo 'pitlane-hand: usage: show' >&2; exit 2", "nonsense", "does not know `mgr-fail node1`"),
+        ("echo 'pitlane-hand: usage: show' >&2; exit 2", "nonsense", "does not know `maintenance on pve1`"),
         ("echo 'pitlane-hand: ceph mgr did not answer in 15 s' >&2; exit 4", "too_slow", "did not answer in 15 s"),
         ("exit 127", "not_configured", "not installed on pve2"),
         ("exit 77", "nonsense", "unknown exit code 77"),
@@ -192,7 +193,7 @@ async fn each_helper_failure_maps_to_its_error_kind() {
     ];
     for (body, kind, words) in table {
         let dir = temp_dir();
-        let end = scripted_helper(dir.path(), body).fail_mgr("node1", &"pve1".into()).await;
+        let end = scripted_helper(dir.path(), body).set_maintenance(&"pve1".into(), OnOff::On).await;
         let why = end.expect_err("it must not succeed");
         assert_eq!(why.metric_label(), kind, "{body}: {why}");
         assert!(why.message().contains(words), "{body}: {why}");
@@ -241,39 +242,31 @@ async fn a_response_that_does_not_name_the_called_member_is_rejected() {
 }
 
 #[tokio::test]
-async fn noout_is_read_back() {
-    let set = temp_dir();
-    let there = show_script("{\"node1\":[\"noout\"]}");
-    let body = format!("[ \"$verb\" != show ] || {there}");
-    let end = scripted_helper(set.path(), &body).set_noout(&"node1".into(), OnOff::On, &"pve1".into()).await;
-    assert_eq!(end, Ok(()));
-    assert_eq!(logged_calls(set.path()), ["192.0.2.2: noout on node1", "192.0.2.2: show"]);
-    for (rc, flags, kind) in [(0, "{}", "nonsense"), (4, "{}", "too_slow"), (0, "null", "nonsense")] {
-        let dir = temp_dir();
-        let body = format!("[ \"$verb\" = show ] || exit {rc}\n{}", show_script(flags));
-        let end = scripted_helper(dir.path(), &body).set_noout(&"node1".into(), OnOff::On, &"pve1".into()).await;
-        assert_eq!(end.expect_err("it is not there").metric_label(), kind, "{rc} {flags}");
+async fn a_member_that_was_not_reached_is_asked_last_from_then_on() {
+    let dir = temp_dir();
+    let helper = scripted_helper(dir.path(), "case $host in *.1) exit 255;; esac");
+
+    for _ in 0..2 {
+        assert_eq!(helper.set_ha_armed(OnOff::On).await, Ok(()));
     }
-    let late = temp_dir();
-    let body = format!("[ \"$verb\" = show ] || exit 4\n{there}");
-    let end = scripted_helper(late.path(), &body).set_noout(&"node1".into(), OnOff::On, &"pve1".into()).await;
-    assert_eq!(end, Ok(()), "a tool that was cut off may have done it");
+
+    assert_eq!(logged_calls(dir.path()), ["192.0.2.1: ha arm", "192.0.2.2: ha arm", "192.0.2.2: ha arm"]);
 }
 
 #[tokio::test]
 async fn a_name_that_is_unsafe_in_a_shell_is_not_sent() {
     let dir = temp_dir();
     let helper = scripted_helper(dir.path(), "exit 0");
+    let ceph = ceph_through_helper(scripted_config(dir.path(), "exit 0"));
     let long = "x".repeat(1 << 20);
     let shell = ["pve1;id", "$(id)", "`id`", "a|b", "a&b", "a>b", "*", "../x", "a'b", "a\"b", "a\\b", "~", "a=b"];
     let other = ["pve1 pve2", "-v", "", "a\nb", "a\r\nb", "a\0b", "\u{202e}a", "a\tb", "\u{1b}[2J", long.as_str()];
     for name in shell.into_iter().chain(other) {
-        let avoid = NodeName::from("pve9");
         for end in [
             helper.set_maintenance(&name.into(), OnOff::On).await,
             helper.set_maintenance(&name.into(), OnOff::Off).await,
-            helper.set_noout(&name.into(), OnOff::On, &avoid).await,
-            helper.fail_mgr(name, &avoid).await,
+            ceph.set_noout(&name.into(), OnOff::On, &[].into()).await,
+            ceph.fail_mgr(name, &[].into()).await,
         ] {
             assert_eq!(end.expect_err("no such name").metric_label(), "refused", "{name}");
         }

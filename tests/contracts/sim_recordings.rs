@@ -107,6 +107,12 @@ fn comparable_data(call: &str, data: &Value) -> Value {
             let kept = map.iter().filter(|(key, _)| COMMON_GUEST_KEYS.contains(&key.as_str()));
             kept.map(|(key, value)| (key.clone(), value.clone())).collect()
         }
+        // Ceph's daemons report a hundred free-form keys each.
+        ("/cluster/ceph/metadata", _) => {
+            let monitors = data["mon"].as_object().into_iter().flat_map(|by_name| by_name.values());
+            let daemons = data["osd"].as_array().into_iter().flatten().chain(monitors);
+            daemons.map(|daemon| daemon["hostname"].clone()).collect()
+        }
         ("/access/permissions", Value::Object(map)) => {
             let flags = |value: &Value| value.as_object().map(|map| map.values().cloned().collect());
             map.values().map(|value| flags(value).unwrap_or(Value::Null)).collect()

@@ -1,4 +1,4 @@
-//! Tests the key that `pitlane init` creates in a real Ceph. The printed script runs on a member, and its key must
+//! Tests the key that `pitlane init` creates for `ceph.client`. The printed script runs on a member, and its key must
 //! permit everything that pitlane does. Each capability is then removed in turn and must be reported as missing.
 
 use std::fs;
@@ -77,6 +77,7 @@ impl CephKeyFixture {
         fs::copy(self.lab.get_fact("conf"), root.join("etc/pve/ceph.conf")).expect("ours");
         symlink(PathBuf::from(self.lab.get_fact("bin")).join("ceph"), root.join("bin/ceph")).expect("ours");
 
+        self.site.write_file("new/pitlane.yaml", &format!("ceph: {{client: {{keyring: {KEYRING}}}}}\n"));
         let endpoint = self.site.api.endpoints.values().next().expect("a member").clone();
         let init = ["--config", "new/pitlane.yaml", "init", "--endpoint", &endpoint];
         let printed = self.site.run_cli("alice", &[&init[..], &["--print"]].concat()).await;
@@ -94,7 +95,7 @@ impl CephKeyFixture {
         assert_eq!(done.code, 0, "{done:?}");
 
         // The client must be of the lab's release, and this machine has an older one or none.
-        let written = fs::read_to_string(self.site.path("new/pitlane.yaml")).expect("init wrote it");
+        let written = fs::read_to_string(self.site.path("new/pitlane.yaml.new")).expect("init wrote it");
         let client = format!("client: {{program: {}, ", self.lab.get_fact("program"));
         self.site.write_file("new/pitlane.yaml", &written.replacen("client: {", &client, 1));
     }

@@ -50,7 +50,8 @@ pub fn run_ceph_as(lab: &LabEnvironment, name: &str, keyring: &str, args: &[&str
 
 async fn wait_for_ceph_view(ceph: &CephClient) -> CephView {
     let sound = |seen: &Seen<CephView>| seen.last_value().is_some();
-    let seen = poll_until("a look that sees", WAIT_TIMEOUT, || ceph.observe_ceph(), sound).await;
+    let seen =
+        poll_until("a look that sees", WAIT_TIMEOUT, || async { ceph.observe_ceph(&[].into()).await }, sound).await;
     seen.last_value().expect("it was just seen").clone()
 }
 
@@ -85,7 +86,13 @@ pub async fn check_ceph_view(ceph: &CephClient) {
     let clean = |seen: &Seen<CephView>| {
         seen.last_value().is_some_and(|view| !view.pgs.is_empty() && view.unclean_pg_counts_by_state().is_empty())
     };
-    let seen = poll_until("every placement group clean", WAIT_TIMEOUT, || ceph.observe_ceph(), clean).await;
+    let seen = poll_until(
+        "every placement group clean",
+        WAIT_TIMEOUT,
+        || async { ceph.observe_ceph(&[].into()).await },
+        clean,
+    )
+    .await;
     let view = seen.last_value().expect("a look that sees").clone();
     let names = |names: &[&str]| names.iter().map(|&n| n.to_owned()).collect();
     assert_eq!(
@@ -109,17 +116,20 @@ pub async fn check_ceph_view(ceph: &CephClient) {
 
 async fn check_ok_to_stop_considers_osds_together(ceph: &CephClient) {
     let mut view = wait_for_ceph_view(ceph).await;
-    let host = ceph.check_host_ok_to_stop(&node2_host(), &view).await;
+    let host = ceph.check_host_ok_to_stop(&node2_host(), &view, &[].into()).await;
     let host = host.last_value().expect("an answer");
     assert!(host.ok && host.ok_pgs > 0 && host.bad_pgs == 0, "{host:?}");
     // Add the OSDs of a second host. Each host could stop alone, but together they endanger every object with copies on
     // both.
     view.osds.get_mut(&OsdId(0)).expect("osd.0").host = node2_host();
     view.osds.get_mut(&OsdId(1)).expect("osd.1").host = node2_host();
-    let both = ceph.check_host_ok_to_stop(&node2_host(), &view).await;
+    let both = ceph.check_host_ok_to_stop(&node2_host(), &view, &[].into()).await;
     let both = both.last_value().expect("EBUSY is an answer");
     assert!(!both.ok && both.bad_pgs > 0, "{both:?}");
-    assert_eq!(expect_unknown(ceph.check_host_ok_to_stop(&"nosuch".into(), &view).await).metric_label(), "refused");
+    assert_eq!(
+        expect_unknown(ceph.check_host_ok_to_stop(&"nosuch".into(), &view, &[].into()).await).metric_label(),
+        "refused"
+    );
 }
 
 /// Ceph's `ok-to-stop` approves an OSD that does not exist, even alongside one that does. pitlane therefore refuses to
@@ -129,28 +139,28 @@ async fn check_unknown_osd_may_not_stop(lab: &LabEnvironment, ceph: &CephClient)
     let yes = run_ceph_admin(lab, &["osd", "ok-to-stop", "99"]);
     assert_eq!((&yes["ok_to_stop"], &yes["num_ok_pgs"]), (&true.into(), &0.into()), "{yes}");
     for ids in [vec![OsdId(99)], vec![OsdId(2), OsdId(99)]] {
-        let error = expect_unknown(ceph.check_osds_ok_to_stop(&ids.into_iter().collect(), &view).await);
+        let error = expect_unknown(ceph.check_osds_ok_to_stop(&ids.into_iter().collect(), &view, &[].into()).await);
         assert!(error.metric_label() == "refused" && error.to_string().contains("no OSD 99"), "{error}");
     }
-    let one = ceph.check_osds_ok_to_stop(&[OsdId(2)].into(), &view).await;
+    let one = ceph.check_osds_ok_to_stop(&[OsdId(2)].into(), &view, &[].into()).await;
     assert!(one.last_value().is_some_and(|one| one.ok && one.ok_pgs > 0), "{one:?}");
 }
 
 pub async fn check_noout_is_set_and_cleared(lab: &LabEnvironment, ceph: &CephClient) {
     let flags = || run_ceph_admin(lab, &["osd", "dump"])["crush_node_flags"].to_string();
     let epoch = || run_ceph_admin(lab, &["osd", "dump"])["epoch"].as_u64().expect("an epoch");
-    assert_eq!(ceph.set_noout(&node2_host(), OnOff::On).await, Ok(()));
+    assert_eq!(ceph.set_noout(&node2_host(), OnOff::On, &[].into()).await, Ok(()));
     assert_eq!(flags(), r#"{"node2":["noout"]}"#);
     let view = wait_for_ceph_view(ceph).await;
     assert!(view.has_noout(&node2_host()) && view.host_flags.len() == 1, "{:?}", view.host_flags);
     assert!(view.checks.contains_key("OSD_FLAGS"), "{:?}", view.checks);
     let before = epoch();
-    assert_eq!(ceph.set_noout(&node2_host(), OnOff::On).await, Ok(()));
+    assert_eq!(ceph.set_noout(&node2_host(), OnOff::On, &[].into()).await, Ok(()));
     assert_eq!(epoch(), before, "what is so already is not written again");
-    assert_eq!(ceph.set_noout(&node2_host(), OnOff::Off).await, Ok(()));
-    assert_eq!(ceph.set_noout(&node2_host(), OnOff::Off).await, Ok(()));
+    assert_eq!(ceph.set_noout(&node2_host(), OnOff::Off, &[].into()).await, Ok(()));
+    assert_eq!(ceph.set_noout(&node2_host(), OnOff::Off, &[].into()).await, Ok(()));
     assert_eq!(flags(), "{}");
-    let refused = ceph.set_noout(&"default".into(), OnOff::On).await;
+    let refused = ceph.set_noout(&"default".into(), OnOff::On, &[].into()).await;
     assert_eq!(refused.expect_err("the root is no host").metric_label(), "refused");
     assert_eq!(flags(), "{}");
 }
@@ -177,28 +187,32 @@ async fn check_errors_for_wrong_credentials(lab: &LabEnvironment) {
     let ours = fs::read_to_string(lab.get_fact("keyring")).expect("our key");
     fs::write(&stranger, ours.replace("client.pitlane", "client.nobody")).expect("a file");
     let unknown = CephProgram { keyring: stranger, name: "client.nobody".into(), ..ceph_program(lab) };
-    let error = expect_unknown(new_ceph_client(unknown).observe_ceph().await);
+    let error = expect_unknown(new_ceph_client(unknown).observe_ceph(&[].into()).await);
     assert_eq!(error.metric_label(), "refused", "{error}");
     let missing = CephProgram { keyring: lab.work_dir().join("none"), ..ceph_program(lab) };
-    assert_eq!(expect_unknown(new_ceph_client(missing).observe_ceph().await).metric_label(), "not_configured");
+    assert_eq!(
+        expect_unknown(new_ceph_client(missing).observe_ceph(&[].into()).await).metric_label(),
+        "not_configured"
+    );
     let no_conf = CephProgram { conf: lab.work_dir().join("none.conf"), ..ceph_program(lab) };
-    let error = expect_unknown(new_ceph_client(no_conf).observe_ceph().await);
+    let error = expect_unknown(new_ceph_client(no_conf).observe_ceph(&[].into()).await);
     assert_eq!(error.metric_label(), "not_configured", "{error}");
 }
 
 pub async fn check_manager_failover(ceph: &CephClient) {
     let view = wait_for_ceph_view(ceph).await;
     let first = view.active_mgr.expect("an active manager");
-    assert_eq!(ceph.fail_mgr(&first).await, Ok(()));
+    assert_eq!(ceph.fail_mgr(&first, &[].into()).await, Ok(()));
     let moved = |seen: &Seen<CephView>| {
         seen.last_value()
             .is_some_and(|v| v.active_mgr.as_ref().is_some_and(|now| *now != first) && v.standby_mgrs.contains(&first))
     };
-    let seen = poll_until("the other manager", WAIT_TIMEOUT, || ceph.observe_ceph(), moved).await;
-    assert_eq!(ceph.fail_mgr(&first).await, Ok(()), "it stands by already");
+    let seen =
+        poll_until("the other manager", WAIT_TIMEOUT, || async { ceph.observe_ceph(&[].into()).await }, moved).await;
+    assert_eq!(ceph.fail_mgr(&first, &[].into()).await, Ok(()), "it stands by already");
     // At first the new manager does not know all placement groups and asks for a retry, which the adapter does itself.
     let view = seen.last_value().expect("it was just seen");
-    let host = ceph.check_host_ok_to_stop(&node2_host(), view).await;
+    let host = ceph.check_host_ok_to_stop(&node2_host(), view, &[].into()).await;
     assert!(host.last_value().is_some_and(|h| h.ok && h.ok_pgs > 0), "{host:?}");
 }
 
@@ -211,7 +225,7 @@ async fn check_lost_quorum_becomes_unknown(lab: &LabEnvironment, ceph: &CephClie
     // For some seconds the last monitor may still list the old quorum and know the old state.
     let timed = || async {
         let began = Instant::now();
-        (ceph.observe_ceph().await, began.elapsed())
+        (ceph.observe_ceph(&[].into()).await, began.elapsed())
     };
     let is_unknown = |(seen, _): &(Seen<CephView>, Duration)| seen.last_value().is_none();
     let (seen, took) = poll_until("a lost quorum", WAIT_TIMEOUT, timed, is_unknown).await;
@@ -223,7 +237,9 @@ async fn check_lost_quorum_becomes_unknown(lab: &LabEnvironment, ceph: &CephClie
     let hasty = CephClient::new(Arc::new(ceph_program(lab)), Arc::new(RealClock), short);
     let host = node2_host();
     let began = Instant::now();
-    let (asked, marked) = tokio::join!(hasty.check_host_ok_to_stop(&host, &view), hasty.set_noout(&host, OnOff::On));
+    let avoid = &[].into();
+    let (asked, marked) =
+        tokio::join!(hasty.check_host_ok_to_stop(&host, &view, avoid), hasty.set_noout(&host, OnOff::On, avoid));
     assert!(asked.last_value().is_none(), "{asked:?}");
     assert!(marked.is_err(), "{marked:?}");
     assert!(began.elapsed() < Duration::from_secs(20), "{:?}", began.elapsed());
@@ -235,6 +251,8 @@ async fn check_lost_quorum_becomes_unknown(lab: &LabEnvironment, ceph: &CephClie
         seen.last_value()
             .is_some_and(|v| v.osds.values().all(|o| o.up && o.r#in) && v.unclean_pg_counts_by_state().is_empty())
     };
-    let seen = poll_until("all OSDs back and clean", WAIT_TIMEOUT, || ceph.observe_ceph(), whole).await;
+    let seen =
+        poll_until("all OSDs back and clean", WAIT_TIMEOUT, || async { ceph.observe_ceph(&[].into()).await }, whole)
+            .await;
     assert_eq!(seen.last_value().expect("seen").hosts, view.hosts);
 }

@@ -17,7 +17,8 @@ use tokio::task::spawn_blocking;
 
 use crate::end_to_end::alarm_chain::run_lab_checked;
 use crate::end_to_end::ceph_real::{run_ceph_admin, run_ceph_as};
-use crate::end_to_end::lab::LabEnvironment;
+use crate::end_to_end::helper_labs::HelperLabs;
+use crate::end_to_end::lab::{LabEnvironment, write_script};
 use crate::end_to_end::site::{MANUAL_POLICY, TestSite};
 
 /// Enough for all of Ceph to notice a killed daemon, on two busy cores.
@@ -33,37 +34,83 @@ const CEPH_CHECKS: [CheckName; 5] =
 struct CephVerdictFixture {
     site: TestSite,
     ceph: LabEnvironment,
+    /// `None` if pitlane has a Ceph client of its own.
+    helpers: Option<HelperLabs>,
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
 async fn long_an_unhealthy_real_ceph_never_gets_a_wrong_pass() {
-    let lab = spawn_blocking(|| LabEnvironment::start("ceph-lab", &["--host-prefix", "pve"])).await;
-    let ceph = lab.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
-    let world = SimCluster::builder(3).with_vm(101, "pve1").with_vm(201, "pve2").with_vm(301, "pve3").with_ceph(2);
-    let site = TestSite::new(world.starting_at(pitlane::model::time::Time::now()).build(), 3.0).await;
-    let mut fixture = CephVerdictFixture { site, ceph };
-    fixture.site.write_file("policies/manual.yaml", MANUAL_POLICY);
-    fixture.write_config(LIMITS);
-    fixture.site.start_service().await;
+    CephVerdictFixture::start().await.check_all_troubles().await;
+}
 
-    fixture.wait_for_clear_verdict("pve2").await;
-    fixture.check_pools_with_low_redundancy().await;
-    fixture.check_benign_and_blocking_health_codes().await;
-    fixture.check_second_failure_during_drain().await;
-    fixture.check_dead_host_with_muted_warnings().await;
-    fixture.check_lost_quorum().await;
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "long: tests/run long_end_to_end"]
+async fn long_the_helper_gives_the_same_verdicts_as_the_client() {
+    let mut fixture = CephVerdictFixture::start().await;
+    fixture.start_helpers();
+
+    fixture.check_first_node_in_trouble().await;
+    fixture.check_all_troubles().await;
 }
 
 impl CephVerdictFixture {
+    async fn start() -> Self {
+        let lab = spawn_blocking(|| LabEnvironment::start("ceph-lab", &["--host-prefix", "pve"])).await;
+        let ceph = lab.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
+        let world = SimCluster::builder(3).with_vm(101, "pve1").with_vm(201, "pve2").with_vm(301, "pve3").with_ceph(2);
+        let site = TestSite::new(world.starting_at(pitlane::model::time::Time::now()).build(), 3.0).await;
+        site.write_file("policies/manual.yaml", MANUAL_POLICY);
+        Self { site, ceph, helpers: None }
+    }
+
+    /// On a member with the file `cut-off`, the client looks for the monitors at the address in that file.
+    fn start_helpers(&mut self) {
+        let client = self.site.path("member-ceph");
+        let options = r#"$(sed 's/^/-m /' "$PITLANE_HAND_ROOT/cut-off" 2>/dev/null)"#;
+        write_script(&client, &format!("exec {}/ceph {options} \"$@\"", self.ceph.get_fact("bin")));
+        self.helpers = Some(HelperLabs::start(&self.site, &["pve1", "pve2", "pve3"], Some(&client)));
+    }
+
+    async fn check_all_troubles(&mut self) {
+        self.write_config(LIMITS);
+        self.site.start_service().await;
+
+        self.wait_for_clear_verdict("pve2").await;
+        self.check_pools_with_low_redundancy().await;
+        self.check_benign_and_blocking_health_codes().await;
+        self.check_second_failure_during_drain().await;
+        self.check_dead_host_with_muted_warnings().await;
+        self.check_lost_quorum().await;
+    }
+
+    /// No service runs yet, so each verdict is that of a new process, which begins with the first node.
+    async fn check_first_node_in_trouble(&self) {
+        self.write_config(LIMITS);
+        self.wait_for_clear_verdict("pve3").await;
+
+        let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+        self.site.write_file("root-pve1/cut-off", &silent.local_addr().expect("it is bound").to_string());
+        self.wait_for_clear_verdict("pve3").await;
+        std::fs::remove_file(self.site.path("root-pve1/cut-off")).expect("it was just written");
+
+        let helpers = self.helpers.as_ref().expect("they were started");
+        helpers.set_login_hanging("pve1", true);
+        self.wait_for_clear_verdict("pve3").await;
+        helpers.set_login_hanging("pve1", false);
+    }
+
     fn write_config(&self, limits: &str) {
-        self.site.write_config(&format!(
-            "mode: approve\nlimits: {{{limits}}}\npolicies: policies\nceph: {{client: {{program: {}, conf: {}, \
-             keyring: {}}}}}\n",
-            self.ceph.get_fact("program"),
-            self.ceph.get_fact("conf"),
-            self.ceph.get_fact("keyring")
-        ));
+        let access = match &self.helpers {
+            Some(helpers) => helpers.config_section(),
+            None => format!(
+                "ceph: {{client: {{program: {}, conf: {}, keyring: {}}}}}\n",
+                self.ceph.get_fact("program"),
+                self.ceph.get_fact("conf"),
+                self.ceph.get_fact("keyring")
+            ),
+        };
+        self.site.write_config(&format!("mode: approve\nlimits: {{{limits}}}\npolicies: policies\n{access}"));
     }
 
     fn ceph_admin(&self, words: &[&str]) -> Value {

@@ -147,3 +147,18 @@ async fn the_doctor_and_the_verdict_agree_about_two_nodes() {
     assert!(out.contains("draining pve1: without the node") && !out.contains("Blocks every drain"), "{out}");
     assert!(!may_pve1_leave().await);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "part of the end-to-end tests: tests/run end_to_end.services"]
+async fn osds_that_the_configuration_denies_are_named_by_doctor_and_check() {
+    let world = pitlane::sim::SimCluster::builder(3).starting_at(pitlane::model::time::Time::now()).with_ceph(1);
+    let site = TestSite::new(world.build(), 1.0).await;
+
+    for setup in ["none", "external"] {
+        site.write_config(&format!("mode: approve\nceph: {{setup: {setup}}}\n"));
+        for (command, code) in [(&["doctor"][..], 1), (&["check", "pve3"], 3)] {
+            let output = site.run_cli("alice", command).await;
+            assert!(output.code == code && output.out.contains("Ceph does not match"), "{output:?}");
+        }
+    }
+}

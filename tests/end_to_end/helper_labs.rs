@@ -74,6 +74,13 @@ impl HelperLabs {
         }
     }
 
+    /// Holds up every new login on this member, or lets them through again.
+    pub fn set_login_hanging(&self, member: &str, hangs: bool) {
+        let (_, lab) = self.labs.iter().find(|(name, _)| *name == member).expect("it is up");
+        let marker = lab.work_dir().join("login-hangs");
+        if hangs { fs::write(marker, "") } else { fs::remove_file(marker) }.expect("the lab's directory");
+    }
+
     /// Edits pitlane's line in this member's `authorized_keys`.
     pub fn edit_authorized_key(&self, member: &str, change: impl Fn(String) -> String) {
         let (_, lab) = self.labs.iter().find(|(name, _)| *name == member).expect("it is up");

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane::adapters::helper::{HelperConfig, HelperMember, SshHelper};
+use pitlane::adapters::ceph::{CephCommand, CephRunner, CephThroughHelper};
+use pitlane::adapters::helper::{HelperConfig, HelperMember, SharedConnections, SshHelper};
 use pitlane::model::ids::NodeName;
 use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::Seen;
@@ -34,6 +35,7 @@ impl StubTools {
             "ceph",
             &format!(
                 r#"case "$*" in
+"--connect-timeout 5 --format json") while read -r command; do "$0" $command --format json; done ;;
 "osd tree --format json") echo '{{"nodes":[{{"id":-3,"name":"node2","type":"host"}},{{"id":2,"name":"osd.2","type":"osd"}}],"stray":[]}}' ;;
 "osd dump --format json") printf '{{"crush_node_flags":%s}}' "$(cat {at}/flags)" ;;
 "osd set-group noout node2") echo '{{"node2":["noout"]}}' >{at}/flags ;;
@@ -86,8 +88,12 @@ fn path_str(path: &Path) -> &str {
     path.to_str().expect("plain names")
 }
 
-/// Creates a helper adapter for these members, and collects their host keys in `known_hosts`.
 fn new_ssh_helper(members: &[(&str, &LabEnvironment)], known_hosts: &Path) -> SshHelper {
+    SshHelper::new(grant_access(members, known_hosts), Arc::new(RealClock))
+}
+
+/// Authorizes one key on these members, and collects their host keys in `known_hosts`.
+fn grant_access(members: &[(&str, &LabEnvironment)], known_hosts: &Path) -> HelperConfig {
     let lines: String = members
         .iter()
         .map(|(_, lab)| fs::read_to_string(lab.get_fact("known_hosts")).expect("the lab's file"))
@@ -107,7 +113,7 @@ fn new_ssh_helper(members: &[(&str, &LabEnvironment)], known_hosts: &Path) -> Ss
         address: lab.get_fact("host"),
         port: lab.get_fact("port").parse().expect("a port"),
     };
-    let config = HelperConfig {
+    HelperConfig {
         ssh: PathBuf::from("/usr/bin/ssh"),
         key,
         work_key: None,
@@ -116,8 +122,7 @@ fn new_ssh_helper(members: &[(&str, &LabEnvironment)], known_hosts: &Path) -> Ss
         members: members.iter().map(to).collect(),
         call_timeout: Duration::from_secs(60),
         total_timeout: Duration::from_secs(90),
-    };
-    SshHelper::new(config, Arc::new(RealClock))
+    }
 }
 
 fn node_set(names: &[&str]) -> BTreeSet<NodeName> {
@@ -135,7 +140,7 @@ async fn the_real_helper_behind_a_real_sshd() {
 
     let seen = helper.read_helper_status(&node_set(&[])).await;
     let view = seen.last_value().unwrap_or_else(|| panic!("{seen:?}")).clone();
-    assert_eq!((view.member.as_str(), view.version.as_str(), view.quorate), ("pve1", "4", true));
+    assert_eq!((view.member.as_str(), view.version.as_str(), view.quorate), ("pve1", "5", true));
     let seen = helper.read_helper_status(&node_set(&["pve1"])).await;
     assert_eq!(seen.last_value().map(|view| view.member.as_str()), Some("pve2"), "{seen:?}");
 
@@ -148,11 +153,6 @@ async fn the_real_helper_behind_a_real_sshd() {
         (stranger.metric_label(), stranger.message()),
         ("refused", "pve1: pve9 is not a member of this cluster")
     );
-
-    assert_eq!(helper.set_noout(&"node2".into(), OnOff::On, &"pve1".into()).await, Ok(()));
-    assert_eq!(helper.set_noout(&"node2".into(), OnOff::On, &"pve1".into()).await, Ok(()));
-    assert_eq!(helper.set_noout(&"node2".into(), OnOff::Off, &"pve1".into()).await, Ok(()));
-    assert_eq!(helper.fail_mgr("node1", &"pve1".into()).await, Ok(()));
 
     tools.write_file("quorate", "No");
     let alone = helper.set_maintenance(&"pve3".into(), OnOff::On).await.expect_err("no quorum, no taking");
@@ -221,4 +221,36 @@ async fn a_node_whose_login_hangs_is_alive_and_another_host_is_not_that_node() {
 
     fs::write(&hosts, "").expect("our own directory");
     assert_eq!(helper.probe_node_ssh(&node).await, None);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
+async fn reads_of_ceph_share_a_login_where_a_socket_can_be_made() {
+    let tools = StubTools::new();
+    let member = tools.start_member_sshd("pve1");
+    let config = grant_access(&[("pve1", &member)], &tools.dir.path().join("known_hosts"));
+    let log = member.work_dir().join("log/sshd.log");
+    let count_logins = || fs::read_to_string(&log).expect("the lab's file").matches("Accepted publickey").count();
+
+    // The time at which connections are replaced may fall into the test.
+    for (name, expected_logins) in [("50% off".to_owned(), 1..=2), ("long".repeat(30), 5..=5)] {
+        let connections =
+            SharedConnections { directory: tools.dir.path().join(&name), idle_time: Duration::from_secs(5) };
+        let runner = CephThroughHelper::new(config.clone(), Some(connections));
+        let run = async |command| {
+            runner.run_command(&command, config.call_timeout, &node_set(&[])).await.expect("it works").stdout
+        };
+
+        tools.write_file("active", "node1");
+        run(CephCommand::FailMgr("node1".to_owned())).await;
+        run(CephCommand::Noout("node2".into(), OnOff::On)).await;
+        let logins_before = count_logins();
+        for _ in 0..5 {
+            assert!(run(CephCommand::OsdDump).await.contains("noout"));
+        }
+        assert!(expected_logins.contains(&(count_logins() - logins_before)), "{name}");
+
+        run(CephCommand::Noout("node2".into(), OnOff::Off)).await;
+        assert!(!run(CephCommand::OsdDump).await.contains("noout"));
+    }
 }

@@ -13,7 +13,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use crate::end_to_end::helper_labs::{HelperLabs, set_up_simulated_ceph};
+use crate::end_to_end::helper_labs::HelperLabs;
 use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite};
 
 /// The number of kills in a normal run; `tests/run --long` uses 200.
@@ -107,10 +107,8 @@ impl KillBudget {
 pub(super) async fn set_up_site() -> (TestSite, HelperLabs) {
     let site = TestSite::new(test_cluster(), 8.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
-    // The Ceph client runs as pve2, which this test never drains.
     let helpers = HelperLabs::start(&site, &["pve2", "pve3", "pve1"], None);
-    let ceph = set_up_simulated_ceph(&site, "pve2");
-    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}{ceph}{}", helpers.config_section()));
+    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}{}", helpers.config_section()));
     (site, helpers)
 }
 

@@ -10,11 +10,6 @@ from chart_user import paste
 
 FIRST_NODE = "192.0.2.11"
 CA_FILE = pathlib.Path("/etc/pve/pve-root-ca.pem")
-# Ceph's real client cannot talk to the simulation, so the pod asks a node's.
-CEPH_CLIENT = """\
-#!/bin/bash
-exec /usr/bin/ssh -F /dev/null -i /ceph/key -o UserKnownHostsFile=/etc/pitlane/files/known_hosts root@%s ceph "${@@Q}"
-""" % FIRST_NODE
 
 
 def grant_access(image: str) -> dict:
@@ -22,10 +17,6 @@ def grant_access(image: str) -> dict:
     paste("pitlane init root@%s --yes --config init/pitlane.yaml" % FIRST_NODE)
     for name in ("proxmox", "hand"):
         shutil.copy("init/secrets/" + name, name)
-
-    pathlib.Path("ceph").write_text(CEPH_CLIENT)
-    paste("kubectl create secret generic ceph --from-file=ceph --from-file=key=$HOME/.ssh/id_ed25519 "
-          "--from-file=keyring=init/secrets/ceph.client.pitlane.keyring")
 
     found = yaml.safe_load(pathlib.Path("init/pitlane.yaml").read_text())
     repository, tag = image.split(":")
@@ -38,15 +29,12 @@ def grant_access(image: str) -> dict:
             "packing": {"slots_out": 1},
             "proxmox": found["proxmox"] | {"token_file": "secrets/proxmox", "ca_file": "files/pve-root-ca.pem"},
             "hand": found["hand"] | {"key": "secrets/hand", "known_hosts": "files/known_hosts"},
-            "ceph": found["ceph"] | {"client": {"program": "/ceph/ceph", "keyring": "/ceph/keyring", "conf": "files/ceph.conf"}},
+            "ceph": found["ceph"],
         },
         "files": {
             "pve-root-ca.pem": CA_FILE.read_text(),
             "known_hosts": pathlib.Path("init/known_hosts").read_text(),
-            "ceph.conf": "[global]\n",
         },
-        "extraVolumes": [{"name": "ceph", "secret": {"secretName": "ceph", "defaultMode": 0o550}}],
-        "extraVolumeMounts": [{"name": "ceph", "mountPath": "/ceph", "readOnly": True}],
     }
 
 

@@ -9,8 +9,12 @@ use pitlane_model::seen::PortError;
 use super::runner::CephOutput;
 use crate::child::{ChildError, last_error_line};
 
+const WITHOUT_CLIENT: &str = "to reach Ceph through the nodes instead, delete ceph.client and run pitlane init again";
+
 #[derive(Debug, thiserror::Error)]
 pub enum CephError {
+    #[error("{}", .0.message())]
+    Helper(PortError),
     #[error("running `ceph {command}`")]
     Client { command: String, source: ChildError },
     #[error("`ceph {command}` gave no answer within {limit:.0?}")]
@@ -25,7 +29,7 @@ pub enum CephError {
     /// An older client takes a key of the type `aes256k` for a damaged one.
     #[error(
         "the Ceph client on this host cannot read our key: install ceph-common 19.2.6, 20.2.4 or newer, or else copy \
-         the keyring again: docs/start/requirements.md#the-ceph-client"
+         the keyring again: docs/reference/ceph.md"
     )]
     KeyUnreadable,
     #[error("the client's configuration cannot be read: {text}")]
@@ -74,6 +78,7 @@ impl CephError {
     pub(crate) fn may_have_taken_effect(&self) -> bool {
         match self {
             Self::TooSlow { .. } | Self::BadResponse { .. } => true,
+            Self::Helper(error) => !matches!(error, PortError::Refused(_) | PortError::NotConfigured(_)),
             Self::Client { source, .. } => !matches!(source, ChildError::Missing { .. } | ChildError::Start { .. }),
             _ => false,
         }
@@ -84,18 +89,22 @@ impl From<CephError> for PortError {
     fn from(error: CephError) -> Self {
         let text = error.to_string();
         match error {
+            CephError::Helper(error) => error,
             CephError::Client { source, .. } => match source {
-                ChildError::Missing { .. } => Self::NotConfigured(format!("{source}: install ceph-common")),
+                ChildError::Missing { .. } => {
+                    Self::NotConfigured(format!("{source}: install ceph-common; {WITHOUT_CLIENT}"))
+                }
                 ChildError::TooSlow { .. } => Self::TooSlow(format!("{text}: {source}")),
                 _ => Self::BadResponse(format!("{text}: {source}")),
             },
             CephError::TooSlow { .. } | CephError::NotYet { .. } => Self::TooSlow(text),
-            CephError::NoMonitor { .. } | CephError::NoQuorum { .. } => Self::Unreachable(text),
-            CephError::NoKeyring | CephError::KeyUnreadable | CephError::NoConf { .. } => Self::NotConfigured(text),
-            CephError::KeyUnknown
-            | CephError::Denied { .. }
-            | CephError::Refused { .. }
-            | CephError::InvalidRequest(_) => Self::Refused(text),
+            CephError::NoMonitor { .. } => Self::Unreachable(format!("{text}; {WITHOUT_CLIENT}")),
+            CephError::NoQuorum { .. } => Self::Unreachable(text),
+            CephError::NoKeyring | CephError::KeyUnreadable | CephError::NoConf { .. } => {
+                Self::NotConfigured(format!("{text}; {WITHOUT_CLIENT}"))
+            }
+            CephError::KeyUnknown => Self::Refused(format!("{text}; {WITHOUT_CLIENT}")),
+            CephError::Denied { .. } | CephError::Refused { .. } | CephError::InvalidRequest(_) => Self::Refused(text),
             CephError::BadResponse { .. } | CephError::NotDone { .. } => Self::BadResponse(text),
         }
     }

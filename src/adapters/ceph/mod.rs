@@ -1,12 +1,12 @@
-//! Talks to Ceph through its command-line client and a restricted key. It reads the status, asks `ok-to-stop` for all
-//! OSDs of a host together, sets `noout` on one host, and fails over the manager.
+//! Talks to Ceph through its command-line client, which runs on a node or on this host. It reads the status, asks
+//! `ok-to-stop` for all OSDs of a host together, sets `noout` on one host, and fails over the manager.
 //!
 //! Every poll must check the monitors' quorum. Without quorum they report an old health status, even `HEALTH_OK`.
 //! Commands may name only OSDs and buckets that are in the CRUSH tree, because Ceph also approves ones that do not
 //! exist. A value that is already set must not be written again. Where a result can be read back, that counts instead
 //! of the exit code.
 //!
-//! The key needs exactly these capabilities: `mon 'allow r, allow command "osd set-group" with flags=noout, allow
+//! A local client's key needs exactly these: `mon 'allow r, allow command "osd set-group" with flags=noout, allow
 //! command "osd unset-group" with flags=noout, allow command "mgr fail"' mgr 'allow r'`.
 
 mod command;
@@ -15,9 +15,11 @@ mod hosts;
 mod pools;
 mod rights;
 mod runner;
+mod through_helper;
 mod tracking;
 mod view;
 mod wire;
+mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -26,7 +28,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 pub use command::CephCommand;
 pub use error::CephError;
-use pitlane_model::ids::{HostName, OsdId};
+use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::on_off::OnOff;
@@ -34,12 +36,13 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{CephPort, Clock};
 pub use runner::{CephOutput, CephProgram, CephRunner};
 use serde::de::DeserializeOwned;
-use tokio::sync::Semaphore;
+pub use through_helper::CephThroughHelper;
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep, timeout_at};
 use tracking::{NooutTracker, machine_by_daemon_name, unlocated_daemon_addresses_by_kind};
 use wire::{
-    CephStatusResponse, FsDumpResponse, MgrDumpResponse, OkToStopResponse, OsdDumpResponse, OsdFlagsResponse,
-    OsdTreeResponse, QuorumStatusResponse, RawCrushRule, RawDaemonMetadata, RawOsdMetadata,
+    CephStatusResponse, FsDumpResponse, MgrDumpResponse, OkToStopResponse, OsdDumpResponse, QuorumStatusResponse,
+    RawCrushRule, RawDaemonMetadata, RawOsdMetadata,
 };
 
 /// Deadlines for calls to Ceph.
@@ -85,10 +88,33 @@ pub struct CephClient {
     noout_tracker: Mutex<NooutTracker>,
 }
 
+/// What all calls of one operation share.
+#[derive(Clone, Copy)]
+struct CallScope<'a> {
+    deadline: Instant,
+    avoid: &'a BTreeSet<NodeName>,
+}
+
+impl<'a> CallScope<'a> {
+    fn new(limit: Duration, avoid: &'a BTreeSet<NodeName>) -> Self {
+        Self { deadline: Instant::now() + limit, avoid }
+    }
+
+    fn time_left(self) -> Duration {
+        self.deadline.saturating_duration_since(Instant::now())
+    }
+}
+
 /// The commands that every observation runs. `status` is last, so that the quorum which it reports confirms the earlier
 /// answers.
-const POLLED_COMMANDS: [CephCommand; 5] =
-    [CephCommand::OsdTree, CephCommand::OsdDump, CephCommand::MgrDump, CephCommand::FsDump, CephCommand::Status];
+const POLLED_COMMANDS: [CephCommand; 6] = [
+    CephCommand::QuorumStatus,
+    CephCommand::OsdTree,
+    CephCommand::OsdDump,
+    CephCommand::MgrDump,
+    CephCommand::FsDump,
+    CephCommand::Status,
+];
 
 /// Answers that were fetched in advance, keyed by the command's text.
 type PrefetchedAnswers = BTreeMap<String, CephOutput>;
@@ -127,23 +153,35 @@ impl CephClient {
         }
     }
 
-    /// Runs a command before `deadline`, and returns its output whatever the exit code.
-    async fn run_command(&self, command: &CephCommand, deadline: Instant) -> Result<CephOutput, CephError> {
+    async fn wait_for_call_permit(
+        &self,
+        command: &CephCommand,
+        scope: CallScope<'_>,
+    ) -> Result<SemaphorePermit<'_>, CephError> {
+        let too_slow = |_| CephError::TooSlow { command: command.command_line(), limit: self.timeouts.call };
+        let permit = timeout_at(scope.deadline, self.call_permit.acquire()).await.map_err(too_slow)?;
+        Ok(permit.expect("the semaphore is never closed"))
+    }
+
+    /// Runs a command before the deadline, and returns its output whatever the exit code.
+    async fn run_command(&self, command: &CephCommand, scope: CallScope<'_>) -> Result<CephOutput, CephError> {
         let too_slow = |limit| CephError::TooSlow { command: command.command_line(), limit };
-        let waited =
-            timeout_at(deadline, self.call_permit.acquire()).await.map_err(|_| too_slow(self.timeouts.call))?;
-        let _mine = waited.expect("the semaphore is never closed");
-        let limit = deadline.saturating_duration_since(Instant::now()).min(match command {
+        let _permit = self.wait_for_call_permit(command, scope).await?;
+        let limit = scope.time_left().min(match command {
             CephCommand::OkToStop(_) => self.timeouts.ok_to_stop,
             _ => self.timeouts.call,
         });
         // The runner should enforce the limit itself; this timeout guards against one that does not.
         let last = Instant::now() + limit + Duration::from_secs(2);
-        timeout_at(last, self.runner.run_command(command, limit)).await.map_err(|_| too_slow(limit))?
+        timeout_at(last, self.runner.run_command(command, limit, scope.avoid)).await.map_err(|_| too_slow(limit))?
     }
 
-    async fn query_json<T: DeserializeOwned>(&self, command: &CephCommand, deadline: Instant) -> Result<T, CephError> {
-        self.query_unless_prefetched(&mut PrefetchedAnswers::new(), command, deadline).await
+    async fn query_json<T: DeserializeOwned>(
+        &self,
+        command: &CephCommand,
+        scope: CallScope<'_>,
+    ) -> Result<T, CephError> {
+        self.query_unless_prefetched(&mut PrefetchedAnswers::new(), command, scope).await
     }
 
     /// Parses the prefetched answer if there is one, and otherwise runs the command.
@@ -151,11 +189,11 @@ impl CephClient {
         &self,
         prefetched: &mut PrefetchedAnswers,
         command: &CephCommand,
-        deadline: Instant,
+        scope: CallScope<'_>,
     ) -> Result<T, CephError> {
         let answer = match prefetched.remove(&command.command_line()) {
             Some(answer) => answer,
-            None => self.run_command(command, deadline).await?,
+            None => self.run_command(command, scope).await?,
         };
         match answer.rc {
             0 => wire::parse_output(command, &answer.stdout),
@@ -163,46 +201,48 @@ impl CephClient {
         }
     }
 
-    /// Runs all five polled commands in one client process. On a failure it returns no answers. The commands are then
-    /// run one by one, which gives better error messages.
-    async fn prefetch_answers(&self, deadline: Instant) -> PrefetchedAnswers {
-        let Ok(Ok(_mine)) = timeout_at(deadline, self.call_permit.acquire()).await else {
-            return PrefetchedAnswers::new();
-        };
-        // Leave half of the time for running the commands one by one, in case the batch fails.
-        let limit = deadline.saturating_duration_since(Instant::now()) / 2;
-        let answers = timeout_at(Instant::now() + limit, self.runner.run_batch(&POLLED_COMMANDS, limit)).await;
-        POLLED_COMMANDS.iter().map(CephCommand::command_line).zip(answers.ok().flatten().unwrap_or_default()).collect()
+    /// Runs the commands in one batch. Those without an answer are later run one by one.
+    async fn prefetch_answers(
+        &self,
+        commands: &[CephCommand],
+        scope: CallScope<'_>,
+    ) -> Result<PrefetchedAnswers, CephError> {
+        let _permit = self.wait_for_call_permit(&commands[0], scope).await?;
+        let answers = self.runner.run_batch(commands, scope.time_left(), scope.avoid).await?;
+        Ok(commands.iter().map(CephCommand::command_line).zip(answers).collect())
     }
 
     /// Fails unless the monitors have quorum. Every observation starts with this check.
-    async fn read_quorum_or_fail(&self, deadline: Instant) -> Result<QuorumStatusResponse, CephError> {
-        let quorum: QuorumStatusResponse = self.query_json(&CephCommand::QuorumStatus, deadline).await?;
+    async fn read_quorum_or_fail(
+        &self,
+        prefetched: &mut PrefetchedAnswers,
+        scope: CallScope<'_>,
+    ) -> Result<QuorumStatusResponse, CephError> {
+        let quorum: QuorumStatusResponse =
+            self.query_unless_prefetched(prefetched, &CephCommand::QuorumStatus, scope).await?;
         let all: BTreeSet<&String> = quorum.monmap.mons.iter().map(|mon| &mon.name).collect();
         let have = quorum.quorum_names.iter().filter(|name| all.contains(name)).count();
         if have * 2 > all.len() { Ok(quorum) } else { Err(CephError::NoQuorum { have, all: all.len() }) }
     }
 
-    async fn read_view(&self) -> Result<CephView, CephError> {
-        let deadline = Instant::now() + self.timeouts.observation;
-        let quorum = self.read_quorum_or_fail(deadline).await?;
-        let mut prefetched = self.prefetch_answers(deadline).await;
-        let tree = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdTree, deadline).await?;
-        let dump: OsdDumpResponse =
-            self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdDump, deadline).await?;
-        let mgrs = self.query_unless_prefetched(&mut prefetched, &CephCommand::MgrDump, deadline).await?;
+    async fn read_view(&self, avoid: &BTreeSet<NodeName>) -> Result<CephView, CephError> {
+        let scope = CallScope::new(self.timeouts.observation, avoid);
+        let mut prefetched = self.prefetch_answers(&POLLED_COMMANDS, scope).await?;
+        let quorum = self.read_quorum_or_fail(&mut prefetched, scope).await?;
+        let tree = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdTree, scope).await?;
+        let dump: OsdDumpResponse = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdDump, scope).await?;
+        let mgrs = self.query_unless_prefetched(&mut prefetched, &CephCommand::MgrDump, scope).await?;
         let MapCache { rules, metadata, .. } =
-            self.read_crush_rules_and_osd_metadata(&dump, &mut prefetched, deadline).await?;
+            self.read_crush_rules_and_osd_metadata(&dump, &mut prefetched, scope).await?;
         let status: CephStatusResponse =
-            self.query_unless_prefetched(&mut prefetched, &CephCommand::Status, deadline).await?;
+            self.query_unless_prefetched(&mut prefetched, &CephCommand::Status, scope).await?;
         // Skip `fs dump` if the status lists no filesystem, as in most clusters.
         let filesystems = if status.serves_no_filesystem() {
             None
         } else {
-            Some(self.query_unless_prefetched(&mut prefetched, &CephCommand::FsDump, deadline).await?)
+            Some(self.query_unless_prefetched(&mut prefetched, &CephCommand::FsDump, scope).await?)
         };
-        let machines =
-            self.read_machine_by_daemon_name(&quorum, &mgrs, filesystems.as_ref(), &metadata, deadline).await;
+        let machines = self.read_machine_by_daemon_name(&quorum, &mgrs, filesystems.as_ref(), &metadata, scope).await;
         let responses =
             view::CephResponses { quorum, tree, dump, mgrs, rules, metadata, status, filesystems, machines };
         let view = responses.into_view()?;
@@ -221,7 +261,7 @@ impl CephClient {
         mgrs: &MgrDumpResponse,
         filesystems: Option<&FsDumpResponse>,
         osds: &[RawOsdMetadata],
-        deadline: Instant,
+        scope: CallScope<'_>,
     ) -> BTreeMap<String, String> {
         let daemons = unlocated_daemon_addresses_by_kind(quorum, mgrs, filesystems, osds);
         if daemons.is_empty() {
@@ -234,8 +274,7 @@ impl CephClient {
         let mut found = BTreeMap::new();
         let mut complete = true;
         for (kind, names) in &daemons {
-            let answer: Result<Vec<RawDaemonMetadata>, _> =
-                self.query_json(&CephCommand::Metadata(kind), deadline).await;
+            let answer: Result<Vec<RawDaemonMetadata>, _> = self.query_json(&CephCommand::Metadata(kind), scope).await;
             complete &= answer.is_ok();
             found.extend(machine_by_daemon_name(kind, names, &answer.unwrap_or_default()));
         }
@@ -250,7 +289,7 @@ impl CephClient {
         &self,
         dump: &OsdDumpResponse,
         prefetched: &mut PrefetchedAnswers,
-        deadline: Instant,
+        scope: CallScope<'_>,
     ) -> Result<MapCache, CephError> {
         let starts: Option<Vec<(i64, u64)>> = dump.osds.iter().map(|o| Some((o.osd, o.up_from?))).collect();
         let map_version = dump.crush_version.zip(starts);
@@ -261,8 +300,11 @@ impl CephClient {
         // Drop the prefetched status so that it is read again. The status must be read last, because its quorum
         // confirms the earlier answers.
         prefetched.remove(&CephCommand::Status.command_line());
-        let rules = self.query_json(&CephCommand::CrushRules, deadline).await?;
-        let metadata = self.query_json(&CephCommand::OsdMetadata, deadline).await?;
+        let commands = [CephCommand::CrushRules, CephCommand::OsdMetadata, CephCommand::Status];
+        prefetched.extend(self.prefetch_answers(&commands, scope).await?);
+
+        let rules = self.query_unless_prefetched(prefetched, &CephCommand::CrushRules, scope).await?;
+        let metadata = self.query_unless_prefetched(prefetched, &CephCommand::OsdMetadata, scope).await?;
         let unversioned = map_version.is_none();
         let fresh = MapCache { map_version: map_version.unwrap_or_default(), rules, metadata };
         let keep = (!unversioned).then(|| fresh.clone());
@@ -271,35 +313,45 @@ impl CephClient {
     }
 
     // Ceph would approve stopping OSDs that do not exist, so a host without OSDs is refused here.
-    async fn query_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Result<OkToStop, CephError> {
+    async fn query_host_ok_to_stop(
+        &self,
+        host: &HostName,
+        view: &CephView,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<OkToStop, CephError> {
         let osds: BTreeSet<_> = view.osds_on_host(host).map(|(id, _)| *id).collect();
         if osds.is_empty() {
             return Err(CephError::InvalidRequest(format!("the tree shows no OSD on a host named {host}")));
         }
-        self.run_ok_to_stop(osds).await
+        self.run_ok_to_stop(osds, avoid).await
     }
 
-    async fn query_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Result<OkToStop, CephError> {
+    async fn query_osds_ok_to_stop(
+        &self,
+        osds: &BTreeSet<OsdId>,
+        view: &CephView,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<OkToStop, CephError> {
         if let Some(unknown) = osds.iter().find(|id| !view.osds.contains_key(id)) {
             return Err(CephError::InvalidRequest(format!("the tree shows no OSD {unknown}")));
         }
         if osds.is_empty() {
             return Err(CephError::InvalidRequest("no OSD is named".to_owned()));
         }
-        self.run_ok_to_stop(osds.clone()).await
+        self.run_ok_to_stop(osds.clone(), avoid).await
     }
 
-    async fn run_ok_to_stop(&self, osds: BTreeSet<OsdId>) -> Result<OkToStop, CephError> {
-        let deadline = Instant::now() + self.timeouts.ok_to_stop;
+    async fn run_ok_to_stop(&self, osds: BTreeSet<OsdId>, avoid: &BTreeSet<NodeName>) -> Result<OkToStop, CephError> {
+        let scope = CallScope::new(self.timeouts.ok_to_stop, avoid);
         // Check the quorum first, because Ceph approves `ok-to-stop` even without quorum.
-        self.read_quorum_or_fail(deadline).await?;
+        self.read_quorum_or_fail(&mut PrefetchedAnswers::new(), scope).await?;
         let command = CephCommand::OkToStop(osds.clone());
         let answer = loop {
-            let answer = self.run_command(&command, deadline).await?;
+            let answer = self.run_command(&command, scope).await?;
             match answer.rc {
                 0 | 16 => break answer,
                 // EAGAIN: a manager has just taken over, and will know the answer shortly.
-                11 if Instant::now() + self.timeouts.pause < deadline => sleep(self.timeouts.pause).await,
+                11 if self.timeouts.pause < scope.time_left() => sleep(self.timeouts.pause).await,
                 _ => return Err(CephError::from_output(&command.command_line(), &answer)),
             }
         };
@@ -322,97 +374,14 @@ impl CephClient {
             Err(error) => PortError::from(error).into(),
         }
     }
-
-    async fn switch_noout(&self, host: &HostName, state: OnOff) -> Result<(), CephError> {
-        let deadline = Instant::now() + self.timeouts.write;
-        if !command::is_safe_as_argument(host.as_str()) {
-            return Err(CephError::InvalidRequest(format!("{:?} is not the name of a host", host.0)));
-        }
-
-        // Earlier changes have earlier deadlines, so this wait ends in time.
-        let _mine = self.noout_permit.acquire().await.expect("the semaphore is never closed");
-
-        // Every write creates a new OSD map, even if it changes nothing, so skip needless ones.
-        if self.has_noout(host, deadline).await? == (state == OnOff::On) {
-            return Ok(());
-        }
-        // Before setting the flag, check that the name is a host bucket. Ceph itself would also accept names such as
-        // `default`, `hdd` or `osd.4`. Clearing the flag needs no such check.
-        if state == OnOff::On {
-            let tree: OsdTreeResponse = self.query_json(&CephCommand::OsdTree, deadline).await?;
-            if !hosts::is_host_bucket(&tree, host) {
-                return Err(CephError::InvalidRequest(format!("the tree shows no host named {host}")));
-            }
-        }
-        let command = CephCommand::Noout(host.clone(), state);
-        let unclear_error = self.run_write_returning_inconclusive_error(&command, deadline).await?;
-        match (self.has_noout(host, deadline).await, unclear_error) {
-            (Ok(now), _) if now == (state == OnOff::On) => Ok(()),
-            (_, Some(unclear_error)) => Err(unclear_error),
-            (Ok(_), None) => {
-                let why = format!("the map shows noout of {host} unchanged");
-                Err(CephError::NotDone { command: command.command_line(), why })
-            }
-            (Err(read_error), None) => Err(read_error),
-        }
-    }
-
-    async fn has_noout(&self, host: &HostName, deadline: Instant) -> Result<bool, CephError> {
-        let flags: OsdFlagsResponse = self.query_json(&CephCommand::OsdDump, deadline).await?;
-        Ok(flags.crush_node_flags.get(host.as_str()).is_some_and(|flags| flags.contains("noout")))
-    }
-
-    async fn fail_over_manager(&self, mgr: &str) -> Result<(), CephError> {
-        let deadline = Instant::now() + self.timeouts.write;
-        if !command::is_safe_as_argument(mgr) {
-            return Err(CephError::InvalidRequest(format!("{mgr:?} is not the name of a manager")));
-        }
-        let before: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, deadline).await?;
-        match (before.active_name == mgr, before.has_standby(mgr)) {
-            (false, true) => return Ok(()),
-            (false, false) => return Err(CephError::InvalidRequest(format!("there is no manager named {mgr}"))),
-            (true, _) if before.standbys.is_empty() => {
-                return Err(CephError::InvalidRequest(format!("there is no standby manager to take over from {mgr}")));
-            }
-            (true, _) => {}
-        }
-        let command = CephCommand::FailMgr(mgr.to_owned());
-        let unclear_error = self.run_write_returning_inconclusive_error(&command, deadline).await?;
-        loop {
-            let now: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, deadline).await?;
-            if now.active_manager().is_some_and(|active| active != mgr) {
-                return Ok(());
-            }
-            if Instant::now() + self.timeouts.pause >= deadline {
-                let why = "no other manager has taken over".to_owned();
-                return Err(unclear_error.unwrap_or(CephError::NotDone { command: command.command_line(), why }));
-            }
-            sleep(self.timeouts.pause).await;
-        }
-    }
-
-    /// Runs a command that changes something. Returns `Ok(Some(error))` if the outcome is unclear; the caller must then
-    /// read the state back.
-    async fn run_write_returning_inconclusive_error(
-        &self,
-        command: &CephCommand,
-        deadline: Instant,
-    ) -> Result<Option<CephError>, CephError> {
-        match self.run_command(command, deadline).await {
-            Ok(answer) if answer.rc == 0 => Ok(None),
-            Ok(answer) => Err(CephError::from_output(&command.command_line(), &answer)),
-            Err(unclear_error) if unclear_error.may_have_taken_effect() => Ok(Some(unclear_error)),
-            Err(error) => Err(error),
-        }
-    }
 }
 
 #[async_trait]
 impl CephPort for CephClient {
-    async fn observe_ceph(&self) -> Seen<CephView> {
+    async fn observe_ceph(&self, avoid: &BTreeSet<NodeName>) -> Seen<CephView> {
         // Date the view at the start of the observation, so that its age is never understated.
         let at = self.clock.now();
-        match self.read_view().await {
+        match self.read_view(avoid).await {
             Ok(mut view) => {
                 self.noout_tracker.lock_ignoring_poison().update_noout_times(&mut view, at);
                 Seen::known(view, at)
@@ -421,19 +390,29 @@ impl CephPort for CephClient {
         }
     }
 
-    async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop> {
-        self.observation_from_result(self.query_host_ok_to_stop(host, view).await)
+    async fn check_host_ok_to_stop(
+        &self,
+        host: &HostName,
+        view: &CephView,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Seen<OkToStop> {
+        self.observation_from_result(self.query_host_ok_to_stop(host, view, avoid).await)
     }
 
-    async fn check_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop> {
-        self.observation_from_result(self.query_osds_ok_to_stop(osds, view).await)
+    async fn check_osds_ok_to_stop(
+        &self,
+        osds: &BTreeSet<OsdId>,
+        view: &CephView,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Seen<OkToStop> {
+        self.observation_from_result(self.query_osds_ok_to_stop(osds, view, avoid).await)
     }
 
-    async fn set_noout(&self, host: &HostName, to: OnOff) -> Result<(), PortError> {
-        Ok(self.switch_noout(host, to).await?)
+    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
+        Ok(self.switch_noout(host, to, avoid).await?)
     }
 
-    async fn fail_mgr(&self, mgr: &str) -> Result<(), PortError> {
-        Ok(self.fail_over_manager(mgr).await?)
+    async fn fail_mgr(&self, mgr: &str, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
+        Ok(self.fail_over_manager(mgr, avoid).await?)
     }
 }

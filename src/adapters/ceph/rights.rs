@@ -4,12 +4,13 @@
 //! Ceph can have: "access denied" means that the capability is missing, and any other answer that it is present. The
 //! only traces are an entry in Ceph's audit log and, for `mgr fail`, a new epoch of the unchanged manager map.
 
+use std::collections::BTreeSet;
+
 use pitlane_model::api::rights::CephRights;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::PortError;
-use tokio::time::Instant;
 
-use super::{CephClient, CephCommand, CephError};
+use super::{CallScope, CephClient, CephCommand, CephError};
 
 /// A name that cannot exist: CRUSH allows no colon in names, and Proxmox names a daemon after its node.
 const IMPOSSIBLE_NAME: &str = "pitlane:asks-for-its-rights";
@@ -53,7 +54,7 @@ impl CephClient {
     }
 
     async fn is_command_allowed(&self, command: &CephCommand) -> Result<bool, CephError> {
-        let answer = self.run_command(command, Instant::now() + self.timeouts.call).await?;
+        let answer = self.run_command(command, CallScope::new(self.timeouts.call, &BTreeSet::new())).await?;
         if answer.rc == 0 {
             return Ok(true);
         }

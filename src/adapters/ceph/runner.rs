@@ -4,10 +4,13 @@
 //! process can be killed, whereas `--connect-timeout` covers only connecting. The capabilities of the Ceph key limit
 //! what it may do.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use pitlane_model::ids::NodeName;
+use tokio::time::Instant;
 
 use super::command::CephCommand;
 use super::error::CephError;
@@ -28,13 +31,25 @@ pub trait CephRunner: Send + Sync {
     ///
     /// # Errors
     /// Only if there is no exit code; a code other than 0 is returned as output.
-    async fn run_command(&self, command: &CephCommand, limit: Duration) -> Result<CephOutput, CephError>;
+    async fn run_command(
+        &self,
+        command: &CephCommand,
+        limit: Duration,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<CephOutput, CephError>;
 
-    /// Runs several read commands in one process, and returns their outputs in order. Returns `None` if any command
-    /// failed or the runner does not support batches. The caller then runs the commands one by one, which gives better
-    /// error messages.
-    async fn run_batch(&self, _: &[CephCommand], _limit: Duration) -> Option<Vec<CephOutput>> {
-        None
+    /// Runs several read commands at once, and returns the outputs of the first ones in order, possibly of none. The
+    /// caller runs the others one by one, which gives better error messages.
+    ///
+    /// # Errors
+    /// Ceph is not reached, so single commands would fail too.
+    async fn run_batch(
+        &self,
+        _: &[CephCommand],
+        _limit: Duration,
+        _avoid: &BTreeSet<NodeName>,
+    ) -> Result<Vec<CephOutput>, CephError> {
+        Ok(Vec::new())
     }
 }
 
@@ -68,7 +83,12 @@ impl CephProgram {
 
 #[async_trait]
 impl CephRunner for CephProgram {
-    async fn run_command(&self, command: &CephCommand, limit: Duration) -> Result<CephOutput, CephError> {
+    async fn run_command(
+        &self,
+        command: &CephCommand,
+        limit: Duration,
+        _: &BTreeSet<NodeName>,
+    ) -> Result<CephOutput, CephError> {
         // Ceph's message for a missing keyring varies, so check for the file first.
         if !self.keyring.is_file() {
             return Err(CephError::NoKeyring);
@@ -79,14 +99,35 @@ impl CephRunner for CephProgram {
         })
     }
 
-    /// Without a command argument, the client reads one command per line from stdin and prints each answer as one line.
-    /// For a failed command it prints only an error message.
-    async fn run_batch(&self, commands: &[CephCommand], limit: Duration) -> Option<Vec<CephOutput>> {
-        let lines: String = commands.iter().map(|command| command.command_line() + "\n").collect();
-        let output = run_child(self.build_invocation(limit, Vec::new(), &lines)).await.ok()?;
-        let answers = output.stdout.lines().filter(|line| !line.trim().is_empty());
-        let answers: Vec<_> =
-            answers.map(|line| CephOutput { rc: 0, stdout: line.to_owned(), stderr: String::new() }).collect();
-        (output.rc == 0 && answers.len() == commands.len()).then_some(answers)
+    /// The first command runs alone, because only then does the exit code say what is wrong with the key.
+    async fn run_batch(
+        &self,
+        commands: &[CephCommand],
+        limit: Duration,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Vec<CephOutput>, CephError> {
+        let began = Instant::now();
+        let Some((first, others)) = commands.split_first() else { return Ok(Vec::new()) };
+        let mut answers = vec![self.run_command(first, limit, avoid).await?];
+        if answers[0].rc != 0 {
+            return Ok(answers);
+        }
+
+        // Leave half of the time for running the commands one by one, in case the batch fails.
+        let limit = limit.saturating_sub(began.elapsed()) / 2;
+        let lines: String = others.iter().map(|command| command.command_line() + "\n").collect();
+        if let Ok(output) = run_child(self.build_invocation(limit, Vec::new(), &lines)).await {
+            answers.extend(split_batch_output(&output, others.len()));
+        }
+        Ok(answers)
     }
+}
+
+/// Without a command argument, the client reads one command per line from stdin and prints each answer as one line.
+/// For a failed command it prints only an error message. The lines then cannot be assigned, so none is returned.
+pub(super) fn split_batch_output(output: &CephOutput, command_count: usize) -> Vec<CephOutput> {
+    let lines = output.stdout.lines().filter(|line| !line.trim().is_empty());
+    let answers: Vec<_> =
+        lines.map(|line| CephOutput { rc: 0, stdout: line.to_owned(), stderr: String::new() }).collect();
+    if output.rc == 0 && answers.len() == command_count { answers } else { Vec::new() }
 }

@@ -8,22 +8,18 @@
 //! The script itself is `src/adapters/helper/pitlane-hand`; its header lists the verbs and the exit codes.
 
 mod backups;
-mod error;
 mod released_reports;
 mod restore;
 mod rounds;
-mod ssh;
-mod verb;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 pub use backups::parse_helper_backup_list;
-pub(crate) use error::HelperError;
 use futures::stream::{self, StreamExt as _};
 use pitlane_model::helper_job::HelperJob;
-use pitlane_model::ids::{HostName, NodeName};
+use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{GuestBackup, HelperVersion, HelperView};
 use pitlane_model::on_off::OnOff;
@@ -31,13 +27,13 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{Clock, HelperPort};
 pub use restore::SshRestoreScript;
 use serde::Deserialize;
-pub use ssh::{HelperConfig, HelperMember};
 use tokio::time::Instant;
-pub(crate) use verb::HelperVerb;
-use verb::on_off_argument;
+
+pub use crate::helper_calls::{HelperConfig, HelperMember, SharedConnections};
+use crate::helper_calls::{HelperError, HelperVerb, MemberOrder, is_safe_as_argument};
 
 /// The version of the script next to this file. It increases with each change that must be installed on the members.
-const VERSION: u64 = 4;
+const VERSION: u64 = 5;
 
 /// How many members are queried in parallel when all of them are asked.
 const MAX_PARALLEL_CALLS: usize = 8;
@@ -45,6 +41,7 @@ const MAX_PARALLEL_CALLS: usize = 8;
 /// A client for the helpers on the members of one cluster.
 pub struct SshHelper {
     config: HelperConfig,
+    order: MemberOrder,
     clock: Arc<dyn Clock>,
 }
 
@@ -57,9 +54,6 @@ struct HelperShowResponse {
     node: Option<String>,
     /// Whether the member has quorum; null if it cannot determine that.
     quorate: Option<bool>,
-    /// The flags of each CRUSH bucket; null if there is no Ceph, or it does not answer on that member.
-    #[serde(default)]
-    crush_node_flags: Option<BTreeMap<String, BTreeSet<String>>>,
     /// How many nodes the helper allows to be out at once. Older helpers omit it, and allow one.
     #[serde(default = "default_nodes_max")]
     nodes_max: u32,
@@ -91,7 +85,7 @@ impl HelperShowResponse {
 
 impl SshHelper {
     pub fn new(config: HelperConfig, clock: Arc<dyn Clock>) -> Self {
-        Self { config, clock }
+        Self { order: MemberOrder::new(&config.members), config, clock }
     }
 
     /// Runs the verb on the first reachable member, and returns that member and its stdout.
@@ -99,17 +93,23 @@ impl SshHelper {
         &self,
         verb: HelperVerb<'_>,
         avoided_nodes: &BTreeSet<NodeName>,
-    ) -> Result<(&HelperMember, String), HelperError> {
+    ) -> Result<(HelperMember, String), HelperError> {
         let words = verb.to_args();
         let until = Instant::now() + self.config.total_timeout;
         let mut tried = Vec::new();
-        for member in self.config.members.iter().filter(|m| !avoided_nodes.contains(&m.node)) {
+        for member in self.order.list_except(avoided_nodes) {
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 break;
             }
-            match self.run_on_member_capturing_stdout(member, &words, left.min(self.config.call_timeout)).await {
-                Ok(stdout) => return Ok((member, stdout)),
+
+            // This comes first, because the caller may stop waiting for a member that hangs.
+            self.order.move_to_back(&member.node);
+            match self.run_on_member_capturing_stdout(&member, &words, left.min(self.config.call_timeout)).await {
+                Ok(stdout) => {
+                    self.order.move_to_front(&member.node);
+                    return Ok((member, stdout));
+                }
                 Err(error) if error.is_unreachable() => tried.push(error),
                 // A member whose connection broke may have queued the request, so this refusal proves nothing.
                 Err(error) if matches!(verb, HelperVerb::HaArmed(_)) && !tried.is_empty() => {
@@ -145,16 +145,17 @@ impl SshHelper {
 
     async fn read_helper_status(&self, avoided_nodes: &BTreeSet<NodeName>) -> Result<HelperShowResponse, HelperError> {
         let (member, stdout) = self.run_anywhere_returning_member_and_stdout(HelperVerb::Show, avoided_nodes).await?;
-        HelperShowResponse::from_output(member, &stdout)
+        HelperShowResponse::from_output(&member, &stdout)
     }
 
     /// Returns the installed helper version of each member, in the order of the configuration.
-    pub async fn installed_versions(&self) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
+    pub async fn installed_versions(&self, reads_ceph: bool) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
         let version = async |member: &HelperMember| {
             let stdout = self
                 .run_on_member_capturing_stdout(member, &HelperVerb::Show.to_args(), self.config.call_timeout)
                 .await?;
-            Ok(HelperVersion { installed: HelperShowResponse::from_output(member, &stdout)?.hand, brought: VERSION })
+            let installed = HelperShowResponse::from_output(member, &stdout)?.hand;
+            Ok(HelperVersion { installed, brought: VERSION, reads_ceph })
         };
         let all = self.config.members.iter().map(|member| async {
             (member.node.clone(), version(member).await.map_err(|error: HelperError| error.into()))
@@ -162,38 +163,10 @@ impl SshHelper {
         let all: Vec<_> = all.collect();
         stream::iter(all).buffered(MAX_PARALLEL_CALLS).collect().await
     }
-
-    /// Switches noout and reads it back at once. HA maintenance, by contrast, takes up to 20 s to show and is checked
-    /// by the next observation.
-    async fn switch_noout(&self, host: &HostName, state: OnOff, avoid: &NodeName) -> Result<(), HelperError> {
-        let avoid = BTreeSet::from([avoid.clone()]);
-        let name = validate_name_as_argument(host.as_str())?;
-        let unclear_error =
-            match self.run_anywhere_returning_member_and_stdout(HelperVerb::Noout(state, name), &avoid).await {
-                Ok(_) => None,
-                Err(unclear_error) if unclear_error.may_have_taken_effect() => Some(unclear_error),
-                Err(error) => return Err(error),
-            };
-        let snapshot = self.read_helper_status(&avoid).await;
-        let flags = snapshot.as_ref().ok().and_then(|snapshot| snapshot.crush_node_flags.as_ref());
-        let has_noout = flags.map(|f| f.get(name).is_some_and(|of_host| of_host.contains("noout")));
-        match (has_noout == Some(state == OnOff::On), unclear_error) {
-            (true, _) => Ok(()),
-            (false, Some(unclear_error)) => Err(unclear_error),
-            (false, None) => {
-                let member = snapshot?.node.as_deref().unwrap_or_default().into();
-                let what = format!("noout {} {host}", on_off_argument(state));
-                Err(match has_noout {
-                    Some(_) => HelperError::NotDone { member, what },
-                    None => HelperError::BadResponse { member, why: "it shows no Ceph flags to read back".to_owned() },
-                })
-            }
-        }
-    }
 }
 
 fn validate_name_as_argument(name: &str) -> Result<&str, HelperError> {
-    if ssh::is_safe_as_argument(name) { Ok(name) } else { Err(HelperError::NotAName(name.to_owned())) }
+    if is_safe_as_argument(name) { Ok(name) } else { Err(HelperError::NotAName(name.to_owned())) }
 }
 
 #[async_trait]
@@ -251,19 +224,6 @@ impl HelperPort for SshHelper {
             Err(error @ HelperError::Tool { .. }) => Err(PortError::BadResponse(error.to_string())),
             Err(error) => Err(error.into()),
         }
-    }
-
-    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError> {
-        Ok(self.switch_noout(host, to, avoid).await?)
-    }
-
-    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError> {
-        self.run_anywhere_returning_member_and_stdout(
-            HelperVerb::FailMgr(validate_name_as_argument(mgr)?),
-            &BTreeSet::from([avoid.clone()]),
-        )
-        .await?;
-        Ok(())
     }
 }
 

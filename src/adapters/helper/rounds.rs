@@ -6,8 +6,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::seen::PortError;
 
-use super::verb::HelperVerb;
-use super::{HelperConfig, HelperError, validate_name_as_argument};
+use super::{HelperConfig, HelperError, HelperVerb, validate_name_as_argument};
 
 pub(super) async fn read_node_software(config: &HelperConfig, node: &NodeName) -> Result<NodeSoftware, PortError> {
     let garbled = |why: String| HelperError::BadResponse { member: node.clone(), why };

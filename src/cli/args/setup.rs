@@ -41,7 +41,7 @@ pub enum ConfigCommand {
     /// or closes. Exits with 2 for a mistake, and with 1 if a table cannot be read.
     Check {
         /// Also send a test notification to each channel, and test the ticket system (without writing), the Proxmox
-        /// token, the Ceph key, each node's helper, Alertmanager and Prometheus. Nothing in the cluster changes.
+        /// token, Ceph, each node's helper, Alertmanager and Prometheus. Nothing in the cluster changes.
         #[arg(long)]
         send: bool,
         /// Also list how each of Ceph's health codes affects a drain.

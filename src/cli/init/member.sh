@@ -2,7 +2,7 @@
 # Makes pitlane known to this Proxmox VE cluster, with no more rights than it needs. Run it as root on one member. Run twice, it
 # changes nothing more, but for a new API token where pitlane has none yet.
 #
-# It makes two roles, the user pitlane@pve with an API token, a narrow Ceph key if there is Ceph, and installs the helper
+# It makes two roles, the user pitlane@pve with an API token, and installs the helper
 # /usr/local/sbin/pitlane-hand on every member, which one SSH key may run and nothing else. On request it installs
 # /usr/local/sbin/pitlane-restore and /usr/local/sbin/pitlane-work in the same way, each with a key of its own.
 #
@@ -14,6 +14,7 @@
 #   ID=HEX        tells this installation of pitlane from others
 #   MAINTENANCE=1 also a role with Sys.Modify on /, for HA maintenance through the API; empty: none
 #   CLUSTER_STOP=1  also a role with Sys.PowerMgmt on /nodes, and the file that lets the helper disarm HA; empty: as it is
+#   CEPH_KEY=1    also a narrow Ceph key, for a configuration with ceph.client; empty: none
 #   KEY=LINE      the public SSH key
 #   HELPER=TEXT   the helper script
 #   RESTORE_KEY=LINE  the public SSH key of the restore script; empty: no such script
@@ -42,7 +43,7 @@ if [ -n "$CLUSTER_STOP" ]; then
     say "role PitlanePower, with Sys.PowerMgmt on /nodes, and $CLUSTER_STOP_MARKER, which lets the helper disarm HA"
     # A role on a deeper path replaces the inherited ones.
     role PitlanePower "$AUDIT,Sys.PowerMgmt"
-    echo "While this file exists, pitlane-hand may disarm HA." >"$CLUSTER_STOP_MARKER"
+    echo "While this file exists, pitlane-hand may disarm HA and set noout on all hosts." >"$CLUSTER_STOP_MARKER"
     echo granted | answer cluster-stop
 fi
 grant_roles() { # --users|--tokens name
@@ -106,7 +107,7 @@ unsafe_ceph_versions() {
         }
         END { print join " and ", sort keys %unsafe }'
 }
-if [ -e "$PVE/ceph.conf" ]; then
+if [ -n "$CEPH_KEY" ] && [ -e "$PVE/ceph.conf" ]; then
     say "Ceph key client.pitlane"
     mon='allow r, allow command "osd set-group" with flags=noout, allow command "osd unset-group" with flags=noout, allow command "mgr fail"'
     if ceph_does auth get-or-create client.pitlane && ceph_does auth caps client.pitlane mon "$mon" mgr 'allow r' &&

@@ -4,6 +4,7 @@
 
 mod access;
 pub(crate) mod backup_access;
+mod ceph_key;
 mod config_diff;
 mod config_dir;
 mod config_output;
@@ -50,18 +51,16 @@ use super::{GlobalArgs, LocalBackend, Printer, input, screen};
 const MEMBER_SCRIPT: &str = include_str!("member.sh");
 /// The shell code that the setup and undo scripts share.
 const CLUSTER_SCRIPT: &str = include_str!("cluster.sh");
-const CONFIRMATION_TEXT: &str =
-    "pitlane will create the user pitlane@pve with an API token (read; migrate, start and shut down \
-guests), a key if there is Ceph (read; set noout), and a root script for HA maintenance mode and backup lists, with its SSH key.
-Before Ceph 19.2.6 and 20.2.4, a thief can do much more with any Ceph key: docs/reference/permissions.md#ceph";
-const UPGRADE_CONFIRMATION_TEXT: &str = "pitlane is set up already, so this is an upgrade: it renews its roles, its Ceph \
-key's rights and its scripts, and creates what is missing. Your configuration stays as it is.";
+const CONFIRMATION_TEXT: &str = "pitlane will create the user pitlane@pve with an API token (read; migrate, start and shut down \
+guests), and a root script with its SSH key (HA maintenance mode; list backups; read Ceph, set noout).";
+const UPGRADE_CONFIRMATION_TEXT: &str = "pitlane is set up already, so this is an upgrade: it renews its roles \
+and its scripts, and creates what is missing. Your configuration stays as it is.";
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
 With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could
 destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";
 const CLUSTER_STOP_CONFIRMATION_TEXT: &str = "
-With --cluster-stop the token also gets Sys.PowerMgmt on /nodes, and the helper may disarm HA. A thief could switch all
-nodes off with that: docs/reference/permissions.md#stop-the-cluster";
+With --cluster-stop the token also gets Sys.PowerMgmt on /nodes, and the helper may disarm HA and set noout on all
+hosts. A thief could switch all nodes off with that: docs/reference/permissions.md#stop-the-cluster";
 /// The API token's name; its user is `pitlane@pve`.
 const TOKEN_NAME: &str = "ctl";
 
@@ -160,6 +159,8 @@ async fn perform_setup(
     let variables = setup_script_variables(&key, !config_dir.has_file("secrets/proxmox"), args);
     let variables = variables + &RESTORE_SCRIPT.build_script_variables(args.restore_key, config_dir).await?;
     let variables = variables + &UPDATE_SCRIPT.build_script_variables(args.update_key, config_dir).await?;
+    let uses_ceph_key = ceph_key::is_ceph_key_configured(global);
+    let variables = variables + if uses_ceph_key { "CEPH_KEY=1\n" } else { "CEPH_KEY=\n" };
     let script = assemble_script(MEMBER_SCRIPT, &variables);
     if args.print {
         let _ = std::io::stdout().write_all(script.as_bytes());
@@ -195,7 +196,7 @@ async fn perform_setup(
         backup_token_files,
         asks_before_moving: !args.yes && std::io::stdin().is_terminal(),
         helper: !sections.get("known_hosts").is_none_or(String::is_empty),
-        ceph_key: config_dir.has_file("secrets/ceph.client.pitlane.keyring"),
+        ceph_key: uses_ceph_key,
         tokens: config_dir.has_file("tokens.yaml"),
         policies: true,
         maintenance_api: args.maintenance_api || sections.contains_key("maintenance-api"),

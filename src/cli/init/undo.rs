@@ -27,7 +27,7 @@ const SECRETS: [&str; 8] = [
 
 const QUESTION: &str = "as root, pitlane will remove:
   the user pitlane@pve with its API tokens, and its roles
-  the Ceph key client.pitlane
+  the Ceph key client.pitlane, if there is one
   the SSH keys of the helper, the update script and the restore script, and these scripts in /usr/local/sbin on every node
 If pitlane also runs on another machine, it loses its access, too.";
 

@@ -150,6 +150,9 @@ pub struct CephRights {
     pub lacks: Vec<String>,
     /// Capabilities that could not be tested, each with the reason.
     pub unclear: Vec<String>,
+    /// The helper uses the node's own key, which pitlane never sees.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub through_helper: bool,
 }
 
 impl CephRights {

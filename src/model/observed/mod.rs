@@ -77,7 +77,7 @@ pub struct HelperView {
     /// Corosync's expected votes, including those of a quorum device; `None` if not reported.
     #[serde(default)]
     pub votes_expected: Option<u32>,
-    /// Root has allowed the helper to disarm HA, for a stop of the whole cluster.
+    /// Root has allowed a stop of the whole cluster: the helper may disarm HA, and set noout on every host.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_disarm_ha: bool,
 }
@@ -87,15 +87,20 @@ pub struct HelperView {
 pub struct HelperVersion {
     pub installed: u64,
     pub brought: u64,
+    /// This site reads Ceph through the helper.
+    #[serde(default)]
+    pub reads_ceph: bool,
 }
 
 impl HelperVersion {
-    /// Later versions only add the verbs of a cluster stop, and `init --cluster-stop` installs those.
+    /// Version 4 only adds the verbs of a cluster stop, and `init --cluster-stop` installs those.
     const NEEDED_BY_EVERY_SITE: u64 = 3;
+    const NEEDED_FOR_CEPH: u64 = 5;
 
     /// Whether the installed helper may lack commands that this pitlane uses. A newer helper supports all of them.
     pub fn is_outdated(self) -> bool {
-        self.installed < Self::NEEDED_BY_EVERY_SITE
+        let needed = if self.reads_ceph { Self::NEEDED_FOR_CEPH } else { Self::NEEDED_BY_EVERY_SITE };
+        self.installed < needed
     }
 }
 

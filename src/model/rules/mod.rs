@@ -42,6 +42,9 @@ pub struct Rules {
     pub policies: Vec<Policy>,
     pub mapping: NodeMapping,
     pub ceph: CephSetup,
+    /// Ceph is reached through the root helper, so the helper's limit on noout applies.
+    #[serde(default)]
+    pub ceph_through_helper: bool,
     #[serde(rename = "hand")]
     pub helper: HelperSetup,
     /// HA maintenance is switched through Proxmox's API where that is possible.

@@ -22,6 +22,7 @@ pub enum StopWait {
     },
     PowerOffNotAllowed,
     DisarmingNotAllowed,
+    NooutNotAllowed,
     /// These nodes are too old for `disarm-ha`. The other fields have HA's names of its guests, by their state.
     DisarmingNotSupported {
         nodes: Vec<NodeName>,
@@ -101,6 +102,7 @@ impl ToMessage for StopWait {
             Self::OtherWorkUnderWay { work } => message!("{work} is under way"),
             Self::PowerOffNotAllowed => message!("pitlane may not switch nodes off: its token lacks Sys.PowerMgmt"),
             Self::DisarmingNotAllowed => message!("HA manages guests, and pitlane may not disarm it"),
+            Self::NooutNotAllowed => message!("the root helper may not set Ceph's noout on all hosts"),
             Self::DisarmingNotSupported { nodes, .. } => {
                 message!("HA manages guests, and cannot be disarmed before Proxmox VE 9.2 ({})", format_list(nodes))
             }
@@ -146,7 +148,7 @@ impl Reason for StopWait {
         match self {
             Self::ClusterStopped => message!("ask again after [pitlane cluster start]"),
             Self::OtherWorkUnderWay { .. } => message!("finish or cancel it; [pitlane status] shows how"),
-            Self::PowerOffNotAllowed | Self::DisarmingNotAllowed => {
+            Self::PowerOffNotAllowed | Self::DisarmingNotAllowed | Self::NooutNotAllowed => {
                 message!("allow it with [pitlane init root@NODE --cluster-stop]")
             }
             Self::DisarmingNotSupported { started, others, .. } => describe_taking_guests_out_of_ha(started, others),
@@ -201,6 +203,7 @@ impl Reason for StopWait {
             | Self::OtherWorkUnderWay { .. }
             | Self::PowerOffNotAllowed
             | Self::DisarmingNotAllowed
+            | Self::NooutNotAllowed
             | Self::DisarmingNotSupported { .. }
             | Self::HaFrozen
             | Self::OwnGuestOnClusterStorage { .. }

@@ -7,6 +7,7 @@ use super::reason::{CaseArgument, Reason};
 use super::shared_texts::{HARM_OF_OVERLAPPING_WORK, NOTHING_TO_DO};
 use crate::ids::{HostName, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message};
+use crate::text::words::{format_count, format_list};
 
 /// A reason to wait that concerns `noout` and Ceph's other flags.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -22,6 +23,11 @@ pub enum FlagWait {
     NooutForgotten {
         host: HostName,
         node: NodeName,
+    },
+    /// Flags that no case owns use up the root helper's limit.
+    NooutLimit {
+        flagged: Vec<HostName>,
+        max: u32,
     },
     NooutPending {
         host: HostName,
@@ -46,6 +52,11 @@ impl ToMessage for FlagWait {
             Self::NooutForgotten { host, node } => {
                 message!("noout is set on {host} although {node} runs, and no case of pitlane holds it")
             }
+            Self::NooutLimit { flagged, max } => message!(
+                "the root helper allows noout on at most {}, and it is set on {}",
+                format_count(*max as usize, "host"),
+                format_list(flagged)
+            ),
             Self::NooutPending { host } => message!("noout on {host} is not yet set"),
             Self::NooutStillSet { host } => message!("noout on {host} is not yet cleared"),
             Self::OsdsPinned { flag, place } => message!(
@@ -66,6 +77,10 @@ impl Reason for FlagWait {
             Self::NooutForgotten { host, .. } => {
                 message!("if nobody works on it: [$ ceph osd unset-group noout {host}]")
             }
+            Self::NooutLimit { flagged, .. } => message!(
+                "if nobody needs it: [$ ceph osd unset-group noout {}]; or raise the number in /etc/pve/priv/pitlane-nodes-max",
+                flagged.iter().map(HostName::as_str).collect::<Vec<_>>().join(" ")
+            ),
             Self::OsdsPinned { flag, place } => {
                 message!("ask who set it; [$ ceph osd unset-group {flag} {}]", place.bucket_or_device_class_name())
             }
@@ -79,6 +94,7 @@ impl Reason for FlagWait {
             Self::ForeignFlag { .. }
             | Self::ForeignNoout { .. }
             | Self::NooutForgotten { .. }
+            | Self::NooutLimit { .. }
             | Self::OsdsPinned { .. } => ResolvedBy::Operator,
         }
     }
@@ -88,13 +104,16 @@ impl Reason for FlagWait {
             Self::ForeignFlag { flag } => Some(flag.clone()),
             Self::NooutForgotten { host, .. } => Some(host.to_string()),
             Self::OsdsPinned { flag, place } => Some(format!("{flag}@{place}")),
-            Self::ForeignNoout { .. } | Self::NooutPending { .. } | Self::NooutStillSet { .. } => None,
+            Self::ForeignNoout { .. }
+            | Self::NooutLimit { .. }
+            | Self::NooutPending { .. }
+            | Self::NooutStillSet { .. } => None,
         }
     }
 
     fn prevented_harm(&self) -> Option<&'static str> {
         Some(match self {
-            Self::ForeignNoout { .. } | Self::ForeignFlag { .. } => HARM_OF_OVERLAPPING_WORK,
+            Self::ForeignNoout { .. } | Self::ForeignFlag { .. } | Self::NooutLimit { .. } => HARM_OF_OVERLAPPING_WORK,
             _ => return None,
         })
     }

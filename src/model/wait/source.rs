@@ -49,7 +49,9 @@ impl ReadingSource {
     /// What to check if this source cannot be read.
     pub(super) fn remedy(self, case: CaseArgument) -> Message {
         match self {
-            Self::Ceph | Self::OkToStop => message!("check Ceph's monitors and pitlane's key"),
+            Self::Ceph | Self::OkToStop => {
+                message!("check [$ ceph status] on a node, and pitlane's access with [pitlane doctor]")
+            }
             Self::Helper => message!(
                 "check that pitlane-hand and its SSH key are installed on the nodes, and that root may log in there \
                  directly from this host; PermitRootLogin forced-commands-only is enough"

@@ -13,6 +13,7 @@ mod restore_script;
 mod sensors;
 mod update_script;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub(crate) use bmc::{TemporaryDir, build_temporary_adapter, test_bmc_logins};
@@ -25,8 +26,8 @@ use pitlane_model::api::rights::{CephRights, TokenRights};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::HelperVersion;
 use pitlane_model::rules::CephSetup;
-use pitlane_model::seen::PortError;
-use pitlane_ports::Clock;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_ports::{CephPort as _, Clock};
 
 use super::{notify, tickets, wiring};
 
@@ -95,7 +96,7 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
 async fn probe_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
     let (token_rights, ceph_rights, helpers, sensors, tickets) = tokio::join!(
         fetch_proxmox_token_rights(config, clock.clone()),
-        probe_ceph_key_rights(config, clock.clone()),
+        probe_ceph_access(config, clock.clone()),
         fetch_helper_versions(config, clock.clone()),
         sensors::query_sensor_coverage(config, clock.clone()),
         tickets::probe_ticket_system_setup(config, clock.clone()),
@@ -126,14 +127,20 @@ async fn fetch_proxmox_token_rights(
     Some(request.await)
 }
 
-/// Tests the key that `ceph.client` names, without changing anything in Ceph. Returns `None` if pitlane does not use
-/// Ceph in this cluster.
-async fn probe_ceph_key_rights(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<CephRights, PortError>> {
+/// Tests the access to Ceph without changing anything. Returns `None` if pitlane does not use Ceph in this cluster.
+async fn probe_ceph_access(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<CephRights, PortError>> {
     if config.rules.ceph != CephSetup::Hyperconverged {
         return None;
     }
-    let ceph = wiring::build_ceph_client(config, &clock)?;
-    let key = config.ceph.client.as_ref()?.name.clone();
+    let ceph = wiring::build_ceph_client(config, &clock, None)?;
+    let Some(client) = &config.ceph.client else {
+        return Some(match ceph.observe_ceph(&BTreeSet::new()).await {
+            Seen::Unknown { why } => Err(why),
+            _ => Ok(CephRights { key: "client.admin".to_owned(), through_helper: true, ..CephRights::default() }),
+        });
+    };
+
+    let key = client.name.clone();
     Some(ceph.probe_capabilities().await.map(|found| CephRights { key, ..found }))
 }
 
@@ -144,7 +151,7 @@ async fn fetch_helper_versions(
     clock: Arc<dyn Clock>,
 ) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
     match wiring::build_ssh_helper(config, &clock) {
-        Some(helper) => helper.installed_versions().await,
+        Some(helper) => helper.installed_versions(config.rules.ceph_through_helper).await,
         None => Vec::new(),
     }
 }

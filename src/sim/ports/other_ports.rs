@@ -103,29 +103,15 @@ impl HelperPort for SimulatedPorts {
             world.helper_set_ha_armed(&via, to)
         })
     }
-
-    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError> {
-        self.run_action(PortCall::HelperNoout, |world| {
-            let via = pick_helper_member(world, |n| n == avoid)?;
-            world.helper_set_noout(SimActor::Pitlane, &via, host, to)
-        })
-    }
-
-    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError> {
-        self.run_action(PortCall::HelperFailMgr, |world| {
-            let via = pick_helper_member(world, |n| n == avoid)?;
-            world.helper_fail_over_ceph_manager(SimActor::Pitlane, &via, mgr)
-        })
-    }
 }
 
 #[async_trait]
 impl CephPort for SimulatedPorts {
-    async fn observe_ceph(&self) -> Seen<CephView> {
+    async fn observe_ceph(&self, _: &BTreeSet<NodeName>) -> Seen<CephView> {
         result_to_seen(self.run_query(PortCall::CephLook, |world| Ok((world.read_ceph()?, world.pitlane_now()))))
     }
 
-    async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop> {
+    async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView, _: &BTreeSet<NodeName>) -> Seen<OkToStop> {
         result_to_seen(self.run_query(PortCall::OkToStop, |world| {
             let osds: BTreeSet<_> = view.osds_on_host(host).map(|(id, _)| *id).collect();
             if osds.is_empty() {
@@ -135,7 +121,12 @@ impl CephPort for SimulatedPorts {
         }))
     }
 
-    async fn check_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop> {
+    async fn check_osds_ok_to_stop(
+        &self,
+        osds: &BTreeSet<OsdId>,
+        view: &CephView,
+        _: &BTreeSet<NodeName>,
+    ) -> Seen<OkToStop> {
         result_to_seen(self.run_query(PortCall::OkToStop, |world| {
             if let Some(unknown) = osds.iter().find(|id| !view.osds.contains_key(id)) {
                 return Err(PortError::Refused(format!("the tree has no OSD {unknown}")));
@@ -144,12 +135,24 @@ impl CephPort for SimulatedPorts {
         }))
     }
 
-    async fn set_noout(&self, host: &HostName, to: OnOff) -> Result<(), PortError> {
-        self.run_action(PortCall::CephNoout, |world| world.set_noout(SimActor::Pitlane, host, to))
+    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
+        self.run_action(PortCall::CephNoout, |world| {
+            if !world.ceph_through_helper {
+                return world.set_noout(SimActor::Pitlane, host, to);
+            }
+            let via = pick_helper_member(world, |node| avoid.contains(node))?;
+            world.helper_set_noout(SimActor::Pitlane, &via, host, to)
+        })
     }
 
-    async fn fail_mgr(&self, mgr: &str) -> Result<(), PortError> {
-        self.run_action(PortCall::CephFailMgr, |world| world.fail_mgr(SimActor::Pitlane, mgr))
+    async fn fail_mgr(&self, mgr: &str, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
+        self.run_action(PortCall::CephFailMgr, |world| {
+            if !world.ceph_through_helper {
+                return world.fail_mgr(SimActor::Pitlane, mgr);
+            }
+            let via = pick_helper_member(world, |node| avoid.contains(node))?;
+            world.helper_fail_over_ceph_manager(SimActor::Pitlane, &via, mgr)
+        })
     }
 }
 

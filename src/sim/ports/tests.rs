@@ -109,7 +109,8 @@ async fn the_simulated_helper_refuses_what_the_script_refuses() {
     let ports = three_node_ports();
     let unknown = HelperPort::set_maintenance(&ports, &"pve9".into(), OnOff::On).await;
     assert!(unknown.expect_err("no member").message().contains("not a member"));
-    let bucket = HelperPort::set_noout(&ports, &"pve9".into(), OnOff::On, &"pve1".into()).await;
+    ports.lock_cluster().ceph_through_helper = true;
+    let bucket = CephPort::set_noout(&ports, &"pve9".into(), OnOff::On, &[].into()).await;
     assert!(bucket.expect_err("no bucket").message().contains("not a CRUSH host"));
     // The helper allows only one node in maintenance, even if the simulation's safety limit is two.
     ports.lock_cluster().safety.nodes_out_max = 2;
@@ -154,22 +155,24 @@ async fn a_manual_maintenance_ends_in_the_initial_state() {
     let ports = three_node_ports();
     let n1 = NodeName::from("pve1");
     let host = "pve1".into();
-    let before = CephPort::observe_ceph(&ports).await.last_value().expect("seen").clone();
-    assert!(CephPort::check_host_ok_to_stop(&ports, &host, &before).await.last_value().expect("seen").ok);
-    CephPort::fail_mgr(&ports, "pve1").await.expect("a standby takes over");
+    let before = CephPort::observe_ceph(&ports, &[].into()).await.last_value().expect("seen").clone();
+    assert!(CephPort::check_host_ok_to_stop(&ports, &host, &before, &[].into()).await.last_value().expect("seen").ok);
+    CephPort::fail_mgr(&ports, "pve1", &[].into()).await.expect("a standby takes over");
     HelperPort::set_maintenance(&ports, &n1, OnOff::On).await.expect("accepted");
-    CephPort::set_noout(&ports, &host, OnOff::On).await.expect("set");
+    CephPort::set_noout(&ports, &host, OnOff::On, &[].into()).await.expect("set");
     ports.migrate(&build_migration(102, "pve1", "pve2", MoveMethod::Live)).await.expect("accepted");
     ports.migrate(&build_migration(201, "pve1", "pve3", MoveMethod::Restart)).await.expect("accepted");
     ports.advance_secs(120);
     ports.lock_cluster().technician_opens_node(&n1);
     ports.advance_secs(3600);
-    assert!(CephPort::observe_ceph(&ports).await.last_value().expect("seen").osds.values().all(|osd| osd.r#in));
+    assert!(
+        CephPort::observe_ceph(&ports, &[].into()).await.last_value().expect("seen").osds.values().all(|osd| osd.r#in)
+    );
     let unfinished = audit_final_state(&ports.lock_cluster(), &AuditExpectations::default());
     assert!(unfinished.len() >= 4, "{unfinished:?}");
     ports.lock_cluster().technician_closes_node(&n1);
     ports.advance_secs(180);
-    CephPort::set_noout(&ports, &host, OnOff::Off).await.expect("cleared");
+    CephPort::set_noout(&ports, &host, OnOff::Off, &[].into()).await.expect("cleared");
     HelperPort::set_maintenance(&ports, &n1, OnOff::Off).await.expect("accepted");
     ports.migrate(&build_migration(102, "pve2", "pve1", MoveMethod::Live)).await.expect("accepted");
     ports.migrate(&build_migration(201, "pve3", "pve1", MoveMethod::Restart)).await.expect("accepted");

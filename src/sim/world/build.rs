@@ -165,6 +165,7 @@ impl SimCluster {
             helper: names.iter().cloned().collect(),
             helper_max: 1,
             helper_may_disarm_ha: false,
+            ceph_through_helper: false,
             restore_script: Default::default(),
             token: [("/".to_owned(), DEFAULT_PRIVILEGES.map(str::to_owned).into())].into(),
             token_expires_at: None,

@@ -29,8 +29,6 @@ pub enum PortCall {
     PveMaintenance,
     HelperShow,
     HelperMaintenance,
-    HelperNoout,
-    HelperFailMgr,
     CephLook,
     OkToStop,
     CephNoout,
@@ -85,8 +83,6 @@ impl PortCall {
                 | Self::PveShutdown
                 | Self::PveMaintenance
                 | Self::HelperMaintenance
-                | Self::HelperNoout
-                | Self::HelperFailMgr
                 | Self::CephNoout
                 | Self::CephFailMgr
                 | Self::TicketOpen

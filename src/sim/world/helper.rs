@@ -91,12 +91,13 @@ impl SimCluster {
             if !seen.hosts.values().any(|known| known == host) {
                 return Err(helper_refusal(format!("{host} is not a CRUSH host")));
             }
-            let others: Vec<&str> = seen.host_flags.keys().filter(|h| *h != host).map(HostName::as_str).collect();
-            if self.is_helper_nodes_out_limit_reached(others.len()) {
-                return Err(helper_refusal(format!("noout is held already by {}", others.join(" "))));
-            }
             if seen.has_noout(host) {
                 return Ok(());
+            }
+            let flagged = seen.host_flags.keys().filter(|place| place.is_bucket() && seen.has_noout(place));
+            let others: Vec<&str> = flagged.map(HostName::as_str).collect();
+            if !self.helper_may_disarm_ha && self.is_helper_nodes_out_limit_reached(others.len()) {
+                return Err(helper_refusal(format!("noout is held already by {}", others.join(" "))));
             }
         }
         self.set_noout(actor, host, state)

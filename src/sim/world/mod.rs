@@ -173,6 +173,9 @@ pub struct SimCluster {
     /// Root has created the marker file that lets the helper disarm HA.
     #[serde(default)]
     pub helper_may_disarm_ha: bool,
+    /// pitlane changes Ceph through the helper, with the helper's refusals, and not with a key of its own.
+    #[serde(default)]
+    pub ceph_through_helper: bool,
     #[serde(default)]
     pub restore_script: restore_script::SimRestoreScript,
     /// The privileges of pitlane's API token.

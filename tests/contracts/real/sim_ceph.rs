@@ -48,8 +48,8 @@ async fn the_client_and_the_in_memory_port_see_the_same_ceph() {
     let host = HostName::from("pve1");
 
     let compare = async |what: &str| {
-        let shell = over_shell.observe_ceph().await;
-        let straight = CephPort::observe_ceph(&direct).await;
+        let shell = over_shell.observe_ceph(&[].into()).await;
+        let straight = CephPort::observe_ceph(&direct, &[].into()).await;
         let mut shell = seen_as_json(&shell);
         let mut straight = seen_as_json(&straight);
         let seen = |view: &Value| view["known"]["value"].is_object();
@@ -67,18 +67,18 @@ async fn the_client_and_the_in_memory_port_see_the_same_ceph() {
     };
     compare("healthy").await;
 
-    over_shell.set_noout(&host, OnOff::On).await.expect("taken");
+    over_shell.set_noout(&host, OnOff::On, &[].into()).await.expect("taken");
     compare("noout on pve1").await;
-    let Seen::Known { value: view, .. } = over_shell.observe_ceph().await else { panic!("it was seen") };
+    let Seen::Known { value: view, .. } = over_shell.observe_ceph(&[].into()).await else { panic!("it was seen") };
     assert_eq!(view.host_flags[&host], BTreeSet::from(["noout".to_owned()]));
-    let joint = seen_as_json(&over_shell.check_host_ok_to_stop(&host, &view).await);
+    let joint = seen_as_json(&over_shell.check_host_ok_to_stop(&host, &view, &[].into()).await);
     assert_eq!(
         joint["known"]["value"],
-        seen_as_json(&CephPort::check_host_ok_to_stop(&direct, &host, &view).await)["known"]["value"]
+        seen_as_json(&CephPort::check_host_ok_to_stop(&direct, &host, &view, &[].into()).await)["known"]["value"]
     );
     assert_eq!(joint["known"]["value"]["ok"], true);
-    over_shell.fail_mgr("pve1").await.expect("failed over");
-    over_shell.set_noout(&host, OnOff::Off).await.expect("given back");
+    over_shell.fail_mgr("pve1", &[].into()).await.expect("failed over");
+    over_shell.set_noout(&host, OnOff::Off, &[].into()).await.expect("given back");
     lab.api.advance_secs(30).expect("alive");
     compare("given back").await;
 

@@ -10,7 +10,7 @@
 #[path = "../../contracts/ceph_healthy.rs"]
 mod ceph_healthy;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use async_trait::async_trait;
 #[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
 use pitlane::adapters::ceph::{CephClient, CephCommand, CephError, CephOutput, CephRunner, CephTimeouts};
-use pitlane::model::ids::HostName;
+use pitlane::model::ids::{HostName, NodeName};
 use pitlane::model::seen::Seen;
 use pitlane::model::time::Time;
 use pitlane::ports::{CephPort, Clock};
@@ -47,7 +47,12 @@ struct FuzzedRunner {
 
 #[async_trait]
 impl CephRunner for FuzzedRunner {
-    async fn run_command(&self, command: &CephCommand, _: Duration) -> Result<CephOutput, CephError> {
+    async fn run_command(
+        &self,
+        command: &CephCommand,
+        _: Duration,
+        _: &BTreeSet<NodeName>,
+    ) -> Result<CephOutput, CephError> {
         let line = command.command_line();
         if line.starts_with(self.fuzzed_command) {
             return Ok(CephOutput { rc: self.rc, stdout: self.stdout.clone(), stderr: String::new() });
@@ -94,7 +99,7 @@ fuzz_target!(|data: &[u8]| {
     );
     RUNTIME.with(|runtime| {
         runtime.block_on(async {
-            let Seen::Known { value: view, .. } = client.observe_ceph().await else { return };
+            let Seen::Known { value: view, .. } = client.observe_ceph(&[].into()).await else { return };
             assert!(view.has_quorum(), "a view without monitor quorum");
             assert!(
                 rc == 0 || fuzzed_command == "osd ok-to-stop",
@@ -102,7 +107,7 @@ fuzz_target!(|data: &[u8]| {
             );
             let hosts: Vec<HostName> = view.hosts.values().cloned().collect();
             for host in hosts.iter().take(4) {
-                if let Seen::Known { value, .. } = client.check_host_ok_to_stop(host, &view).await {
+                if let Seen::Known { value, .. } = client.check_host_ok_to_stop(host, &view, &[].into()).await {
                     let host_osds: Vec<_> = view.osds_on_host(host).map(|(id, _)| *id).collect();
                     assert!(
                         !host_osds.is_empty() && value.asked.iter().copied().eq(host_osds),

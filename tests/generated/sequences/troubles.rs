@@ -46,7 +46,7 @@ const CALLS: [&str; 30] = [
     "PvePrivileges",
     "PveLayout",
     "PveInventory",
-    "HelperNoout",
+    "CephFailMgr",
     "CephNoout",
     "OkToStop",
     "TicketTell",

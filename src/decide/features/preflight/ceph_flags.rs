@@ -3,11 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::case::Case;
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{FlagWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
+use crate::rules::nodes_out::other_nodes_out;
+use crate::rules::noout_limit::find_obstacle_to_noout;
 use crate::view::HostFlagOwner;
 
 /// Flags under which Ceph cannot recover or serve its guests, so that no node may leave. Proxmox shows `pauserd` and
@@ -76,6 +79,15 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
         let ours = context.debts_for_node().any(|owed| owed.noout.is_some());
         if ceph.has_noout(host) && !ours {
             result.add_warning(FlagWait::ForeignNoout { host: host.clone() });
+        }
+    }
+
+    // An update in place sets no noout. If the budget refuses the node, the helper's limit would only repeat that.
+    let sets_noout = !context.case.is_some_and(Case::is_updated_in_place);
+    if sets_noout && let Some(obstacle) = find_obstacle_to_noout(context.node, context.view)? {
+        let nodes_out = other_nodes_out(context.node, context.view)?.len();
+        if nodes_out < context.view.rules.budgets.nodes_out_max as usize {
+            result.add_blocker(obstacle);
         }
     }
 

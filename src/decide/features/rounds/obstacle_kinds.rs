@@ -223,6 +223,7 @@ fn classify_flag_wait(reason: &FlagWait) -> ObstacleKind {
         FlagWait::ForeignFlag { .. }
         | FlagWait::ForeignNoout { .. }
         | FlagWait::NooutForgotten { .. }
+        | FlagWait::NooutLimit { .. }
         | FlagWait::NooutPending { .. }
         | FlagWait::NooutStillSet { .. }
         | FlagWait::OsdsPinned { .. } => ObstacleKind::Temporary,

@@ -365,6 +365,7 @@ mod tests {
             policies: Vec::new(),
             mapping,
             ceph: CephSetup::Hyperconverged,
+            ceph_through_helper: false,
             alarms: Default::default(),
             helper: Default::default(),
             maintenance_api: false,

@@ -69,7 +69,8 @@ impl Homelab {
         site.write_file("update.yaml", "round: march\nwork: reboot\nnodes: [pve3]\n");
         let mut sections = match equipment {
             Equipment::Plain => "ceph: {setup: none}\n".to_owned(),
-            Equipment::Ceph | Equipment::Full => set_up_simulated_ceph(&site, "pve2"),
+            Equipment::Ceph => set_up_simulated_ceph(&site, "pve2"),
+            Equipment::Full => String::new(),
         };
         let helpers = (equipment == Equipment::Full).then(|| HelperLabs::start(&site, &["pve1", "pve2", "pve3"], None));
         if let Some(helpers) = &helpers {

@@ -26,6 +26,7 @@ use super::guest_stops::{lock_wait, share_of_time};
 use crate::rules::approval::ApprovalRule;
 use crate::rules::cluster_needs::ensure_no_undeclared_ceph;
 use crate::rules::cluster_stop::{ensure_pgs_are_active, find_running_work};
+use crate::rules::noout_limit::ensure_hosts_may_get_noout;
 use crate::view::{DecisionView, Reading};
 
 /// A deadline that leaves a guest less than this, and less than it asks for, gets a warning.
@@ -53,11 +54,15 @@ pub(super) fn plan_stop(options: StopOptions, view: &DecisionView) -> Result<Sto
     // If unknown, disarming is worth a try later, in case a deadline lets the stop begin.
     scope.disarms_ha = matches!(disarming, Ok(true) | Err(Wait::Access(_)));
 
+    let ceph = view.ceph_status().if_known("an unread Ceph is an obstacle");
+    let noout = ceph.map(hosts_lacking_noout).unwrap_or_default();
+
     let checks = [
         obstacles::ensure_everything_is_read(&scope, view),
         obstacles::ensure_no_other_work(view),
         disarming.map(drop),
         ensure_pgs_are_active(view),
+        ensure_hosts_may_get_noout(&noout, view),
         scope.nodes.keys().try_for_each(|node| ensure_no_undeclared_ceph(node, view)),
         obstacles::ensure_own_guest_outlasts_storages(&scope, &servers, view),
         if options.powers_off() { obstacles::ensure_nodes_answer_directly(&scope, view) } else { Ok(()) },
@@ -70,10 +75,9 @@ pub(super) fn plan_stop(options: StopOptions, view: &DecisionView) -> Result<Sto
         }
     }
 
-    let ceph = view.ceph_status().if_known("an unread Ceph is an obstacle");
     Ok(StopPlan {
         options,
-        noout: ceph.map(hosts_lacking_noout).unwrap_or_default(),
+        noout,
         obstacles,
         running_work,
         warnings: list_warnings(options, &scope, cluster, view),

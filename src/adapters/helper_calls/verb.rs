@@ -1,5 +1,7 @@
 //! The complete list of requests that pitlane sends to the helper. The helper enforces its own list as well.
 
+use std::iter::once;
+
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::on_off::OnOff;
 
@@ -14,6 +16,10 @@ pub(crate) enum HelperVerb<'a> {
     /// Switches noout for one CRUSH host.
     Noout(OnOff, &'a str),
     FailMgr(&'a str),
+    /// Runs Ceph's read commands, each named by its words with hyphens between them.
+    CephRead(&'a [String]),
+    /// Asks whether the OSDs with these IDs may stop together.
+    OkToStop(&'a [String]),
     /// Lists the backups on a storage, as the called node sees it.
     ListBackups(&'a str),
     /// Reads the node's software state. This and the following verbs belong to `pitlane-work`.
@@ -53,6 +59,8 @@ impl<'a> HelperVerb<'a> {
             Self::HaArmed(OnOff::Off) => vec!["ha", "disarm"],
             Self::Noout(to, host) => vec!["noout", on_off_argument(to), host],
             Self::FailMgr(name) => vec!["mgr-fail", name],
+            Self::CephRead(names) => once("ceph-read").chain(names.iter().map(String::as_str)).collect(),
+            Self::OkToStop(ids) => once("ok-to-stop").chain(ids.iter().map(String::as_str)).collect(),
             Self::ListBackups(storage) => vec!["backups", storage],
             Self::ReadSoftware => vec!["work-look"],
             Self::Upgrade { id, hash } => vec!["work-begin", id, "upgrade", hash],
@@ -72,6 +80,8 @@ impl<'a> HelperVerb<'a> {
             | Self::HaArmed(_)
             | Self::Noout(..)
             | Self::FailMgr(_)
+            | Self::CephRead(_)
+            | Self::OkToStop(_)
             | Self::ListBackups(_) => false,
             Self::ReadSoftware
             | Self::Upgrade { .. }
@@ -85,7 +95,9 @@ impl<'a> HelperVerb<'a> {
 
     fn call_effect(self) -> CallEffect {
         match self {
-            Self::Show | Self::ListBackups(_) | Self::ReadSoftware => CallEffect::Read,
+            Self::Show | Self::CephRead(_) | Self::OkToStop(_) | Self::ListBackups(_) | Self::ReadSoftware => {
+                CallEffect::Read
+            }
             _ => CallEffect::Change,
         }
     }
@@ -93,6 +105,8 @@ impl<'a> HelperVerb<'a> {
     /// Returns every request that pitlane can send to the helper.
     pub(crate) fn list_possible_calls() -> Vec<ExternalCall> {
         use OnOff::{Off, On};
+        let names = ["NAME...".to_owned()];
+        let ids = ["ID...".to_owned()];
         let all = [
             HelperVerb::Show,
             HelperVerb::Maintenance(On, "NODE"),
@@ -102,6 +116,8 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::Noout(On, "HOST"),
             HelperVerb::Noout(Off, "HOST"),
             HelperVerb::FailMgr("MGR"),
+            HelperVerb::CephRead(&names),
+            HelperVerb::OkToStop(&ids),
             HelperVerb::ListBackups("STORAGE"),
             HelperVerb::ReadSoftware,
             HelperVerb::Upgrade { id: "ID", hash: "HASH" },
@@ -126,7 +142,7 @@ impl<'a> HelperVerb<'a> {
     }
 }
 
-pub(crate) fn on_off_argument(state: OnOff) -> &'static str {
+fn on_off_argument(state: OnOff) -> &'static str {
     match state {
         OnOff::On => "on",
         OnOff::Off => "off",

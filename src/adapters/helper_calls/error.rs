@@ -26,7 +26,7 @@ pub(crate) enum HelperError {
     NotInstalled { member: NodeName },
     #[error("on {member} a tool failed: {text}")]
     Tool { member: NodeName, text: String },
-    #[error("pitlane-hand on {member} does not know `{asked}`; is it of an older version?")]
+    #[error("pitlane-hand on {member} does not know `{asked}`, so it is too old; run pitlane init again")]
     Usage { member: NodeName, asked: String },
     #[error("{member}: {text}")]
     Refused { member: NodeName, text: String },
@@ -38,8 +38,6 @@ pub(crate) enum HelperError {
     BadResponse { member: NodeName, why: String },
     #[error("{0:?} is not a name that can be sent")]
     NotAName(String),
-    #[error("{member} reported that {what} is done, but it had no effect")]
-    NotDone { member: NodeName, what: String },
 }
 
 impl HelperError {
@@ -71,11 +69,6 @@ impl HelperError {
     pub(crate) fn is_unreachable(&self) -> bool {
         matches!(self, Self::Connection { .. } | Self::KeyRefused { .. } | Self::WrongHostKey { .. })
     }
-
-    /// Whether the requested change may have happened despite this error.
-    pub(crate) fn may_have_taken_effect(&self) -> bool {
-        matches!(self, Self::ToolTooSlow { .. } | Self::TooSlow { .. })
-    }
 }
 
 impl From<HelperError> for PortError {
@@ -95,9 +88,7 @@ impl From<HelperError> for PortError {
             | HelperError::Refused { .. }
             | HelperError::NotAName(_) => Self::Refused(text),
             HelperError::ToolTooSlow { .. } | HelperError::TooSlow { .. } => Self::TooSlow(text),
-            HelperError::Usage { .. } | HelperError::BadResponse { .. } | HelperError::NotDone { .. } => {
-                Self::BadResponse(text)
-            }
+            HelperError::Usage { .. } | HelperError::BadResponse { .. } => Self::BadResponse(text),
         }
     }
 }

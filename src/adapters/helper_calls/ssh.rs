@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 
-use super::error::HelperError;
+use super::{HelperError, SharedConnections};
 use crate::child::{ChildError, ChildInvocation, ChildOutput, run_child};
 
 /// The size limit for the output. The largest is a list of backups, with about 450 bytes for each.
@@ -25,8 +25,8 @@ pub struct HelperConfig {
     pub user: String,
     /// The members, in the order in which they are tried.
     pub members: Vec<HelperMember>,
-    /// The deadline for one call to one member. The helper runs up to four tools and allows each 15 s, but a healthy
-    /// member answers in two seconds.
+    /// The deadline for one call to one member. The helper allows a request 15 s, and a healthy member
+    /// answers in two seconds.
     pub call_timeout: Duration,
     /// The deadline for one request, across all members that are tried.
     pub total_timeout: Duration,
@@ -40,11 +40,12 @@ pub struct HelperMember {
     pub port: u16,
 }
 
-const SSH_OPTIONS: [&str; 14] = [
+const SSH_OPTIONS: [&str; 15] = [
     "BatchMode=yes",
     "StrictHostKeyChecking=yes",
     "GlobalKnownHostsFile=/dev/null",
     "UpdateHostKeys=no",
+    "PreferredAuthentications=publickey",
     "IdentitiesOnly=yes",
     "IdentityAgent=none",
     "ConnectTimeout=5",
@@ -77,13 +78,35 @@ impl HelperConfig {
         input: &str,
         limit: Duration,
     ) -> Result<ChildOutput, HelperError> {
-        self.run_ssh(member, "publickey", command, input, limit).await
+        self.run_ssh(member, &[], command, input, limit).await
+    }
+
+    /// Like [`Self::run_over_ssh`], for a command that only reads. It may be sent twice.
+    pub(crate) async fn run_over_shared_connection(
+        &self,
+        member: &HelperMember,
+        command: &[&str],
+        limit: Duration,
+        connections: Option<&SharedConnections>,
+    ) -> Result<ChildOutput, HelperError> {
+        let socket_name = SharedConnections::socket_name(self, member);
+        if let Some(options) = connections.and_then(|connections| connections.prepare_options(&socket_name)) {
+            let output = self.run_ssh(member, &options, command, "", limit).await?;
+            // ssh gives up if it cannot create the socket, as with a long path or a full disk.
+            let is_socket_unusable = output.rc == 255 && output.stderr.contains(&socket_name);
+            if !is_socket_unusable {
+                return Ok(output);
+            }
+        }
+
+        self.run_over_ssh(member, command, limit).await
     }
 
     /// Whether the member's sshd proves its host key. No key is offered, because checking one hangs together with
     /// `/etc/pve`, which holds root's `authorized_keys`. Only a server that needs no login would run the command.
-    pub(super) async fn is_server_alive(&self, member: &HelperMember, command: &[&str]) -> bool {
-        let result = self.run_ssh(member, "none", command, "", self.call_timeout).await;
+    pub(crate) async fn is_server_alive(&self, member: &HelperMember, command: &[&str]) -> bool {
+        let result =
+            self.run_ssh(member, &["PreferredAuthentications=none".to_owned()], command, "", self.call_timeout).await;
         // ssh reserves the exit code 255 for its own errors.
         result.is_ok_and(|output| (0..255).contains(&output.rc) || output.stderr.contains("Permission denied ("))
     }
@@ -91,7 +114,7 @@ impl HelperConfig {
     async fn run_ssh(
         &self,
         member: &HelperMember,
-        authentication: &str,
+        overriding_options: &[String],
         command: &[&str],
         input: &str,
         limit: Duration,
@@ -101,10 +124,10 @@ impl HelperConfig {
             args.push("-n".into());
         }
         args.extend(["-i".into(), self.key.clone().into_os_string()]);
-        for option in SSH_OPTIONS {
+        // ssh takes the first value of each option.
+        for option in overriding_options.iter().map(String::as_str).chain(SSH_OPTIONS) {
             args.extend(["-o".into(), option.into()]);
         }
-        args.extend(["-o".into(), format!("PreferredAuthentications={authentication}").into()]);
         // Quoted, because ssh splits this value at spaces.
         args.extend(["-o".into(), format!("UserKnownHostsFile=\"{}\"", self.known_hosts.display()).into()]);
         args.extend(["-p".into(), member.port.to_string().into()]);

@@ -1,0 +1,135 @@
+//! Tests which member is asked about Ceph, and what its failures mean, with a script in place of ssh.
+
+use std::fs;
+use std::sync::Arc;
+
+use pitlane::adapters::ceph::{CephClient, CephThroughHelper, CephTimeouts};
+use pitlane::adapters::helper::HelperConfig;
+use pitlane::model::on_off::OnOff;
+use pitlane::model::seen::{PortError, Seen};
+use pitlane::model::step::StepOutcome;
+use pitlane::ports::CephPort;
+
+use crate::contracts::ceph_healthy::healthy_outputs;
+use crate::contracts::ceph_replay::{CephReplay, FrozenClock};
+use crate::contracts::helper_ssh::{logged_calls, scripted_config};
+
+pub fn ceph_through_helper(config: HelperConfig) -> CephClient {
+    CephClient::new(Arc::new(CephThroughHelper::new(config, None)), Arc::new(FrozenClock), CephTimeouts::default())
+}
+
+struct Members {
+    dir: tempfile::TempDir,
+    ceph: CephClient,
+}
+
+impl Members {
+    /// Three members of a healthy Ceph. `exceptions` are arms of a `case` on texts such as `2 noout on node2`.
+    fn new(exceptions: &str) -> Self {
+        let dir = tempfile::tempdir().expect("a directory");
+        for (command, answer) in healthy_outputs() {
+            fs::write(dir.path().join(command.replace(' ', "-")), format!("\n{answer}\n")).expect("a file");
+        }
+
+        let script = format!(
+            r#"cd "${{0%/*}}"
+            set_flag() {{ echo '{{"crush_node_flags": {{"node2": ["noout"]}}}}' >osd-dump; }}
+            case "${{host##*.}} $verb" in {exceptions} *ceph-read*) cat ${{verb#* }};; *noout*) set_flag;; esac"#
+        );
+        Self { ceph: ceph_through_helper(scripted_config(dir.path(), &script)), dir }
+    }
+
+    async fn set_noout_avoiding_pve1(&self) -> Result<(), PortError> {
+        self.ceph.set_noout(&"node2".into(), OnOff::On, &["pve1".into()].into()).await
+    }
+
+    fn take_calls(&self, verb: &str) -> Vec<String> {
+        let calls = logged_calls(self.dir.path());
+        fs::write(self.dir.path().join("log"), "").expect("a file");
+        calls.into_iter().filter(|call| call.contains(verb)).collect()
+    }
+}
+
+/// A member that takes three seconds counts as slow, and then the next one is asked too.
+mod timed {
+    use super::*;
+
+    const POLL: &str = "ceph-read quorum_status osd-tree osd-dump mgr-dump fs-dump status";
+
+    #[tokio::test]
+    #[ignore = "needs an idle machine: tests/run timed"]
+    async fn a_poll_is_one_login_on_the_member_that_answered_last() {
+        let expected = Arc::new(CephReplay::new_healthy()).new_client().observe_ceph(&[].into()).await;
+        for failure in ["exit 255", "exit 127", "exit 4", "exit 2", "exit 1", "exit 0", "sleep 100"] {
+            let members = Members::new(&format!("1*) {failure};;"));
+            assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected, "{failure}");
+            assert_eq!(members.take_calls("192.0.2.1").len(), 1, "{failure}");
+
+            assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected, "{failure}");
+            assert_eq!(members.take_calls(""), [format!("192.0.2.2: {POLL}")], "{failure}");
+        }
+    }
+
+    #[tokio::test]
+    #[ignore = "needs an idle machine: tests/run timed"]
+    async fn the_leaving_node_is_read_only_as_a_last_resort_and_never_written_through() {
+        let members = Members::new("");
+        assert_eq!(members.set_noout_avoiding_pve1().await, Ok(()));
+        assert!(members.take_calls("192.0.2.1").is_empty());
+
+        let members = Members::new("[23]*) exit 255;;");
+        assert!(members.ceph.observe_ceph(&["pve1".into()].into()).await.last_value().is_some());
+        assert!(members.set_noout_avoiding_pve1().await.is_err());
+        assert!(members.take_calls("192.0.2.1: noout").is_empty());
+    }
+
+    #[tokio::test]
+    #[ignore = "needs an idle machine: tests/run timed"]
+    async fn a_change_goes_to_a_member_that_reaches_ceph() {
+        let members = Members::new("2*) echo timed out >&2; exit 1;;");
+
+        assert_eq!(members.set_noout_avoiding_pve1().await, Ok(()));
+        assert_eq!(members.take_calls("noout"), ["192.0.2.3: noout on node2"]);
+    }
+}
+
+#[tokio::test]
+async fn a_change_is_sent_once_and_is_without_effect_only_if_it_was_refused() {
+    for (answer, is_without_effect) in
+        [("exit 3", true), ("exit 4", false), ("exit 255", false), ("exit 0", false), ("rm osd-dump", false)]
+    {
+        let members = Members::new(&format!("*noout*) {answer};;"));
+
+        let trouble = members.set_noout_avoiding_pve1().await.expect_err(answer);
+
+        assert_eq!(StepOutcome::Failed { trouble }.is_without_effect(), is_without_effect, "{answer}");
+        assert_eq!(members.take_calls("noout").len(), 1, "{answer}");
+    }
+}
+
+#[tokio::test]
+async fn a_change_whose_answer_is_lost_is_read_back() {
+    for code in [4, 255] {
+        let members = Members::new(&format!("*noout*) set_flag; exit {code};;"));
+        assert_eq!(members.set_noout_avoiding_pve1().await, Ok(()), "{code}");
+    }
+}
+
+#[tokio::test]
+async fn a_batch_that_lacks_an_answer_is_read_again_one_by_one() {
+    let members = Members::new("*osd-tree?osd-dump*) cat quorum_status status;;");
+
+    let expected = Arc::new(CephReplay::new_healthy()).new_client().observe_ceph(&[].into()).await;
+    assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected);
+}
+
+#[tokio::test]
+async fn a_failed_read_names_its_causes() {
+    for (exceptions, expected) in [
+        ("*) exit 2;;", "the helper on the nodes is too old to read Ceph; run pitlane init again"),
+        ("1*) exit 127;; *) echo timed out >&2; exit 1;;", "not installed on pve1; pve2: ceph failed: timed out"),
+    ] {
+        let seen = Members::new(exceptions).ceph.observe_ceph(&[].into()).await;
+        assert!(matches!(&seen, Seen::Unknown { why } if why.message().contains(expected)), "{seen:?}");
+    }
+}
