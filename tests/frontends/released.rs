@@ -14,8 +14,13 @@ use super::run_pitlane;
 use crate::end_to_end::lab::RealClock;
 use pitlane_stories::postgres::{LONG_LEASE, TestDatabase, open_store_as_leader, shared_database, unique_cluster_name};
 
-const STATE_ARCHIVES: [&str; 4] =
-    ["states.tar.gz", "states-with-records.tar.gz", "states-with-mocks.tar.gz", "states-with-descriptions.tar.gz"];
+const STATE_ARCHIVES: [&str; 5] = [
+    "states.tar.gz",
+    "states-with-records.tar.gz",
+    "states-with-mocks.tar.gz",
+    "states-with-descriptions.tar.gz",
+    "states-of-version-1.tar.gz",
+];
 
 pub fn released_data_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/released").join(name)
@@ -93,6 +98,10 @@ async fn released_state_directories_read_the_same_after_the_migration() {
         "sessions-and-conversation",
         "drain-with-description",
         "chosen-backup",
+        "without-the-service",
+        "halts-and-deferred-warnings",
+        "cluster-stopped",
+        "shut-down-and-paged",
     ] {
         let dir = all.path().join(name);
         fs::write(dir.join("pitlane.yaml"), "state: state\n").expect("written");

@@ -73,13 +73,17 @@ const RECOVERY: ReleasedState = ReleasedState {
               vendor-case 1, will 12",
 };
 
-/// These list their records in `records.txt`. Their answers need a cluster, so `released_service.rs` compares them.
-const STATES_WITH_MOCKS: [&str; 5] = [
+/// These list their records in `records.txt`. Their answers need a cluster, as in `released_service.rs`.
+const STATES_WITH_MOCKS: [&str; 9] = [
     "monitor-and-schedule",
     "restore-tests-and-recovery",
     "sessions-and-conversation",
     STATE_WITHOUT_DUMP,
     "chosen-backup",
+    "without-the-service",
+    "halts-and-deferred-warnings",
+    "cluster-stopped",
+    "shut-down-and-paged",
 ];
 /// The release wrote this one only to SQLite.
 const STATE_WITHOUT_DUMP: &str = "drain-with-description";
