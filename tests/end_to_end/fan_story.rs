@@ -1,5 +1,7 @@
 //! Runs one case from alarm to close with real components: a BMC's fan, the IPMI exporter, Prometheus, Alertmanager,
 //! pitlane, Ceph's daemons, and sshd with the root helper. Only Proxmox is simulated, behind its HTTP API.
+//!
+//! pitlane has no Ceph client, and a network of its own. It reaches only Prometheus, and the nodes' SSH and API ports.
 
 use std::path::Path;
 
@@ -13,6 +15,7 @@ use crate::end_to_end::alarm_chain::{run_lab_checked, start_alarm_lab};
 use crate::end_to_end::ceph_real::run_ceph_admin;
 use crate::end_to_end::helper_labs::HelperLabs;
 use crate::end_to_end::lab::LabEnvironment;
+use crate::end_to_end::namespaces::{MachineNetwork, prepare_host_network, rerun_in_namespaces};
 use crate::end_to_end::site::{EVENT_TIMEOUT, REAL_CEPH_CONFIG, TestSite};
 
 /// The shipped fan policy with shortened durations. It omits the `time_sync` proof, because the simulated clocks run
@@ -68,23 +71,31 @@ fn ceph_host_flags(ceph: &LabEnvironment) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "needs root or other programs: tests/run ceph"]
 async fn a_failed_fan_leads_to_drain_repair_and_return() {
+    if rerun_in_namespaces().is_some() {
+        return;
+    }
+    prepare_host_network();
+    let host = MachineNetwork::new(0);
     let mut site = TestSite::new(test_cluster(), 3.0).await;
+    site.url = format!("http://{}:9690", host.listen_address());
+
     let prefix = ["--host-prefix", "pve"].map(str::to_owned);
     let (ceph, alarms) =
         tokio::join!(start_lab("ceph-lab", prefix.into()), start_alarm_lab(&site, &["--interval", "2s"]));
     let real_ceph = Path::new(&ceph.get_fact("bin")).join("ceph");
-    let helpers = HelperLabs::start(&site, &["pve2", "pve3"], Some(&real_ceph));
+    let helpers = HelperLabs::start(&site, &["pve1", "pve2", "pve3"], Some(&real_ceph));
     site.write_file("policies/fan.yaml", FAN_POLICY);
+    let prometheus = alarms.get_fact("prometheus");
+    let helper_section = helpers.config_section();
     site.write_config(&format!(
-        "mode: approve\n{REAL_CEPH_CONFIG}{}prometheus: {{url: \"{}\"}}\nceph: {{client: {{program: {}, conf: {}, \
-         keyring: {}}}}}\n",
-        helpers.config_section(),
-        alarms.get_fact("prometheus"),
-        ceph.get_fact("program"),
-        ceph.get_fact("conf"),
-        ceph.get_fact("keyring")
+        "mode: approve\n{REAL_CEPH_CONFIG}{helper_section}prometheus: {{url: \"{prometheus}\"}}\n"
     ));
-    site.start_service().await;
+
+    let urls = site.api.endpoints.values().chain([&prometheus]);
+    let http_ports = urls.map(|url| url.rsplit_once(':').expect("a port").1.to_owned());
+    host.allow_only_cluster_ports(&http_ports.chain(helpers.ports()).collect::<Vec<_>>());
+    assert_ceph_is_out_of_reach(&host, &real_ceph);
+    let _service = site.spawn_with_wrapper(&host.nsenter_prefix());
     assert_eq!(ceph_host_flags(&ceph), json!({}), "a fresh Ceph");
 
     run_lab_checked(&alarms, "fan", &["pve1", "3", "0"]);
@@ -107,6 +118,13 @@ async fn a_failed_fan_leads_to_drain_repair_and_return() {
     let output = site.run_cli("tom", &["done", "1", "--note", "new fan", "--wait", "--timeout", "5m"]).await;
     assert_eq!(output.code, 0, "{output:?}\n{}", site.log_tail());
     assert_back_in_service(&site, &ceph).await;
+}
+
+fn assert_ceph_is_out_of_reach(host: &MachineNetwork, client: &Path) {
+    let mut command = std::process::Command::new("env");
+    command.args(host.nsenter_prefix()).arg(client).args(["--connect-timeout", "3", "status"]);
+    let output = command.output().expect("it starts");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("timed out"), "{output:?}");
 }
 
 /// Asserts that the real Ceph has noout on the host, HA has the node in maintenance mode, and no guest runs on it.

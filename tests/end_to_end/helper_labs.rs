@@ -88,6 +88,10 @@ impl HelperLabs {
         fs::write(&path, change(fs::read_to_string(&path).expect("the lab's file"))).expect("the lab's file");
     }
 
+    pub fn ports(&self) -> Vec<String> {
+        self.labs.iter().map(|(_, lab)| lab.get_fact("port")).collect()
+    }
+
     /// The `hand:` section of the configuration.
     pub fn config_section(&self) -> String {
         let first = &self.labs[0].1;

@@ -38,6 +38,7 @@ pub mod lab;
 mod monitor;
 mod monitor_disks;
 mod monitoring_systems;
+mod namespaces;
 mod network;
 mod notice_links;
 pub mod pages;

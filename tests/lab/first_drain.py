@@ -23,8 +23,8 @@ from checks import check, finish
 TOP = pathlib.Path(__file__).resolve().parents[2]
 PAGES = TOP / "tests/end_to_end/pages"
 SUITE = "bookworm"
-# What the package needs and recommends, and curl for the simulated Ceph's client.
-INCLUDED = "adduser,procps,openssh-client,curl"
+# What the package needs and recommends.
+INCLUDED = "adduser,procps,openssh-client"
 SERVING_TEST = "end_to_end::pages::served::long_the_cluster_stays_safe_until_the_input_ends"
 SCENARIOS = ("without-service", "service-in-the-middle")
 # The shipped policy soaks for ten minutes.
@@ -65,7 +65,7 @@ def build_test_program() -> str:
 
 
 class Host(debian_system.System):
-    """pitlane's host. Its root may log in on the nodes, and its `ceph` asks the simulated cluster."""
+    """pitlane's host. It reaches only ports 22 and 8006 of the nodes, where its root may log in."""
 
     def __init__(self, top: pathlib.Path, scenario: str) -> None:
         directory = top / (scenario + "-host")
@@ -73,11 +73,9 @@ class Host(debian_system.System):
         super().__init__(SUITE, directory, top, INCLUDED)
         shutil.copytree(pathlib.Path.home() / ".ssh", self.path("root/.ssh"), dirs_exist_ok=True)
         shutil.copy("/etc/ssh/ssh_known_hosts", self.path("etc/ssh"))
-        shutil.copytree("/usr/lib/member", self.path("usr/lib/member"), symlinks=True)
-        shutil.copy(PAGES / "bin/ceph", self.path("usr/bin"))
 
     def build_command(self, user: str | None, *command: str) -> list[str]:
-        return [*ALONE, "--mount-proc=%s/proc" % self.root, *self.argv(user, *command)]
+        return [str(PAGES / "separate-host"), *ALONE, "--mount-proc=%s/proc" % self.root, *self.argv(user, *command)]
 
     def package_program(self) -> pathlib.Path:
         """A package with the real installation scripts, whose program is a link to a copy of PITLANE_PROGRAM."""

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use super::LEASE;
 use super::instance_group::{CLOSED, InstanceGroup};
 use super::lease_watch::DisruptionTally;
-use super::namespaces::{ALL_LINKS, NetworkLink};
+use crate::end_to_end::namespaces::{ALL_LINKS, NetworkLink};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 

@@ -16,8 +16,8 @@ use serde_json::{Value, json};
 use tokio::process::Child;
 
 use super::LEASE;
-use super::namespaces::{DATABASE_ADDRESS, MachineNetwork};
 use crate::end_to_end::helper_labs::{HelperLabs, set_up_simulated_ceph};
+use crate::end_to_end::namespaces::{DATABASE_ADDRESS, MachineNetwork};
 use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite};
 use pitlane_stories::postgres::{TestDatabase, unique_cluster_name};
 

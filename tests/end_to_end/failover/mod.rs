@@ -10,7 +10,6 @@ mod disruptions;
 mod duplicates;
 mod instance_group;
 mod lease_watch;
-mod namespaces;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +25,7 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio_postgres::NoTls;
 
+use crate::end_to_end::namespaces;
 use crate::end_to_end::site::EVENT_TIMEOUT;
 use pitlane_stories::postgres::{TestDatabase, shared_database};
 

@@ -28,6 +28,11 @@ const OUTPUT_TIMEOUT: Duration = Duration::from_secs(330);
 /// Configuration that shortens pitlane's intervals for tests.
 const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
 
+/// A wrapper for commands: they reach only ports 22 and 8006 of the nodes, and find no `ceph`.
+const ON_SEPARATE_HOST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/end_to_end/pages/separate-host");
+/// For guides that mix commands for pitlane's host with commands for a node.
+const ON_HOST_AND_NODES: &str = "env";
+
 /// README's way: one command installs the program, and `pitlane init` creates the user and the unit.
 const FROM_SOURCE: &[&str] = &[
     "start/install.md#Install from source",
@@ -67,13 +72,13 @@ const BY_HAND: &[&str] = &[
 #[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn from_nothing_to_the_service_and_back() {
-    run_in_sandbox(follow_guides(WITH_THE_PACKAGE));
+    run_in_sandbox(follow_guides(WITH_THE_PACKAGE, ON_SEPARATE_HOST));
 }
 
 #[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn from_a_checkout_to_the_service_and_back() {
-    run_in_sandbox(follow_guides(FROM_SOURCE));
+    run_in_sandbox(follow_guides(FROM_SOURCE, ON_SEPARATE_HOST));
 }
 
 #[test]
@@ -93,7 +98,7 @@ fn the_first_drain_of_the_readme_is_that_of_the_guides() {
 #[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn access_by_hand() {
-    run_in_sandbox(follow_guides(BY_HAND));
+    run_in_sandbox(follow_guides(BY_HAND, ON_HOST_AND_NODES));
 }
 
 #[test]
@@ -112,7 +117,7 @@ fn every_command_block_of_the_start_pages_is_run() {
 }
 
 /// Executes and checks the guides' code blocks from top to bottom.
-async fn follow_guides(pages: &[&str]) {
+async fn follow_guides(pages: &[&str], wrapper: &str) {
     let site = SandboxCluster::serve(guide_cluster(), 10.0).await;
     let mut output = String::new();
     let mut before = String::new();
@@ -120,7 +125,7 @@ async fn follow_guides(pages: &[&str]) {
         match block.kind {
             DocBlockKind::Commands => {
                 let commands = fill_placeholders(&block, &output);
-                output = site.run_in_terminal(&block.location, &commands).await;
+                output = site.run_in_terminal(wrapper, &block.location, &commands).await;
                 before = commands;
             }
             DocBlockKind::Output => {
@@ -130,7 +135,7 @@ async fn follow_guides(pages: &[&str]) {
                     let again =
                         again.unwrap_or_else(|| panic!("{}: nothing printed {line:?}, but:\n{output}", block.location));
                     tokio::time::sleep(Duration::from_secs(1)).await;
-                    output = site.run_in_terminal(&block.location, again).await;
+                    output = site.run_in_terminal(wrapper, &block.location, again).await;
                 }
             }
             DocBlockKind::File => {
@@ -178,12 +183,12 @@ fn guide_cluster() -> SimCluster {
 
 impl SandboxCluster {
     /// Runs the commands in a terminal, answers up to three prompts with "y", and returns the output.
-    async fn run_in_terminal(&self, at: &str, commands: &str) -> String {
+    async fn run_in_terminal(&self, wrapper: &str, at: &str, commands: &str) -> String {
         let script =
             format!("stty cols 160\nset -eu -o pipefail\ntrap 'echo \"in line $((LINENO - 3))\"' ERR\n{commands}");
         fs::write("/run/commands", script).expect("our own machine");
-        let mut shell = tokio::process::Command::new("script");
-        shell.args(["--quiet", "--return", "--command", "bash /run/commands", "/dev/null"]);
+        let mut shell = tokio::process::Command::new(wrapper);
+        shell.args(["script", "--quiet", "--return", "--command", "bash /run/commands", "/dev/null"]);
         shell.env("NO_COLOR", "1").env("TERM", "dumb");
         let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("script, of util-linux");
         let mut stdin = shell.stdin.take().expect("piped");

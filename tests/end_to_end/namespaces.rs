@@ -165,6 +165,17 @@ impl MachineNetwork {
         self.machine_address(NetworkLink::Database)
     }
 
+    /// Silently drops whatever this machine sends to other TCP ports of the cluster.
+    pub fn allow_only_cluster_ports(&self, ports: &[String]) {
+        let rule = format!("add rule ip cluster input iifname {}", self.host_interface_name(NetworkLink::Cluster));
+        let commands = format!(
+            "add table ip cluster; add chain ip cluster input {{ type filter hook input priority 0; }}; \
+             {rule} tcp dport {{ {} }} accept; {rule} drop",
+            ports.join(", ")
+        );
+        assert!(Command::new("nft").arg(commands).status().expect("tests/lab/install adds nftables").success());
+    }
+
     /// Silently drops all traffic on these links.
     pub fn cut_links(&self, links: &[NetworkLink]) {
         self.set_peer_macs(links, UNUSED_MAC, UNUSED_MAC);
