@@ -101,6 +101,10 @@ pub(crate) fn resolve_file_or_env_reference(
             return parse_api_token(&text, name);
         }
         "api-token-file" => return parse_api_token(&read()?, &shown.to_string()),
+        // The error for a missing file would quote the URL with its password.
+        "secret-file" if name.contains("://") => {
+            return Err("this is a URL; put it into a file, and write the path of that file here".to_owned());
+        }
         // A secret for a template may be a whole HTTP header. It is therefore parsed like a password, without the
         // stricter rules for a token.
         "secret-file" if key.ends_with("password_file") || key.contains("secret_files.") => {

@@ -18,6 +18,7 @@ use super::formats::{Sha256, is_unencrypted_remote};
 use super::mail::{self, MailSettings};
 use super::mistakes::{Mistakes, SourcePosition};
 use super::notice_template::{self, SHIPPED_NOTICE_TEMPLATES};
+use super::proxy::{PROXY_KEYS, ProxySettings, report_proxy_mistakes};
 use super::reader::{CheckedDocument, parse_document};
 use super::section::SectionChecker;
 use super::template_text::{find_shipped_template, unknown_template_message};
@@ -66,6 +67,8 @@ pub struct ChannelSettings {
     pub fingerprint: Option<String>,
     #[serde(flatten)]
     pub client_certificate: ClientCertificateSettings,
+    #[serde(flatten)]
+    pub proxy: ProxySettings,
     /// The node of this cluster on which the receiving service runs, if any.
     node: Option<NodeName>,
     /// The guest of this cluster in which the receiving service runs, if any.
@@ -233,6 +236,7 @@ fn report_channel_mistakes(channel: &mut SectionChecker) {
     channel.report_if_both_keys_set("node", "guest");
     channel.report_secrets_sent_without_https("webhook", &["token_file"]);
     report_tls_setting_mistakes(channel, "fingerprint");
+    report_proxy_mistakes(channel, &["webhook", "webhook_file"]);
     if channel.get_str("token_file").is_some_and(|token| !token.chars().all(|c| c.is_ascii_graphic())) {
         channel.report_mistake("token_file", "it must hold one line without spaces");
     }
@@ -241,6 +245,11 @@ fn report_channel_mistakes(channel: &mut SectionChecker) {
     for key in ["template", "token_file", "ca_file", "fingerprint", "cert_file", "key_file"] {
         if channel.has_valid_value(key) {
             channel.report_mistake(key, "it belongs to a webhook; for mail it stands in smtp");
+        }
+    }
+    for key in PROXY_KEYS {
+        if channel.has_valid_value(key) {
+            channel.report_mistake(key, "mail does not go through an HTTP proxy; take it out");
         }
     }
 }

@@ -15,6 +15,7 @@ use super::files::{self, Pem, Secret};
 use super::formats::Sha256;
 use super::mail::{self, MailSettings};
 use super::mistakes::{Mistakes, SourcePosition};
+use super::proxy::{ProxySettings, report_proxy_mistakes};
 use super::reader::{CheckedDocument, parse_document};
 use super::section::SectionChecker;
 use super::template_text::{find_shipped_template, unknown_template_message, used_variables};
@@ -40,6 +41,8 @@ pub struct TicketSettings {
     pub fingerprint: Option<String>,
     #[serde(flatten)]
     pub client_certificate: ClientCertificateSettings,
+    #[serde(flatten)]
+    pub proxy: ProxySettings,
     /// Kind `rt`: a file with the token of pitlane's account.
     #[serde(default, rename = "token_file")]
     pub token: Secret,
@@ -111,6 +114,8 @@ const KEYS_BY_KIND: [(&str, &[&str], &[&str]); 4] = [
             "fingerprint",
             "cert_file",
             "key_file",
+            "proxy",
+            "proxy_file",
             "poll",
             "hook_secret_file",
             "field",
@@ -121,7 +126,18 @@ const KEYS_BY_KIND: [(&str, &[&str], &[&str]); 4] = [
     (
         "http",
         &["url", "template"],
-        &["ca_file", "fingerprint", "cert_file", "key_file", "poll", "hook_secret_file", "values", "secret_files"],
+        &[
+            "ca_file",
+            "fingerprint",
+            "cert_file",
+            "key_file",
+            "proxy",
+            "proxy_file",
+            "poll",
+            "hook_secret_file",
+            "values",
+            "secret_files",
+        ],
     ),
     ("mail", &["smtp"], &[]),
 ];
@@ -148,6 +164,7 @@ pub(crate) fn report_tickets_section_mistakes(tickets: &mut SectionChecker) {
         }
     }
     report_tls_setting_mistakes(tickets, "fingerprint");
+    report_proxy_mistakes(tickets, &["url"]);
     tickets.report_secrets_sent_without_https("url", &["token_file", "secret_files"]);
     if let Some(own) = tickets.get_str("url").filter(|_| kind == "rt").and_then(strip_rest_path) {
         tickets.report_mistake(

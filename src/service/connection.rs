@@ -2,8 +2,8 @@
 //! network clients.
 
 use pitlane_cli::CliError;
-use pitlane_config::{ClientCertificateSettings, LoginSettings, Pem};
-use pitlane_net::http::HttpAuth;
+use pitlane_config::{ClientCertificateSettings, LoginSettings, Pem, ProxySettings};
+use pitlane_net::http::{HttpAuth, HttpProxy};
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 
 use super::usage_error;
@@ -19,6 +19,10 @@ pub(crate) fn build_http_auth(LoginSettings { token, user, password }: LoginSett
 /// The server certificates that a section of the configuration trusts.
 pub(crate) fn build_tls_trust(section: &str, ca: Option<Pem>, fingerprints: &[String]) -> Result<TlsTrust, CliError> {
     TlsTrust::from_config(ca.map(Into::into), fingerprints).map_err(|e| usage_error(format!("{section}: {e}")))
+}
+
+pub(crate) fn build_proxy(section: &str, settings: &ProxySettings) -> Result<Option<HttpProxy>, CliError> {
+    settings.url().map(HttpProxy::from_url).transpose().map_err(|e| usage_error(format!("{section}: {e}")))
 }
 
 /// The client certificate, if both the certificate and its key are configured.

@@ -17,7 +17,7 @@ use pitlane_model::time::Time;
 use pitlane_ports::{CustomerChannel, Notifier};
 use pitlane_reconcile::delivery::{NoticeChannels, NoticeDelivery};
 
-use super::connection::{build_client_certificate, build_tls_trust};
+use super::connection::{build_client_certificate, build_proxy, build_tls_trust};
 use super::store_handles::StoreHandles;
 use super::{ClusterContext, usage_error};
 
@@ -165,6 +165,7 @@ fn build_channel_adapter(
         bearer: token.map(|token| token.0),
         trust: build_tls_trust(&section, ca_pem, fingerprint.as_slice())?,
         certificate: build_client_certificate(client_certificate),
+        proxy: build_proxy(&section, &channel.proxy)?,
         limit: None,
     };
     let all: Result<Arc<dyn ChannelAdapter>, _> = match template {

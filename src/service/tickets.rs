@@ -16,7 +16,7 @@ use pitlane_config::{ClusterConfig, TicketKind, TicketSettings};
 use pitlane_ports::{Clock, TicketPort};
 use tokio::sync::Notify;
 
-use super::connection::{build_client_certificate, build_tls_trust};
+use super::connection::{build_client_certificate, build_proxy, build_tls_trust};
 use super::notify::build_smtp_config;
 use super::{command_failed_error, usage_error};
 
@@ -151,15 +151,16 @@ fn build_team_tickets(
     } = settings.clone();
     let trust = build_tls_trust("tickets", ca_pem, fingerprint.as_slice())?;
     let certificate = build_client_certificate(client_certificate);
+    let proxy = build_proxy("tickets", &settings.proxy)?;
     let (api, system): (Box<dyn TicketSystem>, String) = match (kind, template) {
         (TicketKind::Http, Some(template)) => {
             let system = template.system.clone();
             let secrets = secrets.into_iter().map(|(name, secret)| (name, secret.0)).collect();
-            let config = HttpTicketConfig { url, trust, certificate, template: *template, values, secrets };
+            let config = HttpTicketConfig { url, trust, certificate, proxy, template: *template, values, secrets };
             (Box::new(HttpTickets::new(config).map_err(wrong)?), system)
         }
         _ => {
-            let config = RtConfig { url, token: token.0, trust, certificate, queue, field, requestor, statuses };
+            let config = RtConfig { url, token: token.0, trust, certificate, proxy, queue, field, requestor, statuses };
             (Box::new(RequestTracker::new(config).map_err(wrong)?), "Request Tracker".to_owned())
         }
     };

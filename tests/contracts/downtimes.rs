@@ -27,7 +27,7 @@ pub fn build_downtime_channel(file: &Path) -> ServiceChannel {
     let trust = TlsTrust::from_config(ca_pem.map(Into::into), &[]).expect("a certificate");
     let url = webhook.expect("written").parse().expect("a URL");
     let bearer = token.map(|token| token.0);
-    let webhook = WebhookConfig { url, bearer, trust, certificate: None, limit: None };
+    let webhook = WebhookConfig { url, bearer, trust, certificate: None, proxy: None, limit: None };
     let template = *template.expect("written");
     let cluster = Some("lab".into());
     ServiceChannel::new(ServiceChannelConfig { webhook, template, values, cluster, pages: None }).expect("is made")

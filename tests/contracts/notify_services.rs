@@ -85,7 +85,7 @@ fn service_notifier(form: &ServiceContract, url: &str, pages: Option<&str>) -> S
     let ChannelSettings { webhook, template, values, token, .. } = load_channel_settings(form, url);
     let url = webhook.expect("written").parse().expect("a URL");
     let bearer = token.map(|token| token.0);
-    let webhook = WebhookConfig { url, bearer, trust: TlsTrust::System, certificate: None, limit: None };
+    let webhook = WebhookConfig { url, bearer, trust: TlsTrust::System, certificate: None, proxy: None, limit: None };
     let template = *template.expect("written");
     let pages = pages.map(str::to_owned);
     ServiceChannel::new(ServiceChannelConfig { webhook, template, values, cluster: Some("lab".into()), pages })
@@ -212,7 +212,14 @@ async fn nothing_is_sent_before_the_service_wants_to_be_asked_again() {
         let (url, arrived) = start_fake_service(busy()).await;
         let channel: Box<dyn Notifier> = if own {
             let url = url.parse().expect("a URL");
-            let webhook = WebhookConfig { url, bearer: None, trust: TlsTrust::System, certificate: None, limit: None };
+            let webhook = WebhookConfig {
+                url,
+                bearer: None,
+                trust: TlsTrust::System,
+                certificate: None,
+                proxy: None,
+                limit: None,
+            };
             Box::new(WebhookChannel::new(webhook).expect("is made"))
         } else {
             Box::new(service_notifier(telegram, &url, None))

@@ -71,6 +71,7 @@ fn webhook_notifier(url: &str, limit: Duration) -> WebhookChannel {
         bearer: Some("secret".into()),
         trust: TlsTrust::System,
         certificate: None,
+        proxy: None,
         limit: Some(limit),
     })
     .expect("is made")

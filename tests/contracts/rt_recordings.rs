@@ -35,6 +35,7 @@ fn rt_client(url: Url) -> RequestTracker {
         token: "1-2-3".into(),
         trust: pitlane::net::tls::TlsTrust::System,
         certificate: None,
+        proxy: None,
         queue: "Hardware".into(),
         field: "CorrelationId".into(),
         requestor: Some("pitlane@lab.example".into()),

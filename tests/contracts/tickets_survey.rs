@@ -46,6 +46,7 @@ async fn run_survey(
         token: "1-2-3".into(),
         trust: pitlane::net::tls::TlsTrust::System,
         certificate: None,
+        proxy: None,
         queue: "Hardware".into(),
         field: "CorrelationId".into(),
         requestor: None,

@@ -206,6 +206,7 @@ impl TicketFixture {
             url,
             trust: pitlane::net::tls::TlsTrust::System,
             certificate: None,
+            proxy: None,
             template: *template,
             values,
             secrets,

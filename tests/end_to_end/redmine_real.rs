@@ -37,6 +37,7 @@ fn redmine_config(lab: &LabEnvironment) -> HttpTicketConfig {
         url: tickets.url.parse().expect("an address"),
         trust: pitlane::net::tls::TlsTrust::System,
         certificate: None,
+        proxy: None,
         template: *tickets.template.expect("a template"),
         values: tickets.values,
         secrets: tickets.secrets.into_iter().map(|(name, secret)| (name, secret.0)).collect(),

@@ -35,6 +35,7 @@ impl RtFixture {
             token: self.lab.get_fact("token"),
             trust: pitlane::net::tls::TlsTrust::System,
             certificate: None,
+            proxy: None,
             queue: self.lab.get_fact("queue"),
             field: self.lab.get_fact("field"),
             requestor: None,

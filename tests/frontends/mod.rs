@@ -15,6 +15,7 @@ mod how_to_pages;
 mod metrics_page;
 mod node_state;
 mod offline_recovery;
+mod outgoing_proxy;
 mod own_check_example;
 mod paging_table;
 mod planner;

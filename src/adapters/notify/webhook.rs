@@ -10,7 +10,7 @@ use pitlane_model::customers::{LetterMessage, RouteOutcome};
 use pitlane_model::notice::Notice;
 use pitlane_model::seen::PortError;
 use pitlane_model::text::hex;
-use pitlane_net::http::{HttpAuth, HttpCallError, HttpClient, HttpClientSettings, HttpSetupError};
+use pitlane_net::http::{HttpAuth, HttpCallError, HttpClient, HttpClientSettings, HttpProxy, HttpSetupError};
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use pitlane_ports::{CustomerChannel, Notifier};
 use reqwest::{Method, StatusCode, Url};
@@ -29,6 +29,7 @@ pub struct WebhookConfig {
     pub trust: TlsTrust,
     /// The client certificate, for a server that asks for one.
     pub certificate: Option<ClientCertificate>,
+    pub proxy: Option<HttpProxy>,
     /// The request deadline, for tests; `None` means 15 s.
     pub limit: Option<Duration>,
 }
@@ -93,6 +94,7 @@ pub(crate) fn webhook_client(config: &WebhookConfig) -> Result<HttpClient, Webho
     Ok(HttpClient::new(HttpClientSettings {
         trust: config.trust.clone(),
         certificate: config.certificate.clone(),
+        proxy: config.proxy.clone(),
         login: HttpAuth::from_token(config.bearer.clone()),
         deadline,
         connect_timeout: deadline / 2,

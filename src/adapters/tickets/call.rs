@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use pitlane_net::http::{HttpClient, HttpClientSettings};
+use pitlane_net::http::{HttpClient, HttpClientSettings, HttpProxy};
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::header::{ETAG, HeaderMap};
 use reqwest::{Method, StatusCode, Url};
@@ -35,10 +35,12 @@ impl TicketHttpClient {
         system: &str,
         trust: TlsTrust,
         certificate: Option<ClientCertificate>,
+        proxy: Option<HttpProxy>,
     ) -> Result<Self, TicketError> {
         let client = HttpClient::new(HttpClientSettings {
             trust,
             certificate,
+            proxy,
             deadline: CALL_TIMEOUT,
             ..HttpClientSettings::default()
         });

@@ -1,10 +1,11 @@
 //! The HTTP client for all external systems. It has one deadline for the whole call and a limit on the response size.
-//! It follows no redirects, so a token is never sent to another server. It uses no proxy, because pitlane runs next to
-//! the cluster. Its errors tell whether the server may have received the request.
+//! It follows no redirects, so a token is never sent to another server. It ignores proxy variables, because pitlane runs
+//! next to the cluster. Its errors tell whether the server may have received the request.
 //!
 //! The client never retries. After a broken connection the caller must find out whether the call took effect.
 
 mod failure;
+mod proxy;
 mod retry_after;
 
 use std::net::SocketAddr;
@@ -12,6 +13,7 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 pub use failure::{HttpCallError, HttpSetupError};
+pub use proxy::HttpProxy;
 use reqwest::header::HeaderValue;
 use reqwest::{Method, RequestBuilder, Response};
 use retry_after::HostBackoff;
@@ -52,6 +54,7 @@ pub struct HttpClientSettings {
     pub idle_timeout: Duration,
     /// A host name and the address to use for it instead of a DNS lookup.
     pub dns_override: Option<(String, SocketAddr)>,
+    pub proxy: Option<HttpProxy>,
 }
 
 impl Default for HttpClientSettings {
@@ -65,6 +68,7 @@ impl Default for HttpClientSettings {
             body_max: 1 << 20,
             idle_timeout: Duration::from_secs(30),
             dns_override: None,
+            proxy: None,
         }
     }
 }
@@ -76,6 +80,7 @@ pub struct HttpClient {
     pub deadline: Duration,
     body_max: usize,
     backoff: HostBackoff,
+    proxy_address: Option<String>,
 }
 
 impl HttpClient {
@@ -103,12 +108,16 @@ impl HttpClient {
         if let Some((name, address)) = &settings.dns_override {
             client = client.resolve(name, *address);
         }
+        if let Some(proxy) = &settings.proxy {
+            client = client.proxy(proxy.route.clone());
+        }
         Ok(Self {
             client: client.build().map_err(HttpSetupError::Client)?,
             login: settings.login,
             deadline: settings.deadline,
             body_max: settings.body_max,
             backoff: HostBackoff::default(),
+            proxy_address: settings.proxy.map(|proxy| proxy.address),
         })
     }
 
@@ -161,9 +170,19 @@ impl HttpClient {
         let request = request.build()?;
         self.backoff.fail_if_host_is_backing_off(request.url())?;
         let url = request.url().clone();
-        let response = self.client.execute(request).await?;
+        let response = self.client.execute(request).await.map_err(|error| self.name_proxy_in_error(error.into()))?;
         self.backoff.record_response(&url, response.status(), response.headers());
         Ok(response)
+    }
+
+    /// Without the proxy's name, its refusal would read like one of the service.
+    fn name_proxy_in_error(&self, error: HttpCallError) -> HttpCallError {
+        match (error, &self.proxy_address) {
+            (HttpCallError::NoConnection(why), Some(proxy)) => {
+                HttpCallError::NoConnection(format!("{why}, through the proxy {proxy}"))
+            }
+            (other, _) => other,
+        }
     }
 }
 

@@ -37,7 +37,7 @@ impl TemplatedClient {
             return Err(TicketError::Setup(format!("{} is no address of {system}", config.url)));
         }
         Ok(Self {
-            http: TicketHttpClient::new(&system, config.trust, config.certificate)?,
+            http: TicketHttpClient::new(&system, config.trust, config.certificate, config.proxy)?,
             url: config.url.as_str().trim_end_matches('/').to_owned(),
             template: config.template,
             values: TemplateValue::from(config.values),

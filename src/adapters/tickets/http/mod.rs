@@ -14,6 +14,7 @@ use client::TemplatedClient;
 use minijinja::Value as TemplateValue;
 use pitlane_model::settings::ticket_template::{JsonPointer, TicketTemplate, TicketTemplateParts};
 use pitlane_model::settings::tickets::TicketStatusNames;
+use pitlane_net::http::HttpProxy;
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::{StatusCode, Url};
 use serde_json::{Map, Value};
@@ -34,6 +35,7 @@ pub struct HttpTicketConfig {
     pub trust: TlsTrust,
     /// The client certificate, for a server that requires one.
     pub certificate: Option<ClientCertificate>,
+    pub proxy: Option<HttpProxy>,
     pub template: TicketTemplate,
     pub values: BTreeMap<String, String>,
     pub secrets: BTreeMap<String, String>,

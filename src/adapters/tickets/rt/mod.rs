@@ -20,6 +20,7 @@ use async_trait::async_trait;
 pub(crate) use calls::RtCall;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::settings::tickets::TicketStatusNames;
+use pitlane_net::http::HttpProxy;
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue, IF_MATCH};
 use reqwest::{StatusCode, Url};
@@ -46,6 +47,7 @@ pub struct RtConfig {
     pub trust: TlsTrust,
     /// The client certificate, for a server that requires one.
     pub certificate: Option<ClientCertificate>,
+    pub proxy: Option<HttpProxy>,
     pub queue: String,
     /// The custom field that holds the correlation id.
     pub field: String,
@@ -78,8 +80,12 @@ impl RequestTracker {
         token.set_sensitive(true);
         headers.insert(AUTHORIZATION, token);
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
-        let http =
-            TicketHttpClient::new("Request Tracker", std::mem::take(&mut config.trust), config.certificate.take())?;
+        let http = TicketHttpClient::new(
+            "Request Tracker",
+            std::mem::take(&mut config.trust),
+            config.certificate.take(),
+            config.proxy.take(),
+        )?;
         Ok(Self { http, config, headers })
     }
 
