@@ -1075,6 +1075,8 @@ components:
         now: {$ref: "#/components/schemas/Time"}
         case: {$ref: "#/components/schemas/Case"}
         situation: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Situation"}]}
+        takes_pitlane_down: {type: boolean, description: The work may switch off the node on which pitlane is installed}
+        own_guest: {type: integer, description: The guest in which pitlane is configured to run}
         letters_on_approval: {type: integer, description: How many customers get an email when the plan is approved}
         objections:
           type: array

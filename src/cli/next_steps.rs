@@ -6,7 +6,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::node_state::OperatorNeed;
-use pitlane_model::owed::GuestLocation;
+use pitlane_model::owed::{GuestLocation, undo_commands};
 use pitlane_model::rounds::warn_of_guests_on_node;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{capitalize_first, format_count, format_guest_ids};
@@ -22,7 +22,7 @@ pub fn describe_case_and_next_steps(view: &CaseView, runner: CaseRunner) -> Mess
     let id = case.id;
     let mut out = message!("Case {id}: {}.\n", describe_phase(view));
     out.extend(find_wait_worth_telling(case).map(format_wait));
-    out.push(format_failed_moves(case));
+    out.push(format_failed_moves(view));
     if matches!(case.phase, Phase::HandedOver { claim: None, .. }) && case.active_helper_work().is_none() {
         out.push(format_clearance(view));
     }
@@ -201,7 +201,7 @@ pub(crate) fn format_next_commands(view: &CaseView) -> Message {
     };
     let hold = case.conversation.hold().filter(|hold| case.wait.as_ref() != Some(hold));
     let advised = case.wait.iter().filter(|wait| wait.is_open_ended() && !said_below(wait)).chain(&hold);
-    out.extend(advised.map(|wait| format_remedy(case, wait)));
+    out.extend(advised.map(|wait| format_remedy(view, wait)));
     for need in &situation.needs {
         let command = match need {
             OperatorNeed::Recovery if situation.failure.as_ref().is_some_and(|failure| failure.has_plan) => {
@@ -228,6 +228,9 @@ pub(crate) fn format_next_commands(view: &CaseView) -> Message {
     if is_cancelled && case.active_helper_work().is_none() {
         out.push(message!("When nobody works on the server: [pitlane cancel {node} --hands-off]\n"));
     } else if is_at_work && case.active_helper_work().is_none() {
+        if view.takes_pitlane_down {
+            out.push(undo_commands::describe_undo_without_own_node(node, &case.owed));
+        }
         out.push(message!("When the work is done: [pitlane done {node}]\n"));
         if situation.failure.is_none() {
             out.push(message!("To take it back: [pitlane cancel {node}]\n"));
@@ -237,7 +240,8 @@ pub(crate) fn format_next_commands(view: &CaseView) -> Message {
 }
 
 /// What somebody can do about a wait.
-pub(crate) fn format_remedy(case: &Case, wait: &Wait) -> Message {
+pub(crate) fn format_remedy(view: &CaseView, wait: &Wait) -> Message {
+    let case = &view.case;
     match wait {
         Wait::Approval(ApprovalWait::Approval { hash }) => message!(
             "Read the plan: [pitlane check {}]\nApprove it: [pitlane approve {} --plan {}]\n",
@@ -246,22 +250,25 @@ pub(crate) fn format_remedy(case: &Case, wait: &Wait) -> Message {
             hash.short_form()
         ),
         Wait::Drain(DrainWait::MoveFails { guest, .. }) => {
-            message!("What helps: {}\n", wait.remedy_for_case(case.id)) + offer_shutdown(case, *guest)
+            message!("What helps: {}\n", wait.remedy_for_case(case.id)) + offer_shutdown(view, *guest)
         }
         other => message!("What helps: {}\n", other.remedy_for_case(case.id)),
     }
 }
 
-/// The way around a guest that does not leave. Empty if the case is not a person's to change.
-fn offer_shutdown(case: &Case, guest: GuestId) -> Message {
-    if !matches!(case.phase, Phase::Draining { .. }) || case.belongs_to_round() {
+/// The way around a guest that does not leave. Empty if the case is not a person's to change, and for pitlane's own
+/// guest.
+fn offer_shutdown(view: &CaseView, guest: GuestId) -> Message {
+    let case = &view.case;
+    if !matches!(case.phase, Phase::Draining { .. }) || case.belongs_to_round() || view.own_guest == Some(guest) {
         return Message::new();
     }
     message!("To shut it down instead: [pitlane drain {} --shut-down {guest}]\n", case.node)
 }
 
 /// Lists every guest whose migration fails, because the wait names at most one.
-pub(crate) fn format_failed_moves(case: &Case) -> Message {
+pub(crate) fn format_failed_moves(view: &CaseView) -> Message {
+    let case = &view.case;
     let mut out = Message::new();
     let draining = matches!(case.phase, Phase::Draining { .. });
     for (guest, tries) in &case.owed.tries {
@@ -278,7 +285,7 @@ pub(crate) fn format_failed_moves(case: &Case) -> Message {
                 "Guest {guest} did not move: {why:stored}. To try it at once: [pitlane retry {} {guest}]\n",
                 case.id
             ));
-            out.push(offer_shutdown(case, *guest));
+            out.push(offer_shutdown(view, *guest));
         }
     }
     out

@@ -122,7 +122,7 @@ fn format_case_state(view: &CaseView) -> Message {
     if let Some(hold) = case.conversation.hold().filter(|hold| case.is_open() && case.wait.as_ref() != Some(hold)) {
         out.push(message!("Also waits: {hold}.\n"));
     }
-    out + next_steps::format_failed_moves(case) + node_state::format_case_situation(view)
+    out + next_steps::format_failed_moves(view) + node_state::format_case_situation(view)
 }
 
 fn format_cause_of_work(case: &Case) -> Message {

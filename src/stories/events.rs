@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
-use pitlane_model::ids::CaseId;
-use pitlane_model::rules::{AttemptLimit, Rules};
+use pitlane_model::ids::{CaseId, GuestId};
+use pitlane_model::rules::{AttemptLimit, DeclaredLocation, Rules};
 use pitlane_model::time::{Period, time_after};
 
 use crate::external_events::apply_external_event;
@@ -81,6 +81,16 @@ impl StoryRunner {
             ["hours", words @ ..] => {
                 crate::calendar_commands::apply_calendar_command(words, &mut self.rules)
                     .ok_or("no such calendar")??;
+                self.restart_process();
+                Ok(())
+            }
+            ["self", "guest", guest] => {
+                self.rules.own.declared = DeclaredLocation::Guest(GuestId(parse_number(guest)? as u32));
+                self.restart_process();
+                Ok(())
+            }
+            ["self", "node", node] => {
+                self.rules.own.declared = DeclaredLocation::Node((*node).into());
                 self.restart_process();
                 Ok(())
             }

@@ -14,7 +14,7 @@
 //! - `osd 5 runs 19.2.0`
 //! - `mds pve2 serves cephfs`; also `mds pve3`, and `mds standby-replay for cephfs`.
 //! - `ec-pool cold data 4 size 6 min 5 over osd`
-//! - `self unset`; also `node pve2`, `guest 101` and `like 101` (same MAC address).
+//! - `self unset`; also `node pve2`, `guest 101` and `like 101` (same MAC address). `node` and `guest` may be events.
 
 use pitlane_model::ids::{GuestId, NodeName, OsdId};
 use pitlane_model::observed::{GuestKind, PoolKind, ReplicationJob};

@@ -332,6 +332,8 @@ fn build_case_view(web_state: &WebState, case: Case, journal: Vec<(u64, JournalE
         situation: snapshot.case_situation(&case),
         objections: Vec::new(),
         letters_on_approval: snapshot.count_letters_on_approval(&case),
+        takes_pitlane_down: case.may_take_pitlane_down(&web_state.rules),
+        own_guest: web_state.rules.own.declared_guest(),
         progress: MoveProgress::from_case(&case),
         time_box: snapshot.display.time_boxes.get(&id).copied().filter(|_| case.is_open()),
         proof: snapshot.display.proofs.get(&id).cloned().filter(|_| case.is_open()).unwrap_or_default(),

@@ -141,7 +141,7 @@ impl<'a> CaseFollower<'a> {
                     if let Some(wait) = needed.filter(|_| subject != reported) {
                         let is_said = !self.printer.is_interactive() && is_reported_by_last_entry(&view, wait);
                         let what = if is_said { Message::new() } else { next_steps::format_wait(wait) };
-                        display.print_hint(what + next_steps::format_remedy(&view.case, wait));
+                        display.print_hint(what + next_steps::format_remedy(&view, wait));
                     }
                     reported = subject;
                 }

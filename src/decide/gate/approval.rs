@@ -13,6 +13,7 @@ use pitlane_model::wait::{ApprovalWait, Wait};
 use super::RuleScope;
 use super::intent::{ActionDetail, ActionKind, Intent, ScriptPurpose};
 use crate::rules::approval::ApprovalRule;
+use crate::rules::own_guest::is_guest_running_pitlane;
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -42,10 +43,13 @@ fn approved_plan<'a>(intent: &Intent<'a>) -> Result<&'a Plan, Wait> {
     Ok(clearance.plan())
 }
 
-fn ensure_migration_is_approved(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
+fn ensure_migration_is_approved(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     // Here and below, the kind of action implies its detail. A mismatch is a bug, and is refused.
     let ActionDetail::Migration(method) = intent.detail else { return Err(not_approved()) };
     let plan = approved_plan(intent)?;
+    if method.is_restart() {
+        ensure_own_guest_keeps_running(intent, view)?;
+    }
     intent.guests.iter().try_for_each(|(guest, to)| ensure_move_is_in_plan(*guest, to, method, plan))
 }
 
@@ -58,9 +62,18 @@ pub(crate) fn ensure_move_is_in_plan(
     ensure_guest_is_covered(guest, plan.allows_move(guest, to, method))
 }
 
-fn ensure_shutdown_is_approved(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
+fn ensure_shutdown_is_approved(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     let plan = approved_plan(intent)?;
+    ensure_own_guest_keeps_running(intent, view)?;
     intent.guests.iter().try_for_each(|(guest, _)| ensure_guest_is_covered(*guest, plan.stops.contains_key(guest)))
+}
+
+/// No approval covers a stop of pitlane's own guest. A plan can have one if it is older than the setting `self`.
+fn ensure_own_guest_keeps_running(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    intent
+        .guests
+        .iter()
+        .try_for_each(|(guest, _)| ensure_guest_is_covered(*guest, !is_guest_running_pitlane(*guest, view)?))
 }
 
 /// After the drain, or the node's death, maintenance only keeps guests off the node.

@@ -4,6 +4,7 @@ mod allowed_requests;
 pub mod comparison;
 mod conversation;
 mod guest_choices;
+mod own_node;
 pub mod parts;
 mod person_needed;
 mod phase_name;

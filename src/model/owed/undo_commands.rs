@@ -3,6 +3,7 @@
 
 use super::{GuestDebt, GuestLocation, Owed};
 use crate::ids::{GuestId, NodeName};
+use crate::message::{Message, message};
 use crate::observed::{GuestKind, PowerState};
 use crate::text::sanitize::quote_for_shell;
 use crate::text::sanitize::sanitize_name;
@@ -66,6 +67,19 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
         });
     }
     lines
+}
+
+/// The commands of [`commands_to_undo`], for somebody who is about to switch off the node that has pitlane's store.
+pub fn describe_undo_without_own_node(node: &NodeName, owed: &Owed) -> Message {
+    let commands = commands_to_undo(node, owed);
+    if commands.is_empty() {
+        return Message::new();
+    }
+
+    let mut text =
+        message!("Keep these commands outside {node}. If pitlane does not come back with it, they undo its changes:\n");
+    text.extend(commands.iter().map(|command| message!("  [$ {command}]\n")));
+    text
 }
 
 enum KnownLocation<'a> {

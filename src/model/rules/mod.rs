@@ -2,6 +2,7 @@
 //! observations and stored state.
 
 pub mod customers;
+mod own_location;
 mod policy;
 pub mod recovery;
 pub mod rounds;
@@ -12,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use customers::CustomerRules;
+pub use own_location::{DeclaredLocation, OwnLocation};
 pub use policy::{
     ConfirmRule, ContainerPolicy, CorrelationRule, CorrelationScope, FaultResponse, ImmovablePolicy, MANUAL_POLICY,
     OnOverrun, Policy, ProofCheck, ProofRule, RecurrenceRule, ResponseRule, SensorQuery, WorkOrderText,
@@ -26,7 +28,7 @@ pub use site_features::SiteFeatures;
 
 use super::alert::silence::SilenceRules;
 use super::alert::site::AlertSite;
-use super::ids::{GuestId, NodeName, PolicyName};
+use super::ids::{NodeName, PolicyName};
 use super::monitor::rules::MonitorRules;
 use super::notice::NotifyRules;
 use super::observed::GuestKind;
@@ -299,32 +301,6 @@ pub struct LoopLimits {
     /// In the configuration these stand among the others.
     #[schemars(flatten)]
     pub recovery: RecoveryLimits,
-}
-
-/// Where pitlane itself runs, according to the configuration and to this machine's network cards.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OwnLocation {
-    pub declared: DeclaredLocation,
-    /// The MAC addresses of this machine, in lower case. A guest that has one of them is the one on which pitlane runs.
-    #[serde(default)]
-    pub macs: BTreeSet<String>,
-}
-
-impl OwnLocation {
-    /// pitlane runs on a machine that is not part of the cluster.
-    pub fn outside_cluster() -> Self {
-        Self { declared: DeclaredLocation::Outside, macs: BTreeSet::new() }
-    }
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum DeclaredLocation {
-    #[default]
-    Unset,
-    Outside,
-    Guest(GuestId),
-    Node(NodeName),
 }
 
 /// What a guest needs to count as recoverable.

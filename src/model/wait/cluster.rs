@@ -278,15 +278,15 @@ fn format_votes_with_is_or_are(votes: u32) -> String {
 
 fn describe_risk_of_draining_own_node(node: &NodeName, is_pitlane_a_guest: bool) -> String {
     if is_pitlane_a_guest {
-        format!("pitlane itself is a guest on {node} and would be moved in the middle of its work")
+        format!("pitlane itself is a guest on {node} and cannot leave it by live migration")
     } else {
-        format!("pitlane itself runs on {node} and would be switched off with it")
+        format!("pitlane itself runs on {node}, so nothing watches the cluster or the time limit while it is off")
     }
 }
 
 fn pitlane_on_node_remedy(migrate_command: Option<&str>) -> Message {
     match migrate_command {
         Some(migrate_command) => message!("move it first: [$ {migrate_command}]; then ask again"),
-        None => message!("run pitlane on another node, or outside of the cluster"),
+        None => message!("watch the cluster yourself meanwhile; leave the node out of rolling updates"),
     }
 }

@@ -13,6 +13,7 @@ use pitlane_stories::{script, setup::build_cluster_and_rules};
 
 /// How often a feature is drawn again when its lines do not fit the cluster.
 const DRAWS_PER_FEATURE: usize = 3;
+const GUEST_SIZES_GIB: &[u64] = &[2, 4, 8, 14];
 
 #[derive(Clone, Debug)]
 pub(crate) struct GeneratedCluster {
@@ -50,7 +51,7 @@ impl GeneratedCluster {
     }
 
     pub(crate) fn draw(seed_rng: &RandomStream, features: &[ClusterFeature]) -> Self {
-        let (mut cluster, mut rng) = Self::draw_nodes_and_guests(seed_rng, &[2, 4, 8, 14]);
+        let (mut cluster, mut rng) = Self::draw_nodes_and_guests(seed_rng, GUEST_SIZES_GIB);
         // Use only a few features per cluster; with all of them, every verdict would be NO.
         let percent = seed_rng.stream("share of features").pick_one(&[5, 10, 20]);
         for (name, feature) in features {
@@ -67,6 +68,19 @@ impl GeneratedCluster {
                 cluster.lines.push(format!("qdevice client {} stops", stream.pick_one(&rng.nodes)));
             }
         }
+        cluster
+    }
+
+    /// The seed's cluster, with pitlane on the `subject` node or in one of its guests.
+    pub(crate) fn with_pitlane_inside(seed: u64) -> Self {
+        let (_, mut rng) = Self::draw_nodes_and_guests(&RandomStream::from_seed(seed), GUEST_SIZES_GIB);
+        let place = match rng.pick_guest() {
+            Some(guest) if rng.roll_percent(80) => format!("guest {guest}"),
+            _ => format!("node {}", rng.subject),
+        };
+
+        let mut cluster = Self::from_seed(seed);
+        cluster.lines.push(format!("self {place}"));
         cluster
     }
 

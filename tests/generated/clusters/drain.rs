@@ -29,7 +29,7 @@ pub(crate) fn try_drain(cluster: &GeneratedCluster) -> Result<TrialOutcome, Tria
         match verdict
             .blocking_reasons()
             .into_iter()
-            .find(|reason| !is_real_obstacle(reason, node, &world, &story.teller.rules.packing))
+            .find(|reason| !is_real_obstacle(reason, node, &world, &story.teller.rules))
         {
             Some(reason) => Err(PropertyViolation(TrialFailureKind::FalseNo, format!("check {node}: {reason}"))),
             None => Ok(TrialOutcome::Refused),

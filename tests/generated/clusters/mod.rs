@@ -54,6 +54,13 @@ fn yes_comes_true_and_no_names_a_real_obstacle() {
 }
 
 #[test]
+fn verdicts_come_true_for_the_node_under_pitlane() {
+    let outcomes = try_seeds(&selected_seeds(), GeneratedCluster::with_pitlane_inside, drain::try_drain);
+    assert_share(&outcomes, &TrialOutcome::Drained, 15);
+    assert_share(&outcomes, &TrialOutcome::Refused, 15);
+}
+
+#[test]
 fn a_guest_with_a_green_card_comes_back() {
     let outcomes = try_seeds(&selected_seeds(), GeneratedCluster::from_seed, node_failure::try_node_death);
     assert_share(&outcomes, &TrialOutcome::Recovered, 40);

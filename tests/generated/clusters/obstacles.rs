@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestKind, HaNodeState};
-use pitlane_model::rules::PackingRules;
+use pitlane_model::rules::{PackingRules, Rules};
 use pitlane_model::wait::{CephWait, ClusterWait, GuestWait, HaWait, StorageWait, TargetWait, Wait};
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::served_storage::SimStorageProvider;
@@ -23,8 +23,8 @@ const CEPH_STORAGE: &str = "ceph-vm";
 
 /// Whether the obstacle exists in the simulated cluster. A reason that is not listed here cannot be true of any
 /// generated cluster.
-pub(crate) fn is_real_obstacle(reason: &Wait, leaving: &NodeName, world: &SimCluster, packing: &PackingRules) -> bool {
-    let drain = DrainOracle { world, leaving, packing };
+pub(crate) fn is_real_obstacle(reason: &Wait, leaving: &NodeName, world: &SimCluster, rules: &Rules) -> bool {
+    let drain = DrainOracle { world, leaving, packing: &rules.packing };
     match reason {
         Wait::Guest(GuestWait::Unmovable { guest, .. }) => drain.possible_targets(*guest).is_empty(),
         Wait::Target(TargetWait::NoTarget { guest, .. }) => !drain.has_place_for(*guest),
@@ -41,6 +41,9 @@ pub(crate) fn is_real_obstacle(reason: &Wait, leaving: &NodeName, world: &SimClu
         }
         Wait::Ha(HaWait::HaOverfills { guest, node, .. }) => {
             drain.ha_candidates(*guest).contains(node) && drain.is_overfilled(node)
+        }
+        Wait::Cluster(ClusterWait::PitlaneOnNode { .. }) => {
+            rules.own.declared_guest().is_some_and(|guest| drain.has_to_stop(guest))
         }
         Wait::Cluster(ClusterWait::QuorumAtRisk { .. }) => !keeps_quorum(world, leaving),
         Wait::Cluster(ClusterWait::QdeviceClientDown { nodes }) => {

@@ -1,8 +1,8 @@
-//! Checks whether pitlane itself runs on the node, where a drain would move or stop it in the middle of its work. Its
-//! location is declared in the configuration, and verified against the MAC addresses of the node's guests.
+//! Checks whether pitlane itself runs on the node. Its location is declared in the configuration, and verified against
+//! the MAC addresses of the node's guests.
 //!
-//! pitlane migrates its own guest only in a round. It avoids that otherwise, because the guest is paused at the end of
-//! the migration, and pitlane could not react to a failure.
+//! Its guest must leave by live migration, because nothing would finish the drain if that guest stopped. Installed on the
+//! node itself, pitlane lasts until the hand-over, which is enough if a person does the work.
 
 use pitlane_model::case::{Case, Worker};
 use pitlane_model::ids::GuestId;
@@ -10,10 +10,10 @@ use pitlane_model::observed::{Guest, GuestKind};
 use pitlane_model::owed::undo_commands;
 use pitlane_model::rules::{AutomationMode, DeclaredLocation, Policy};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{ClusterWait, Wait};
+use pitlane_model::wait::{ClusterWait, GuestWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
-use crate::rules::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
+use crate::rules::own_guest::find_guest_running_pitlane;
 use crate::view::Reading;
 
 pub(super) fn check_pitlane_location(context: &CheckContext, policy: &Policy) -> VerdictCheck {
@@ -27,22 +27,21 @@ fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<
 
     if let Some((id, guest)) = find_guest_running_pitlane(context.node, context.view)? {
         let mut result = CheckResult::new(format!("pitlane is guest {id}"));
-        let moves_itself = match context.case.map(Case::worker) {
-            Some(Worker::Helper(_)) => can_move_guest_running_pitlane(id, guest, &context.plan_result()?.plan),
-            Some(Worker::Technician) | None => false,
-        };
-        if moves_itself {
-            return Ok(result);
+        if needs_move_by_operator(context, id, guest)? {
+            let command = Some(command_to_migrate_pitlane_guest(context, id, guest));
+            result.add_blocker(ClusterWait::PitlaneOnNode { node: context.node.clone(), command });
         }
-        let command = Some(command_to_migrate_pitlane_guest(context, id, guest));
-        result.add_blocker(ClusterWait::PitlaneOnNode { node: context.node.clone(), command });
         return Ok(result);
     }
 
     Ok(match declared {
         DeclaredLocation::Node(node) if node == context.node => {
             let mut result = CheckResult::new("configured: pitlane runs on this node");
-            result.add_blocker(ClusterWait::PitlaneOnNode { node: context.node.clone(), command: None });
+            let reason = ClusterWait::PitlaneOnNode { node: context.node.clone(), command: None };
+            match context.case.map(Case::worker) {
+                Some(Worker::Helper(_)) => result.add_blocker(reason),
+                Some(Worker::Technician) | None => result.add_warning(reason),
+            }
             result
         }
         DeclaredLocation::Node(node) => CheckResult::new(format!("configured: pitlane runs on {node}")),
@@ -56,6 +55,20 @@ fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<
         },
         DeclaredLocation::Unset => result_for_unknown_pitlane_location(mode, "not configured".to_owned()),
     })
+}
+
+/// Whether pitlane's guest cannot migrate live. Other checks refuse a VM that only lacks a target, or that a person wants
+/// shut down, and they have the better remedy.
+fn needs_move_by_operator(context: &CheckContext, id: GuestId, guest: &Guest) -> Result<bool, Wait> {
+    if guest.kind == GuestKind::Lxc {
+        return Ok(true);
+    }
+    if context.case.is_some_and(|case| case.guest_choices.shut_down.contains(&id)) {
+        return Ok(false);
+    }
+
+    let mut stuck = context.plan_result()?.stuck.iter();
+    Ok(stuck.any(|wait| matches!(wait, Wait::Guest(GuestWait::Unmovable { guest, .. }) if *guest == id)))
 }
 
 /// The result if pitlane's location is unknown: a refusal in `act` mode, and a warning in the modes where a person
@@ -73,7 +86,8 @@ fn result_for_unknown_pitlane_location(mode: AutomationMode, reading: String) ->
 fn command_to_migrate_pitlane_guest(context: &CheckContext, id: GuestId, guest: &Guest) -> String {
     let planned = context.planned.as_ref().for_display();
     let target = planned.and_then(|p| p.plan.moves.iter().find(|m| m.guest == id)).map(|m| m.to.to_string());
-    let target = target.unwrap_or_else(|| "NODE".to_owned());
+    let ha_candidate = planned.and_then(|p| p.plan.ha.get(&id)?.first()).map(ToString::to_string);
+    let target = target.or(ha_candidate).unwrap_or_else(|| "NODE".to_owned());
     match (guest.ha, guest.kind) {
         (true, GuestKind::Qemu) => format!("ha-manager migrate vm:{id} {target}"),
         (true, GuestKind::Lxc) => format!("ha-manager migrate ct:{id} {target}"),

@@ -11,6 +11,7 @@ use pitlane_model::wait::{CephWait, GuestWait, Wait};
 use super::obstacle_kinds::{ObstacleKind, classify_obstacle};
 use super::software_checks::pending_upgrade;
 use crate::rules::nodes_out::other_nodes_out;
+use crate::rules::own_guest::is_guest_running_pitlane;
 use crate::view::{DecisionView, Reading};
 
 /// The parts of a node's plan that follow from the reasons against its drain. [`RoundNodePlan`] explains them.
@@ -90,8 +91,11 @@ fn is_cluster_settled(node: &NodeName, reasons: &[Wait], view: &DecisionView) ->
 /// What to do about a reason that waiting does not end.
 fn describe_lasting_remedy(reason: &Wait, view: &DecisionView) -> String {
     let remedy = reason.remedy();
-    // pitlane never shuts down a guest of HA.
-    let may_shut_down = |id| view.listed_guest(id).for_display().is_some_and(|guest| !guest.ha);
+    // pitlane never shuts down a guest of HA, or its own.
+    let may_shut_down = |id| {
+        view.listed_guest(id).for_display().is_some_and(|guest| !guest.ha)
+            && is_guest_running_pitlane(id, view).for_display() == Some(false)
+    };
     match reason {
         Wait::Guest(GuestWait::Unmovable { guest, .. }) if may_shut_down(*guest) => {
             format!("{remedy}; immovable: shut-down in the policy manual stops a guest that is bound to its node")

@@ -17,7 +17,7 @@ use pitlane_model::rules::rounds::{RebootMode, RoundFile, RoundWork};
 use pitlane_model::rules::{DeclaredLocation, MANUAL_POLICY, Rules};
 use pitlane_model::state::StoredState;
 use pitlane_model::text::words::{format_guest_ids, format_list};
-use pitlane_model::wait::{ApprovalWait, BudgetWait, ClusterWait, HaWait, Wait};
+use pitlane_model::wait::{ApprovalWait, BudgetWait, HaWait, Wait};
 
 use super::ceph_order::{
     add_multi_mds_filesystems, ceph_order_warnings, ceph_rank_of_node, changes_ceph_version, position_in_order,
@@ -40,7 +40,7 @@ use super::versions::{
 };
 use crate::features::preflight::{find_staged_network_changes, verdict_and_plan};
 use crate::rules::cluster_needs::is_off_on_purpose;
-use crate::rules::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
+use crate::rules::own_guest::find_guest_running_pitlane;
 use crate::rules::placement::proxmox_version::is_older_release;
 use crate::view::{DecisionView, Reading};
 
@@ -259,10 +259,9 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
     let plan = planned.plan;
     let cluster = view.cluster()?;
     let own_guest = find_guest_running_pitlane(node, view)?;
-    let can_move_own_guest = own_guest.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan));
 
     let mut reasons: Vec<Wait> = verdict.blocking_reasons();
-    reasons.retain(|reason| is_obstacle_in_round(reason, can_move_own_guest));
+    reasons.retain(is_obstacle_in_round);
     if file.reboot_mode() != RebootMode::Never {
         reasons.extend(find_staged_network_changes(node, view));
     }
@@ -296,14 +295,9 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
 }
 
 /// Whether a reason against a single drain also counts against the node in a round.
-fn is_obstacle_in_round(reason: &Wait, can_move_own_guest: bool) -> bool {
-    match reason {
-        // A round moves pitlane's own guest if it can.
-        Wait::Cluster(ClusterWait::PitlaneOnNode { .. }) => !can_move_own_guest,
-        // A round has its own window, and reports disarmed HA once for all nodes.
-        Wait::Budget(BudgetWait::OutsideWindow { .. }) | Wait::Ha(HaWait::HaDisarmed) => false,
-        _ => true,
-    }
+fn is_obstacle_in_round(reason: &Wait) -> bool {
+    // A round has its own window, and reports disarmed HA once for all nodes.
+    !matches!(reason, Wait::Budget(BudgetWait::OutsideWindow { .. }) | Wait::Ha(HaWait::HaDisarmed))
 }
 
 fn staying_guests_that_start_at_boot(plan: &Plan, cluster: &ClusterSnapshot, view: &DecisionView) -> Vec<GuestId> {

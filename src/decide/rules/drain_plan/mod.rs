@@ -5,7 +5,7 @@ mod departures;
 use std::collections::{BTreeMap, BTreeSet};
 
 use departures::DeparturePlanner;
-use pitlane_model::case::{Case, CaseOrigin, Worker};
+use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
@@ -48,7 +48,8 @@ pub(crate) struct PlanWithProblems {
 /// Whether a person reads this case's plan before it is carried out.
 pub(crate) fn is_reviewed_by_person(case: Option<&Case>, policy: &Policy, rules: &Rules) -> bool {
     let person = case.is_none_or(|case| matches!(case.origin, CaseOrigin::Person { .. }));
-    person || rules.effective_mode(policy) != AutomationMode::Act
+    let is_own_node = case.is_some_and(|case| case.may_take_pitlane_down(rules));
+    person || is_own_node || rules.effective_mode(policy) != AutomationMode::Act
 }
 
 /// A plan that does nothing.
@@ -223,10 +224,7 @@ fn build_plan(
     let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
     plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_move_timing(hop, view.migration_rates()))).collect();
     plan.canary = placement.canary;
-    match case.map(Case::worker) {
-        Some(Worker::Helper(_)) => move_guest_running_pitlane_first(&mut plan, view)?,
-        Some(Worker::Technician) | None => {}
-    }
+    move_guest_running_pitlane_first(&mut plan, view)?;
     if request.canary && plan.canary.is_none() {
         warnings.push(DrainWait::NoCanary.into());
     }

@@ -9,6 +9,8 @@ use pitlane_model::wait::Wait;
 
 use super::Migratability;
 use crate::rules::ha::{HaForecast, commands_to_clear_ha_error, forecast_ha_moves, is_ignored_by_ha};
+use crate::rules::own_guest::is_guest_running_pitlane;
+use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
 /// Returns `None` if nobody has chosen this guest, or if the choice cannot apply to it.
@@ -35,6 +37,13 @@ pub(super) fn find_chosen_shutdown(
     let is_off_for_case = case.owed.guests.get(&id).is_some_and(|debt| debt.at.is_shut_down_by_plan());
     if is_off && !is_started_by_ha && !is_off_for_case {
         return Ok(Some(Migratability::Stays("stopped".to_owned())));
+    }
+
+    if is_guest_running_pitlane(id, view)? {
+        return Ok(Some(Migratability::Stuck(MigrationObstacle::new(
+            "its shutdown is requested, but pitlane itself runs in it",
+            "drain the node without that shutdown; if a case has the request already, cancel it first",
+        ))));
     }
 
     let is_stopped_by_ha = guest.ha && !is_ignored_by_ha(id, rules);

@@ -11,6 +11,7 @@ use super::node_bindings::{migration_obstacle_in_any_power_state, migration_obst
 use super::replicas::wait_for_retry_before_return;
 use super::targets::MigrationTargets;
 use crate::rules::cluster_needs::served_storage::obstacle_to_restart;
+use crate::rules::own_guest::is_guest_running_pitlane;
 use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
@@ -45,10 +46,12 @@ pub(crate) fn failback_method(
         return Ok(Err(MigrationObstacle::new(format!("{home} cannot take it: {}", obstacle.why), obstacle.help)));
     }
 
-    if !stopped
-        && guest.kind == GuestKind::Lxc
-        && let Some(in_use) = obstacle_to_restart(id, &guest.node, view)?
-    {
+    let needs_restart = !stopped && guest.kind == GuestKind::Lxc;
+    if needs_restart && is_guest_running_pitlane(id, view)? {
+        let why = "pitlane itself runs in it, and a container has to restart to move";
+        return Ok(Err(MigrationObstacle::new(why, "move it yourself")));
+    }
+    if needs_restart && let Some(in_use) = obstacle_to_restart(id, &guest.node, view)? {
         return Ok(Err(MigrationObstacle::new(in_use.to_string(), in_use.remedy())));
     }
 

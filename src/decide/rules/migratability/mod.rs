@@ -27,6 +27,7 @@ pub(crate) use replication_jobs::replication_jobs_of;
 pub(crate) use targets::MigrationTargets;
 
 use crate::rules::ha::{commands_to_clear_ha_error, is_ignored_by_ha, is_moved_by_ha};
+use crate::rules::own_guest::is_guest_running_pitlane;
 use crate::rules::placement::find_unmet_requirement;
 use crate::rules::placement::settings::find_tie_to_node_resources;
 use crate::rules::targets::MigrationObstacle;
@@ -116,7 +117,9 @@ pub(crate) fn guest_migratability(
     {
         return Ok(match policy.respond.immovable {
             // HA stops a guest by force if it does not shut down, so a person has to choose that for each guest.
-            ImmovablePolicy::ShutDown if is_reviewed && !by_ha => Migratability::ShutDown(obstacle.why),
+            ImmovablePolicy::ShutDown if is_reviewed && !by_ha && !is_guest_running_pitlane(id, view)? => {
+                Migratability::ShutDown(obstacle.why)
+            }
             _ => Migratability::Stuck(obstacle),
         });
     }

@@ -12,7 +12,8 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::{escalate_to_drain, is_queueable, prepare_new_drain};
 use crate::features::preflight::policy_of_manual_drain;
 use crate::rules::disk_service::is_in_place_repair_under_way;
-use crate::view::DecisionView;
+use crate::rules::own_guest::is_guest_running_pitlane;
+use crate::view::{DecisionView, Reading};
 
 pub(super) fn request_drain<'a>(
     request: &OperatorRequest,
@@ -36,6 +37,11 @@ pub(super) fn request_drain<'a>(
     let shut_down = request.ask.guests_to_shut_down();
     if let Some(why) = cluster.describe_guests_not_on(shut_down, node) {
         return Err(why.into());
+    }
+    for guest in shut_down {
+        if is_guest_running_pitlane(*guest, view).or_assume(false, "the verdict refuses that shutdown too") {
+            return Err(message!("pitlane itself runs in guest {guest}; drain {node} without shutting it down"));
+        }
     }
 
     let asked =

@@ -279,6 +279,12 @@ pub struct CaseView {
     /// How many customers get a letter when the plan is approved; `None` if there is no such plan or no customer list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub letters_on_approval: Option<usize>,
+    /// pitlane is installed on the node, and the work may switch it off.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub takes_pitlane_down: bool,
+    /// The guest in which pitlane is configured to run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_guest: Option<GuestId>,
     pub story: Vec<JournalLine>,
     /// When pitlane determined that the machine may be switched off, which is at most 15 s ago. Otherwise, the reason
     /// why it may not be switched off.

@@ -9,6 +9,7 @@ mod going_on;
 mod guest_choices;
 mod homelab;
 mod interruptions;
+mod own_host;
 mod ownership;
 mod question;
 mod screens;

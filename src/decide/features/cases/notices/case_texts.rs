@@ -10,7 +10,7 @@ use pitlane_model::journal::{
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::owed::undo_commands;
-use pitlane_model::rules::SiteFeatures;
+use pitlane_model::rules::Rules;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
@@ -23,11 +23,11 @@ use crate::features::notices::{NoticeText, notice_text, short_hash};
 const WHERE_THE_SHEET_IS: &str = "\nThe job sheet's link is secret; it is in the work order and on the case's page.";
 
 /// The notice for a journal entry, if it has one.
-pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeatures) -> Option<NoticeText> {
+pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, rules: &Rules) -> Option<NoticeText> {
     let id = case.id;
     let node = &case.node;
     let show = format!("pitlane show {id}");
-    let sheet = if site.technicians { WHERE_THE_SHEET_IS } else { "" };
+    let sheet = if rules.site_features().technicians { WHERE_THE_SHEET_IS } else { "" };
     // The repair of a dead node takes as long as it takes. Only a noout makes that urgent, because Ceph does not heal.
     let is_dead = matches!(case.phase, Phase::Stranded { .. } | Phase::HandedOver { handover: Died { .. }, .. });
 
@@ -149,6 +149,16 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
             let todo = format!("unless {by} has said that too: pitlane cancel {id} --hands-off");
             notice_text(Tell, "cancelled", format!("{node}: the work is aborted by {by}"), does, todo)
         }
+        JournalEvent::Repair(RepairEvent::HandedOver { .. }) if case.may_take_pitlane_down(rules) => notice_text(
+            Tell,
+            "handed-over",
+            format!("{node} is handed over for the work, and pitlane goes off with it"),
+            "watches neither the cluster nor the time limit while the node is off.",
+            format!(
+                "before switching it off, ask: {show}. When it is back: pitlane done {id}{sheet}\n{}",
+                undo_commands::describe_undo_without_own_node(node, &case.owed).trim_end()
+            ),
+        ),
         JournalEvent::Repair(RepairEvent::HandedOver { .. }) => notice_text(
             Tell,
             "handed-over",
@@ -227,14 +237,14 @@ mod tests {
     use pitlane_model::owed::Debt;
 
     use super::*;
-    use crate::fixture::{NOW, case_in_phase, secs_after_noon};
+    use crate::fixture::{NOW, case_in_phase, secs_after_noon, test_rules};
 
     #[test]
     fn the_page_for_a_dead_node_says_whether_ceph_heals() {
         let mut dead = case_in_phase(Phase::Stranded { since: secs_after_noon(NOW), cancelled: None });
         let died = JournalEvent::Case(CaseEvent::NodeDied { node: "pve2".into(), aboard: 3 });
         let page = |case: &Case| {
-            notice_for_event(&died, case, SiteFeatures::NONE).map(|text| (text.does, text.todo)).expect("a page")
+            notice_for_event(&died, case, &test_rules()).map(|text| (text.does, text.todo)).expect("a page")
         };
         let (does, todo) = page(&dead);
         assert!(does.contains("noout is not set") && !todo.contains("pitlane heal"), "{does} {todo}");
@@ -257,9 +267,10 @@ mod tests {
     fn the_job_sheet_is_mentioned_only_to_a_site_with_technicians() {
         let case = case_in_phase(Phase::new_preparing(secs_after_noon(NOW)));
         let handed_over = JournalEvent::Repair(RepairEvent::HandedOver { node: "pve2".into() });
-        for site in [SiteFeatures::NONE, SiteFeatures::default()] {
-            let NoticeText { title, todo, .. } = notice_for_event(&handed_over, &case, site).expect("a notice");
-            assert_eq!(todo.contains("job sheet"), site.technicians, "{todo}");
+        for has_technicians in [false, true] {
+            let rules = Rules { has_technicians, ..test_rules() };
+            let NoticeText { title, todo, .. } = notice_for_event(&handed_over, &case, &rules).expect("a notice");
+            assert_eq!(todo.contains("job sheet"), has_technicians, "{todo}");
             assert!(!title.contains("technician"), "{title}");
         }
     }

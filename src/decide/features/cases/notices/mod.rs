@@ -87,8 +87,7 @@ fn most_specific_text(event: &JournalEvent, context: &CaseContext) -> Option<Not
     }
 
     let case = &context.case;
-    let usual = planned::planned_work_notice(event, case)
-        .or_else(|| notice_for_event(event, case, context.view.rules.site_features()));
+    let usual = planned::planned_work_notice(event, case).or_else(|| notice_for_event(event, case, context.view.rules));
     match case.worker() {
         Worker::Technician => usual,
         Worker::Helper(work) => notice_for_round_case(event, context, work, usual),

@@ -36,7 +36,7 @@ use crate::features::preflight::{
 };
 use crate::rules::approval::approval_from_round;
 use crate::rules::case_history::recurring_faults;
-use crate::rules::drain_plan::PlanWithProblems;
+use crate::rules::drain_plan::{PlanWithProblems, is_reviewed_by_person};
 use crate::rules::unknown_domain::needs_approval;
 use crate::view::{DecisionView, Reading};
 
@@ -133,7 +133,7 @@ fn prepare_drain(context: &mut CaseContext, policy: &Policy) -> Result<(Verdict,
 }
 
 fn may_start_without_approval(context: &CaseContext, policy: &Policy) -> bool {
-    let is_automatic = context.view.rules.effective_mode(policy) == AutomationMode::Act
+    let is_automatic = !is_reviewed_by_person(Some(&context.case), policy, context.view.rules)
         && matches!(context.case.origin, CaseOrigin::Alarm { .. });
     // The configuration does not allow act mode together with the requirement that a second person approves. Check it
     // here as well, so that a plan that needs two approvals can never start without them.

@@ -93,8 +93,14 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
         .into_iter()
         .filter(|(id, _)| progress.must_move_before_ha_maintenance(*id))
         .collect();
-    if let Some(canary) = first.iter().find(|(id, _)| progress.plan.canary == Some(*id)) {
-        first = vec![canary.clone()];
+    if let Some(canary) = first.iter().map(|(id, _)| *id).find(|id| progress.plan.canary == Some(*id)) {
+        // If the canary is pitlane's own VM, room may have to be made for it.
+        let earlier = progress.planned_move(canary).map(|planned| &planned.after);
+        if earlier.is_some_and(|earlier| first.iter().any(|(id, _)| earlier.contains(id))) {
+            first.retain(|(id, _)| *id != canary);
+        } else {
+            first.retain(|(id, _)| *id == canary);
+        }
     }
     if first.is_empty() {
         return Ok(());
