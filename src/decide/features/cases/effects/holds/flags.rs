@@ -257,7 +257,7 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
         || matches!(context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. });
     let in_place = matches!(handover, Some(Handover::InPlace { .. }));
 
-    if drained || (context.case.owed.maintenance.is_some() && !is_failed_node_proved_without_maintenance(context)) {
+    if drained || is_flag_still_wanted(context, context.case.owed.maintenance.as_ref(), &SET_MAINTENANCE) {
         match keep_node_in_ha_maintenance(context) {
             // HA gives an offline node no guests, and the request is made when it is back. noout must not wait for that.
             Err(Wait::Maintenance(MaintenanceWait::NoMaintenanceCall {
@@ -270,7 +270,8 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
         }
     }
 
-    if !context.case.may_ceph_heal && (drained || in_place || context.case.owed.noout.is_some()) {
+    let noout_debt = context.case.owed.noout.as_ref().map(|(_, debt)| debt);
+    if !context.case.may_ceph_heal && (drained || in_place || is_flag_still_wanted(context, noout_debt, &SET_NOOUT)) {
         hold_noout(context)?;
     }
 
@@ -281,11 +282,13 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
     }
 }
 
-/// The helper refuses a second node's maintenance while a drain has its own, and that drain waits for this node.
-fn is_failed_node_proved_without_maintenance(context: &CaseContext) -> bool {
-    matches!(context.case.phase, Phase::Proving { handover: Handover::Died { .. }, .. })
-        && context.case.owed.maintenance.as_ref().is_some_and(|debt| !debt.seen)
-        && context.step_failure(&SET_MAINTENANCE).is_some()
+/// An owed flag is wanted, unless a failed node's health checks would wait for one that could never be set. The helper
+/// refuses a second node's flags while a drain has its own, and that drain waits for this node.
+fn is_flag_still_wanted(context: &CaseContext, debt: Option<&Debt>, setting: &StepKey) -> bool {
+    let Some(debt) = debt else { return false };
+    let is_proving_failed_node = matches!(context.case.phase, Phase::Proving { handover: Handover::Died { .. }, .. });
+    let was_never_set = !debt.seen && context.step_failure(setting).is_some();
+    !(is_proving_failed_node && was_never_set)
 }
 
 /// Clears noout if an operator has asked to let Ceph heal (`pitlane heal`). The case's phase goes on meanwhile.
