@@ -145,7 +145,7 @@ fn format_helper_results(result: &[HelperTestResult]) -> String {
     let line = |(node, result): &HelperTestResult| match result {
         Err(why) => format!("helper: {}; to fix it, see docs/reference/permissions.md#helper\n", why.message()),
         Ok(version) if version.is_outdated() => format!(
-            "helper: {node}: version {} is older than this pitlane's, {}; run pitlane init again, or install the new one: docs/reference/permissions.md#helper\n",
+            "helper: {node}: version {} is older than this pitlane's, {}; install the new one: docs/reference/permissions.md#helper\n",
             version.installed, version.brought
         ),
         Ok(version) => format!("helper: {node}: version {} answers.\n", version.installed),

@@ -175,6 +175,7 @@ fn only_listed_files_make_http_writes() {
             "src/cli/client/endpoint.rs",
             "src/cli/client/mod.rs",
             "src/net/http/failure.rs",
+            "src/net/http/proxy.rs",
             "src/net/http/retry_after.rs",
             "src/net/http/mod.rs"
         ]),

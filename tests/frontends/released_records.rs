@@ -13,8 +13,10 @@ use pitlane::adapters::store::{self, SqlStore};
 use pitlane::config::customers::CustomerListReader;
 use pitlane::config::{self, ClusterConfig, Mistakes};
 use pitlane::model::api::access::KnownToken;
+use pitlane::model::cluster_stop::ClusterStop;
 use pitlane::model::customers::{AnswerHistory, AnswerLink, CustomerLetter, Letterhead, LinkOpened, RoundOwnerHints};
 use pitlane::model::monitor::record::{LogReadTimes, MonitorRecord};
+use pitlane::model::need::PagedNeed;
 use pitlane::model::patches::{ClusterPatchState, NodePackages};
 use pitlane::model::record::{Record, RecordFilter};
 use pitlane::model::recovery::{
@@ -160,6 +162,7 @@ async fn read_all_records(store: &dyn RecordPort, lost: &mut Vec<String>) -> Str
         read_records::<AnswerHistory>(store, lost).await,
         read_records::<CardCounts>(store, lost).await,
         read_records::<ClusterSetup>(store, lost).await,
+        read_records::<ClusterStop>(store, lost).await,
         count_records(store, "finished-sign-in").await,
         read_records::<GuestTakeover>(store, lost).await,
         read_records::<CustomerLetter>(store, lost).await,
@@ -169,6 +172,7 @@ async fn read_all_records(store: &dyn RecordPort, lost: &mut Vec<String>) -> Str
         read_records::<MonitorRecord>(store, lost).await,
         read_records::<NodePackages>(store, lost).await,
         read_records::<Outage>(store, lost).await,
+        read_records::<PagedNeed>(store, lost).await,
         read_records::<ClusterPatchState>(store, lost).await,
         read_records::<PastRestoreTest>(store, lost).await,
         read_records::<RestoreTestLedger>(store, lost).await,

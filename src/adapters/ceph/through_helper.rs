@@ -161,8 +161,12 @@ fn combine_failures(failures: BTreeMap<NodeName, HelperError>) -> PortError {
         );
     }
 
+    let is_login_refused = failures.values().any(|error| matches!(error, HelperError::KeyRefused { .. }));
     let mut reasons: Vec<String> =
         failures.into_values().map(|error| PortError::from(error).message().to_owned()).collect();
     reasons.dedup();
+    if is_login_refused {
+        reasons.push("root must be able to log in, for which PermitRootLogin forced-commands-only is enough".into());
+    }
     PortError::Unreachable(reasons.join("; "))
 }

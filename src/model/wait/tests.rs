@@ -44,6 +44,7 @@ fn a_refusal_names_its_setting_and_both_figures() {
         ("attempts-spent", "budgets.attempts_per_node", vec!["3 times", "at most 3"]),
         ("many-alarm", "budgets.nodes_alarming_max", vec!["(2, more than 1)"]),
         ("helper-limit", "pitlane-nodes-max", vec!["pve2", "1"]),
+        ("noout-limit", "pitlane-nodes-max", vec!["pve2", "at most 1"]),
         ("time-box-too-short", "respond.time_box", vec!["5h", "4h"]),
         ("correlated", "correlate", vec![]),
         ("no-spare-for", "packing.n_plus_one", vec![]),

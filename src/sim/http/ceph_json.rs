@@ -302,7 +302,14 @@ pub(super) fn render_osd_metadata(view: &CephView) -> Value {
     };
     view.osds
         .iter()
-        .map(|(id, osd)| json!({ "id": id, "hostname": machine(&osd.host), "ceph_version_short": osd.version }))
+        .map(|(id, osd)| {
+            json!({
+                "id": id, "hostname": machine(&osd.host), "ceph_version_short": osd.version,
+                // Proxmox's schema requires these, and pitlane reads none of them.
+                "ceph_version": "", "ceph_release": "", "front_addr": "", "back_addr": "", "mem_total_kb": 0,
+                "mem_swap_kb": 0, "osd_data": "", "osd_objectstore": "bluestore",
+            })
+        })
         .collect()
 }
 

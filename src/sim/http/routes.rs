@@ -146,7 +146,12 @@ pub(super) static ROUTES: &[SimRoute] = &[
     ),
     route_for_get("/cluster/ha/groups", &[], SYS_AUDIT, |call| call.get_ha_groups()),
     route_for_get("/cluster/backup", &[], SYS_AUDIT, |call| call.get_backup_jobs()),
-    route_for_get("/cluster/ceph/metadata", &[], STORAGE_AUDIT, |call| call.get_ceph_metadata()),
+    route_for_get(
+        "/cluster/ceph/metadata",
+        &[optional_param("scope", OneOf(&["all", "versions"]))],
+        STORAGE_AUDIT,
+        |call| call.get_ceph_metadata(),
+    ),
     route_for_get("/cluster/ceph/status", &[], STORAGE_AUDIT, |call| call.get_ceph_status()),
     route_for_get("/cluster/ceph/flags", &[], SYS_AUDIT, |call| call.get_ceph_flags()),
     route_for_get("/cluster/ceph/flags/{flag}", &[required_param("flag", CEPH_FLAGS)], SYS_AUDIT, |call| {
