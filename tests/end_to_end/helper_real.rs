@@ -151,7 +151,8 @@ async fn the_real_helper_behind_a_real_sshd() {
     let stranger = helper.set_maintenance(&"pve9".into(), OnOff::On).await.expect_err("no such member");
     assert_eq!(
         (stranger.metric_label(), stranger.message()),
-        ("refused", "pve1: pve9 is not a member of this cluster")
+        ("refused", "pve2: pve9 is not a member of this cluster"),
+        "the member that answered last is asked"
     );
 
     tools.write_file("quorate", "No");

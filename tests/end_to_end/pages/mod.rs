@@ -52,12 +52,14 @@ const WITH_THE_PACKAGE: &[&str] = &[
     "start/install.md#Upgrade",
     "start/install.md#Uninstall",
 ];
+/// A verdict with nothing but an API token.
+const TRIAL: &[&str] =
+    &["start/install.md#Install from source", "reference/permissions.md#Try it with a read-only token"];
 /// The tarball, and access to the cluster set up without `pitlane init`.
 const BY_HAND: &[&str] = &[
     "start/install.md#Build the release files",
     "start/install.md#Install the tarball",
     "start/install.md#Create the user and the unit",
-    "reference/permissions.md#Try it with a read-only token",
     "reference/permissions.md#Proxmox",
     "reference/permissions.md#Certificates of the nodes",
     "reference/permissions.md#Ceph",
@@ -72,13 +74,13 @@ const BY_HAND: &[&str] = &[
 #[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn from_nothing_to_the_service_and_back() {
-    run_in_sandbox(follow_guides(WITH_THE_PACKAGE, ON_SEPARATE_HOST));
+    run_in_sandbox(follow_guides(WITH_THE_PACKAGE, guide_cluster(), ON_SEPARATE_HOST));
 }
 
 #[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn from_a_checkout_to_the_service_and_back() {
-    run_in_sandbox(follow_guides(FROM_SOURCE, ON_SEPARATE_HOST));
+    run_in_sandbox(follow_guides(FROM_SOURCE, guide_cluster(), ON_SEPARATE_HOST));
 }
 
 #[test]
@@ -98,7 +100,15 @@ fn the_first_drain_of_the_readme_is_that_of_the_guides() {
 #[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn access_by_hand() {
-    run_in_sandbox(follow_guides(BY_HAND, ON_HOST_AND_NODES));
+    run_in_sandbox(follow_guides(BY_HAND, guide_cluster(), ON_HOST_AND_NODES));
+}
+
+#[test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
+fn a_token_is_enough_for_a_yes_without_ceph() {
+    let mut cluster = guide_cluster();
+    cluster.ceph = None;
+    run_in_sandbox(follow_guides(TRIAL, cluster, ON_HOST_AND_NODES));
 }
 
 #[test]
@@ -117,8 +127,8 @@ fn every_command_block_of_the_start_pages_is_run() {
 }
 
 /// Executes and checks the guides' code blocks from top to bottom.
-async fn follow_guides(pages: &[&str], wrapper: &str) {
-    let site = SandboxCluster::serve(guide_cluster(), 10.0).await;
+async fn follow_guides(pages: &[&str], cluster: SimCluster, wrapper: &str) {
+    let site = SandboxCluster::serve(cluster, 10.0).await;
     let mut output = String::new();
     let mut before = String::new();
     for block in pages.iter().flat_map(|page| blocks::read_doc_blocks(page)) {
