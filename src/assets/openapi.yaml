@@ -516,6 +516,7 @@ components:
         assessment: {$ref: "#/components/schemas/Assessment"}
         nodes: {type: array, items: {$ref: "#/components/schemas/Situation"}}
         not_asked: {type: object, additionalProperties: {type: string}}
+        access_warnings: {type: array, items: {type: string}}
         pin_warnings: {type: array, items: {type: string}}
         token:
           type: [object, "null"]

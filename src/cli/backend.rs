@@ -22,6 +22,7 @@ use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{HelperVersion, StorageDefinition, TokenPrivileges};
 use pitlane_model::seen::PortError;
+use pitlane_model::verdict::Verdict;
 use pitlane_ports::ArchivePort;
 use serde::Serialize;
 
@@ -143,14 +144,9 @@ pub struct Diagnosis {
     pub systems: SystemChecks,
     /// Whether every BMC and Alertmanager respond, keyed by configuration section.
     pub reachability: BTreeMap<String, Result<(), PortError>>,
-    /// The Proxmox API token's privileges on each path; `None` if the cluster does not respond.
-    pub privileges: Option<TokenPrivileges>,
+    pub judged: JudgedCluster,
     /// `None` if no cluster is configured.
     pub proxmox_api: Option<ProxmoxApiChecks>,
-    /// `None` if the cluster cannot be read.
-    pub design: Option<ClusterDesign>,
-    /// The checks of targets that lack their readings, each with its nodes and its remedy.
-    pub skipped_checks: Vec<String>,
     /// What would make sessions of the identity provider last longer.
     pub session_hint: Option<String>,
     /// The state of each pinned certificate, keyed by member name or configuration key.
@@ -167,6 +163,33 @@ pub struct Diagnosis {
     pub restore_scripts: Vec<(NodeName, Result<bool, PortError>)>,
     /// Empty without `hand.work_key`.
     pub update_scripts: Vec<UpdateScriptAnswer>,
+}
+
+impl Diagnosis {
+    /// Nothing is missing just because a node is off.
+    pub(crate) fn without_offline_nodes(mut self) -> Self {
+        let offline = &self.judged.offline_nodes;
+        self.systems.helpers.retain(|(node, _)| !offline.contains(node));
+        self.restore_scripts.retain(|(node, _)| !offline.contains(node));
+        self.update_scripts.retain(|(node, _)| !offline.contains(node));
+        self
+    }
+}
+
+/// The verdicts of all online nodes, and what was read for them.
+#[derive(Default)]
+pub struct JudgedCluster {
+    /// Why the nodes could not be judged at all.
+    pub failure: Option<PortError>,
+    pub verdicts: Vec<Verdict>,
+    pub offline_nodes: BTreeSet<NodeName>,
+    pub endpoint_failures: BTreeMap<NodeName, PortError>,
+    /// The Proxmox API token's privileges on each path; `None` if the cluster does not respond.
+    pub privileges: Option<TokenPrivileges>,
+    /// `None` if the cluster cannot be read.
+    pub design: Option<ClusterDesign>,
+    /// The checks of targets that lack their readings, each with its nodes and its remedy.
+    pub skipped_checks: Vec<String>,
 }
 
 /// What `pitlane-work` says on one node.

@@ -10,10 +10,12 @@ mod proxmox_api;
 mod restore_script;
 mod unattended_stop;
 mod update_script;
+mod verdicts;
 
 use std::path::Path;
 
 use pitlane_config::{ClusterConfig, shipped};
+use pitlane_model::access::AccessPath;
 use pitlane_model::api::demo::DemoMails;
 use pitlane_model::api::doctor::{DoctorFindings, describe_service_problems};
 use pitlane_model::api::hardware::HardwareReport;
@@ -172,10 +174,8 @@ async fn add_external_system_findings(
     let Diagnosis {
         systems,
         reachability: answers,
-        privileges: granted,
+        judged,
         proxmox_api: api_checks,
-        design,
-        skipped_checks,
         session_hint,
         pins,
         unrouted_alerts: unrouted,
@@ -184,11 +184,12 @@ async fn add_external_system_findings(
         names: reported_names,
         restore_scripts,
         update_scripts,
-    } = backend.diagnose_systems(config).await;
-    if let Some(design) = &design {
+    } = backend.diagnose_systems(config).await.without_offline_nodes();
+    verdicts::add_verdict_findings(&judged, config, findings);
+    if let Some(design) = &judged.design {
         drain_blockers::add_cluster_findings(config, design, findings);
     }
-    findings.could_be_added.extend(skipped_checks.into_iter().chain(session_hint).map(Message::from));
+    findings.could_be_added.extend(session_hint.map(Message::from));
     names::add_name_findings(&reported_names, config, findings);
     restore_script::add_restore_script_findings(&restore_scripts, findings);
     update_script::add_update_script_findings(&update_scripts, config, findings);
@@ -201,11 +202,13 @@ async fn add_external_system_findings(
         backups::add_backup_findings(checks, config, findings);
     }
     let lists_backups = backup_checks.as_ref().is_none_or(backups::is_any_list_left_to_proxmox);
-    let may_power_off = granted.as_ref().is_some_and(privileges::may_switch_nodes_off);
+    let may_power_off = judged.privileges.as_ref().is_some_and(privileges::may_switch_nodes_off);
     let DoctorFindings { works, missing, expiring, too_much, could_be_added, .. } = findings;
     match rights {
         Some(Ok(found)) => {
-            let lacking = granted.map(|granted| privileges::find_lacking_privileges(config, &granted, lists_backups));
+            missing.extend(judged.failure.map(|why| message!("no node can be judged: {why}")));
+            let lacking =
+                judged.privileges.map(|granted| privileges::find_lacking_privileges(config, &granted, lists_backups));
             if found.lacks.is_empty() && lacking.as_ref().is_some_and(|all| !all.iter().any(|one| one.needed)) {
                 works.push(message!("Proxmox answers, and the token may do all that is needed"));
             }
@@ -219,7 +222,6 @@ async fn add_external_system_findings(
         None => {}
     }
     match ceph {
-        Some(Ok(found)) if found.through_helper => works.push(message!("Ceph answers through the helper")),
         Some(Ok(found)) => {
             if found.describe_problems().is_empty() {
                 works.push(message!("Ceph answers, and the key may do all that is needed"));
@@ -238,7 +240,7 @@ async fn add_external_system_findings(
     }
     for (node, helper) in helpers {
         match helper {
-            Err(why) => missing.push(message!("the helper on {node}: {why}")),
+            Err(why) => missing.push(AccessPath::Helper(node).describe_failure(&why)),
             Ok(version) if version.is_outdated() => {
                 let list = if version.reads_ceph { &mut *missing } else { &mut *could_be_added };
                 list.push(message!("the helper on {node} has version {}, and this pitlane brings {}; run [pitlane init root@NODE] again", version.installed, version.brought));

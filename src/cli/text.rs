@@ -72,6 +72,7 @@ pub(crate) fn format_status(status: &ServiceStatus, node_table: &str) -> Message
     for (node, why) in &status.not_asked {
         out.push(message!("{node} is not queried: {why:stored}.\n"));
     }
+    out.extend(status.access_warnings.iter().map(|line| message!("ACCESS: {line}.\n")));
     out.extend(status.token_warning.iter().map(|line| message!("TOKEN: {line:stored}\n")));
     out.extend(status.pin_warnings.iter().map(|line| message!("CERTIFICATE: {line:stored}.\n")));
     out.extend(status.token.iter().map(format_token_problems));

@@ -51,6 +51,7 @@ macro_rules! with_json_documents {
             $crate::need::PagedNeed,
             $crate::recovery::PastRestoreTest,
             $crate::status_page::maintenance::PublicMaintenance,
+            $crate::access::ReportedAccessLoss,
             $crate::recovery::RestoreTest,
             $crate::recovery::RestoreTestLedger,
             $crate::rounds::Round,

@@ -3,6 +3,7 @@
 //!
 //! The modules stand on four floors, without circles: docs/development/architecture.md#floors-of-the-model.
 
+pub mod access;
 pub mod alert;
 pub mod api;
 mod as_text;

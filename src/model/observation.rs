@@ -133,6 +133,9 @@ pub struct Observed {
     /// The paths of the kill switch files that exist, for messages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kill_files: Vec<String>,
+    /// Only the service tests its access.
+    #[serde(skip)]
+    pub access: crate::access::AccessTests,
     /// Why the backup of pitlane's store is failing, if it is.
     #[serde(default)]
     pub backup_fails: Option<StoreBackupFailure>,
@@ -211,6 +214,7 @@ impl Observed {
             posts: Vec::new(),
             kill_file: false,
             kill_files: Vec::new(),
+            access: BTreeMap::new(),
             backup_fails: None,
             watching_since: at,
             blind_since: None,

@@ -27,6 +27,10 @@ pub enum Seen<T> {
 pub enum PortError {
     /// No connection could be made: no route, no listener, or a wrong certificate.
     Unreachable(String),
+    /// An SSH server's host key is not the known one. Unlike other failures to connect, this does not pass by itself.
+    /// The kinds in `--json` and the API are promised, so it has none of its own there.
+    #[serde(rename(serialize = "unreachable"))]
+    WrongHostKey(String),
     /// The system refused the request because of missing rights, a lock or a rule.
     Refused(String),
     /// The response could not be understood.
@@ -48,6 +52,7 @@ impl PortError {
     pub fn message(&self) -> &str {
         match self {
             Self::Unreachable(t)
+            | Self::WrongHostKey(t)
             | Self::Refused(t)
             | Self::BadResponse(t)
             | Self::TooSlow(t)
@@ -60,7 +65,7 @@ impl PortError {
     /// The error's category as a metric label.
     pub fn metric_label(&self) -> &'static str {
         match self {
-            Self::Unreachable(_) => "unreachable",
+            Self::Unreachable(_) | Self::WrongHostKey(_) => "unreachable",
             Self::Refused(_) => "refused",
             Self::BadResponse(_) => "nonsense",
             Self::TooSlow(_) => "too_slow",
@@ -74,7 +79,7 @@ impl PortError {
 impl fmt::Display for PortError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = match self {
-            Self::Unreachable(_) => "not reachable",
+            Self::Unreachable(_) | Self::WrongHostKey(_) => "not reachable",
             Self::Refused(_) => "refused",
             Self::BadResponse(_) => "gave an invalid answer",
             Self::TooSlow(_) => "did not answer in time",

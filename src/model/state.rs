@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::access::ReportedAccessLoss;
 use super::assessment::{ClusterAssessment, LostQuorum};
 use super::case::Case;
 use super::case::time_box::TimeBox;
@@ -61,6 +62,8 @@ pub struct StoredState {
     /// What operators were paged for. A need may have ended since the last turn; see [`PagedNeed::lasts`].
     #[serde(skip)]
     pub needs: Vec<PagedNeed>,
+    #[serde(skip)]
+    pub reported_access_losses: Vec<ReportedAccessLoss>,
     /// The channels to which notices cannot be delivered.
     #[serde(default)]
     pub silent: BTreeMap<ChannelName, FailingChannel>,

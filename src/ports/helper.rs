@@ -16,6 +16,8 @@ use pitlane_model::seen::{PortError, Seen};
 pub trait HelperPort: Send + Sync {
     /// Reads the helper's status from a member that is not in `avoid`.
     async fn read_helper_status(&self, avoided_nodes: &BTreeSet<NodeName>) -> Seen<HelperView>;
+    /// Calls the node's own helper, with a new login. Returns `None` if it can serve a drain, or is not configured.
+    async fn find_helper_failure(&self, node: &NodeName, reads_ceph: bool) -> Option<PortError>;
     /// Asks the node's SSH server for a sign of life, and returns the address that answered. The caller limits the time.
     async fn probe_node_ssh(&self, node: &NodeName) -> Option<String>;
     async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError>;

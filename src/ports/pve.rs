@@ -56,6 +56,10 @@ pub trait PvePort: Send + Sync {
     /// seconds its clock is ahead of pitlane's.
     async fn read_member_clock_offsets_secs(&self, avoid: &BTreeSet<NodeName>, timeout: Duration) -> Vec<i64>;
 
+    /// Makes the call with which a verdict begins, at the node's own endpoint. Returns `None` if that works, or if
+    /// pitlane does not depend on an endpoint of this node.
+    async fn find_endpoint_failure(&self, node: &NodeName) -> Option<PortError>;
+
     /// Asks the node's own API for a sign of life, and returns the address that answered. The caller limits the time.
     async fn probe_node_api(&self, node: &NodeName) -> Option<String>;
 

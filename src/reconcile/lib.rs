@@ -4,6 +4,7 @@
 //! A wake-up carries no data, so losing one delays a case by a minute at most. Decisions depend on the store and on
 //! observations; between turns the loop keeps only caches, the snapshot for the front ends and its retry timing.
 
+mod access;
 mod act;
 mod alarms;
 mod backup_descriptions;
@@ -154,6 +155,7 @@ pub struct Reconciler {
     monitor: monitor::HardwareMonitor,
     /// `None` in the service.
     command: Option<watch::Receiver<CommandRun>>,
+    access: Mutex<access::AccessWatch>,
     patches: patches::PatchTracker,
     fleet_records: FleetRecords,
     /// The reasons why Proxmox tasks failed.
@@ -199,6 +201,7 @@ impl Reconciler {
             recovery_refresh: Default::default(),
             monitor: Default::default(),
             command: None,
+            access: Mutex::default(),
             patches: Default::default(),
             fleet_records: FleetRecords::default(),
             quick_look: Default::default(),
@@ -269,7 +272,7 @@ impl Reconciler {
     }
 
     /// Runs turns until `stop`. A running turn is completed. The background tasks for measurements, letters,
-    /// recovery info, patch state and hardware monitoring are cancelled.
+    /// recovery info, patch state, access and hardware monitoring are cancelled.
     pub fn run(&self, stop: CancellationToken) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             let mut snapshot = self.snapshot.subscribe();
@@ -285,6 +288,7 @@ impl Reconciler {
                 () = self.maintain_recovery_catalog() => {}
                 () = self.run_monitor() => {}
                 () = self.maintain_patch_state() => {}
+                () = self.watch_access() => {}
             }
         })
     }

@@ -172,6 +172,7 @@ pub(crate) async fn observe_all(
         recovery_catalog: Seen::NotAsked,
         catalog_documents_hash: None,
         posts: Vec::new(),
+        access: BTreeMap::new(),
         backup_fails: None,
         watching_since: start_of_uninterrupted_observation(previous, at),
         blind_since: None,

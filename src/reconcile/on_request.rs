@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observation::Observed;
 use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
 
@@ -22,6 +23,21 @@ impl Reconciler {
         shut_down: &'a BTreeSet<GuestId>,
         state: &'a StoredState,
     ) -> BoxFuture<'a, Result<VerdictWithPlan, PortError>> {
+        Box::pin(
+            async move { self.observe_and_assess_node(node, shut_down, state).await.map(|(_, assessed)| assessed) },
+        )
+    }
+
+    /// Also returns the readings on which the verdict rests.
+    ///
+    /// # Errors
+    /// As for [`Self::assess_node_with_state`].
+    pub fn observe_and_assess_node<'a>(
+        &'a self,
+        node: &'a NodeName,
+        shut_down: &'a BTreeSet<GuestId>,
+        state: &'a StoredState,
+    ) -> BoxFuture<'a, Result<(Observed, VerdictWithPlan), PortError>> {
         Box::pin(async move {
             let inputs = self.current_inputs();
             let TurnInputs { ports, rules } = &*inputs;
@@ -52,8 +68,9 @@ impl Reconciler {
             self.recent_backup_lists.replace_late_lists(&mut observed.surveys, ports.clock.now());
             self.add_alerts_of_command(&mut observed);
             observed.hardware = self.monitored_hardware(&inputs, &observed);
-            pitlane_decide::verdict_and_plan_for_node(node, shut_down, state, &observed, rules)
-                .map_err(|wait| PortError::NotConfigured(wait.to_string()))
+            let assessed = pitlane_decide::verdict_and_plan_for_node(node, shut_down, state, &observed, rules)
+                .map_err(|wait| PortError::NotConfigured(wait.to_string()))?;
+            Ok((observed, assessed))
         })
     }
 }

@@ -75,6 +75,7 @@ impl Reconciler {
         );
         let mut observed = observed.map_err(TurnError::Load)?;
         observed.pve.token = token;
+        observed.access = self.current_access_tests(state, &observed);
         observed.precedents = precedents;
         self.recent_backup_lists.replace_late_lists(&mut observed.surveys, ports.clock.now());
         self.add_alerts_of_command(&mut observed);

@@ -9,20 +9,21 @@ use pitlane_model::turn_snapshot::TurnSnapshot;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Logs missing or excessive privileges and an expiring token or pinned certificate whenever the findings change.
+/// Logs missing or excessive privileges, lost access, and an expiring token or pin whenever the findings change.
 pub(crate) async fn log_privilege_and_pin_warnings(
     mut snapshot: watch::Receiver<Arc<TurnSnapshot>>,
     stop: CancellationToken,
 ) {
     let mut lines = TokenRights::default();
-    let mut expiring_logged = Vec::new();
+    let mut warnings_logged = Vec::new();
     loop {
-        let mut expiring = snapshot.borrow().certificate_pin_warnings();
-        expiring.extend(snapshot.borrow().token_expiry_warning());
-        for line in expiring.iter().filter(|line| !expiring_logged.contains(*line)) {
+        let mut warnings = snapshot.borrow().certificate_pin_warnings();
+        warnings.extend(snapshot.borrow().token_expiry_warning());
+        warnings.extend(snapshot.borrow().access_warnings().iter().map(ToString::to_string));
+        for line in warnings.iter().filter(|line| !warnings_logged.contains(*line)) {
             tracing::warn!("{line}");
         }
-        expiring_logged = expiring;
+        warnings_logged = warnings;
         let found = snapshot.borrow_and_update().token_rights(&REQUIRED_PRIVILEGES);
         if let Some(found) = found.filter(|found| *found != lines) {
             for line in found.describe_problems() {

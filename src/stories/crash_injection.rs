@@ -72,6 +72,10 @@ impl PvePort for CrashingPorts {
         PvePort::observe_cluster(&self.ports, nodes, guests, avoid).await
     }
 
+    async fn find_endpoint_failure(&self, node: &NodeName) -> Option<PortError> {
+        self.ports.find_endpoint_failure(node).await
+    }
+
     async fn probe_node_api(&self, node: &NodeName) -> Option<String> {
         self.ports.probe_node_api(node).await
     }
@@ -259,6 +263,10 @@ impl PvePort for CrashingPorts {
 impl HelperPort for CrashingPorts {
     async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView> {
         self.ports.read_helper_status(avoid).await
+    }
+
+    async fn find_helper_failure(&self, node: &NodeName, reads_ceph: bool) -> Option<PortError> {
+        self.ports.find_helper_failure(node, reads_ceph).await
     }
 
     async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {

@@ -261,7 +261,8 @@ fn parse_mishap(word: &str) -> Result<InjectedFailure, String> {
         "nonsense" => InjectedFailure::BadResponse,
         "slow" => InjectedFailure::Slow,
         "answer-lost" => InjectedFailure::AnswerLost,
+        "host-key" => InjectedFailure::WrongHostKey,
         "moved" => InjectedFailure::GuestMoved,
-        _ => return Err("unreachable, refused, nonsense, slow, answer-lost or moved".to_owned()),
+        _ => return Err("unreachable, refused, nonsense, slow, answer-lost, host-key or moved".to_owned()),
     })
 }

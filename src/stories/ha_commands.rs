@@ -53,6 +53,14 @@ pub(crate) fn apply_ha_command(world: &mut SimCluster, words: &[&str]) -> Option
         ["helper", "allows", nodes] => {
             nodes.parse().map(|nodes| world.helper_max = nodes).map_err(|_| "how many nodes?".to_owned())
         }
+        ["helper", "removed", "from", node] => {
+            world.helper.remove(*node);
+            Ok(())
+        }
+        ["helper", "installed", "on", node] => {
+            world.helper.insert((*node).into());
+            Ok(())
+        }
         ["token", "expires", "in", period] => period
             .parse::<pitlane_model::time::Period>()
             .map(|period| world.token_expires_at = Some(world.secs_from_now(period.0.as_secs())))

@@ -239,6 +239,7 @@ impl StoryRunner {
                 // deterministic.
                 self.reconciler.measure_migrations().await;
                 self.reconciler.run_due_monitor_reads().await;
+                self.reconciler.run_due_access_tests().await;
                 if self.rules.rounds.schedules.iter().any(|schedule| schedule.reboot_due.is_some()) {
                     self.reconciler.refresh_patch_state().await;
                 }

@@ -20,7 +20,7 @@ pub(crate) fn assert_linked_and_explained(notice: &Notice) {
         ("outage" | "old-disks" | "never-off", _) => format!("/recovery/{node}"),
         ("red-cards" | "trial" | "restore-test" | "test-copy", _) => "/recovery".to_owned(),
         ("cluster-stop", _) => "/".to_owned(),
-        ("storm" | "blind" | "quorum" | "clock" | "backup" | "token" | "channel" | "configuration", _) => {
+        ("storm" | "blind" | "quorum" | "clock" | "backup" | "token" | "access" | "channel" | "configuration", _) => {
             "/".to_owned()
         }
         _ => panic!("{id} is a new kind of notice; say here to which page it links"),

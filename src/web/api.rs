@@ -87,6 +87,7 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
         assessment: snapshot.assessment_at(now),
         nodes: snapshot.node_situations(),
         not_asked: snapshot.skipped_members.clone(),
+        access_warnings: snapshot.access_warnings(),
         pin_warnings: snapshot.certificate_pin_warnings(),
         token_warning: snapshot.token_expiry_warning(),
         token: snapshot.token_rights(web_state.needed_rights),

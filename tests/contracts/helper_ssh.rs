@@ -132,6 +132,23 @@ async fn a_helper_is_outdated_only_if_it_lacks_verbs_that_the_site_needs() {
 }
 
 #[tokio::test]
+async fn the_test_of_one_helper_finds_what_a_drain_would_meet() {
+    let find_failure = async |script: &str, node: &str, reads_ceph| {
+        let dir = temp_dir();
+        scripted_helper(dir.path(), script).find_helper_failure(&node.into(), reads_ceph).await
+    };
+
+    let old = show_script("{}");
+    assert_eq!(find_failure(&old, "pve1", false).await, None);
+    assert!(find_failure(&old, "pve1", true).await.is_some_and(|why| why.message().contains("too old to read Ceph")));
+
+    let reinstalled = "echo 'Host key verification failed.' >&2; exit 255";
+    let why = find_failure(reinstalled, "pve2", false).await;
+    assert!(matches!(&why, Some(PortError::WrongHostKey(text)) if text.contains("run pitlane init")), "{why:?}");
+    assert_eq!(find_failure(reinstalled, "unlisted", false).await, None);
+}
+
+#[tokio::test]
 async fn ha_is_disarmed_and_armed_through_any_member() {
     let dir = temp_dir();
     let helper = scripted_helper(dir.path(), "exit 0");

@@ -16,14 +16,14 @@ use tokio_rustls::TlsAcceptor;
 use super::site::{EVENT_TIMEOUT, TestSite, small_cluster};
 
 /// A server that only completes TLS handshakes, with its own certificate.
-struct TlsTestServer {
-    url: String,
+pub struct TlsTestServer {
+    pub url: String,
     pin: String,
     /// The certificate's expiry date, such as `2027-01-31`.
     expires_on: String,
 }
 
-async fn start_tls_server(days: i32, self_signed: bool) -> TlsTestServer {
+pub async fn start_tls_server(days: i32, self_signed: bool) -> TlsTestServer {
     let day = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date() + days.days();
     let mut params = CertificateParams::new(["pve.example.org".to_owned()]).expect("a name");
     params.distinguished_name.push(DnType::CommonName, "pve.example.org");

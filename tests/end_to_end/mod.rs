@@ -3,6 +3,7 @@
 //! what to install. Every test is marked `#[ignore]`, with the stage that runs it. The names of the slow tests begin
 //! with `long_`, which leaves them to `tests/run --long`.
 
+mod access;
 mod alarm_chain;
 mod alertmanager_real;
 mod backups;

@@ -226,9 +226,11 @@ pub(super) fn with_error_text(error: PortError, text: String) -> PortError {
         PortError::TooSlow(_) => PortError::TooSlow(text),
         PortError::Refused(_) => PortError::Refused(text),
         PortError::BadResponse(_) => PortError::BadResponse(text),
-        PortError::Unreachable(_) | PortError::NotFound(_) | PortError::NotConfigured(_) | PortError::NotYet(_) => {
-            PortError::Unreachable(text)
-        }
+        PortError::Unreachable(_)
+        | PortError::WrongHostKey(_)
+        | PortError::NotFound(_)
+        | PortError::NotConfigured(_)
+        | PortError::NotYet(_) => PortError::Unreachable(text),
     }
 }
 

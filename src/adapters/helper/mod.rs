@@ -148,18 +148,20 @@ impl SshHelper {
         HelperShowResponse::from_output(&member, &stdout)
     }
 
+    async fn read_version(&self, member: &HelperMember, reads_ceph: bool) -> Result<HelperVersion, PortError> {
+        let stdout =
+            self.run_on_member_capturing_stdout(member, &HelperVerb::Show.to_args(), self.config.call_timeout).await?;
+        let installed = HelperShowResponse::from_output(member, &stdout)?.hand;
+        Ok(HelperVersion { installed, brought: VERSION, reads_ceph })
+    }
+
     /// Returns the installed helper version of each member, in the order of the configuration.
     pub async fn installed_versions(&self, reads_ceph: bool) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
-        let version = async |member: &HelperMember| {
-            let stdout = self
-                .run_on_member_capturing_stdout(member, &HelperVerb::Show.to_args(), self.config.call_timeout)
-                .await?;
-            let installed = HelperShowResponse::from_output(member, &stdout)?.hand;
-            Ok(HelperVersion { installed, brought: VERSION, reads_ceph })
-        };
-        let all = self.config.members.iter().map(|member| async {
-            (member.node.clone(), version(member).await.map_err(|error: HelperError| error.into()))
-        });
+        let all = self
+            .config
+            .members
+            .iter()
+            .map(|member| async move { (member.node.clone(), self.read_version(member, reads_ceph).await) });
         let all: Vec<_> = all.collect();
         stream::iter(all).buffered(MAX_PARALLEL_CALLS).collect().await
     }
@@ -185,6 +187,16 @@ impl HelperPort for SshHelper {
                 Seen::known(HelperView { member, version, quorate, nodes_max, votes_expected, may_disarm_ha }, at)
             }
             Err(error) => PortError::from(error).into(),
+        }
+    }
+
+    async fn find_helper_failure(&self, node: &NodeName, reads_ceph: bool) -> Option<PortError> {
+        let member = self.config.members.iter().find(|member| &member.node == node)?;
+        match self.read_version(member, reads_ceph).await {
+            Ok(version) if reads_ceph && version.is_outdated() => {
+                Some(PortError::NotConfigured(format!("version {} is too old to read Ceph", version.installed)))
+            }
+            answer => answer.err(),
         }
     }
 

@@ -20,7 +20,9 @@ pub(crate) enum HelperError {
     Connection { member: NodeName, text: String },
     #[error("{member} does not accept our key")]
     KeyRefused { member: NodeName },
-    #[error("{member} presents a host key that differs from the known one")]
+    #[error(
+        "{member} presents a host key that differs from the known one; if it was reinstalled, run pitlane init again"
+    )]
     WrongHostKey { member: NodeName },
     #[error("pitlane-hand is not installed on {member}")]
     NotInstalled { member: NodeName },
@@ -75,9 +77,8 @@ impl From<HelperError> for PortError {
     fn from(error: HelperError) -> Self {
         let text = error.to_string();
         match error {
-            HelperError::NoMemberLeft(_) | HelperError::Connection { .. } | HelperError::WrongHostKey { .. } => {
-                Self::Unreachable(text)
-            }
+            HelperError::NoMemberLeft(_) | HelperError::Connection { .. } => Self::Unreachable(text),
+            HelperError::WrongHostKey { .. } => Self::WrongHostKey(text),
             HelperError::Ssh { source, .. } => match source {
                 ChildError::Missing { .. } => Self::NotConfigured(format!("{source}: install openssh-client")),
                 _ => Self::BadResponse(format!("{text}: {source}")),

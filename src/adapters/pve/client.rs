@@ -18,6 +18,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
+use pitlane_model::observed::votes::CONFIRMING_MEMBERS;
 use pitlane_net::http::HttpCallError;
 use serde::de::DeserializeOwned;
 use tokio::{
@@ -135,6 +136,14 @@ impl PveClient {
     /// Returns the configured endpoints in their order, followed by the discovered ones.
     pub fn endpoints(&self) -> Arc<[PveEndpoint]> {
         self.endpoints.lock_ignoring_poison().clone()
+    }
+
+    /// A discovered endpoint may be in a network that this host is not meant to reach. So it counts as needed only if
+    /// the configured ones are too few to judge each other.
+    pub(super) fn find_needed_endpoint(&self, node: &NodeName) -> Option<PveEndpoint> {
+        let all = self.endpoints();
+        let needed = if self.configured.len() > CONFIRMING_MEMBERS { &self.configured[..] } else { &all[..] };
+        needed.iter().find(|endpoint| endpoint.node == node.as_str()).cloned()
     }
 
     /// Replaces the discovered endpoints, which are used in addition to the configured ones.

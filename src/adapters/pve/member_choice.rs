@@ -75,7 +75,11 @@ impl ObservationReader<'_> {
     }
 
     /// Reads the cluster status from this member, and checks that the member is the configured one.
-    async fn read_member_status(&self, endpoint: &PveEndpoint, route: &MemberRoute) -> Result<ChosenMember, PortError> {
+    pub(super) async fn read_member_status(
+        &self,
+        endpoint: &PveEndpoint,
+        route: &MemberRoute,
+    ) -> Result<ChosenMember, PortError> {
         let at = self.pve.clock.now();
         let answer =
             self.call_before_deadline(calls::cluster_status(), &route.restricted_to_node(&endpoint.node)).await;

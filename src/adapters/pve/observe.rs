@@ -66,6 +66,13 @@ pub(super) async fn read_ha_rules(
     Ok(rules)
 }
 
+pub(super) async fn find_endpoint_failure(pve: &ProxmoxAdapter, node: &NodeName) -> Option<PortError> {
+    let endpoint = pve.client.find_needed_endpoint(node)?;
+    let reader =
+        ObservationReader { pve, route: MemberRoute::default(), until: Instant::now() + pve.observation_timeout };
+    reader.read_member_status(&endpoint, &reader.route).await.err()
+}
+
 pub(super) struct ObservationReader<'a> {
     pub(super) pve: &'a ProxmoxAdapter,
     pub(super) route: MemberRoute,

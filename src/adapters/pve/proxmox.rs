@@ -189,6 +189,10 @@ impl PvePort for ProxmoxAdapter {
         self.discovery.as_ref().map(MemberDiscovery::exclusion_reasons_by_member).unwrap_or_default()
     }
 
+    async fn find_endpoint_failure(&self, node: &NodeName) -> Option<PortError> {
+        super::observe::find_endpoint_failure(self, node).await
+    }
+
     async fn probe_node_api(&self, node: &NodeName) -> Option<String> {
         super::probe::probe_node(&self.client, node).await
     }

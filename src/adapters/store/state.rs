@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::access::ReportedAccessLoss;
 use pitlane_model::case::{self, Case, Phase};
 use pitlane_model::cluster_stop::{ClusterStop, StopOrder};
 use pitlane_model::customers::{CustomerLetter, RoundOwnerHints};
@@ -88,6 +89,7 @@ pub(super) fn load_state(
         records::records_of_kinds_query([
             Outage::KIND,
             PagedNeed::KIND,
+            ReportedAccessLoss::KIND,
             GuestTakeover::KIND,
             RestoreTest::KIND,
             RestoreTestLedger::KIND,
@@ -117,6 +119,7 @@ pub(super) fn load_state(
         next_case: meta.next_case_number()?,
         issued_notices: notices::parse_notice_ids(known)?,
         needs: records::parse_records(recovery)?,
+        reported_access_losses: records::parse_records(recovery)?,
         silent: notices::parse_failing_deliveries(failing)?,
         rates: MigrationRates::default(),
         maintenances: records::parse_records(records)?,

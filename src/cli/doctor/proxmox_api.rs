@@ -68,11 +68,7 @@ fn add_maintenance_call_findings(
         list.push(message!("HA maintenance through the API needs Proxmox VE 9.3 on {nodes}; {consequence}"));
     }
     for (node, answer) in answers {
-        let why = match answer {
-            Err(why) => why.to_string(),
-            Ok(MaintenanceCallSupport::Unavailable(MaintenanceCallObstacle::Offline)) => "it is offline".to_owned(),
-            Ok(_) => continue,
-        };
+        let Err(why) = answer else { continue };
         list.push(message!("{node} cannot be asked about HA maintenance through the API ({why}); {consequence}"));
     }
 }

@@ -32,7 +32,7 @@ pub(super) fn add_update_script_findings(
     }
     for (node, answer) in answers {
         if let Err(why) = answer {
-            findings.missing.push(message!("pitlane-work on {node}: {why} ({MANUAL}#set-up-the-key)"));
+            findings.missing.push(message!("pitlane-work on {node}: {why} ({MANUAL})"));
         }
     }
     let outdated = find_nodes(answers, |_, software| software.job_kinds.is_empty());
@@ -146,9 +146,14 @@ fn describe_file_problem(
     } else {
         return None;
     };
+    let manual = if kind == "check" {
+        "docs/how-to/rolling-updates.md#run-your-own-check"
+    } else {
+        "docs/reference/rolling-updates.md#your-own-script"
+    };
     Some(message!(
         "{subject} uses the {kind} {name}, which {problem}; install the same file as /etc/pitlane-work/{kind}s/{name} on \
-         every node ({MANUAL}#your-own-{kind}s)"
+         every node ({manual})"
     ))
 }
 

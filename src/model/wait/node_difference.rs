@@ -28,6 +28,7 @@ pub enum DifferenceKind {
     Service,
     Storage,
     RootSpace,
+    HostKey,
     /// Something that could be read before the work cannot be read after it.
     Unreadable,
 }
@@ -55,6 +56,7 @@ impl DifferenceKind {
             Self::Service => message!("start the service on {node} (systemctl status says why it stopped)"),
             Self::Storage => message!("see pvesm status on {node}"),
             Self::RootSpace => message!("free space on the root file system of {node} (see df -h /)"),
+            Self::HostKey => message!("if {node} was reinstalled, run [pitlane init root@NODE] again"),
             Self::Unreadable => message!("check the token's privileges and the SSH access to {node}"),
         }
     }

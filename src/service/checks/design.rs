@@ -1,4 +1,4 @@
-//! For `doctor`: reads the cluster's members, votes and Ceph pools.
+//! For `config check --send`: reads the cluster's members, votes and Ceph pools.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,11 +20,7 @@ pub(super) async fn read_cluster_design(config: &ClusterConfig, clock: Arc<dyn C
     let view = pve.observe_cluster(&nobody, &BTreeSet::new(), &nobody).await;
     let cluster = view.first.last_value().filter(|cluster| cluster.quorate)?.clone();
     let (layout, ceph) = tokio::join!(pve.read_cluster_layout(&nobody), read_ceph(config, &clock));
-
-    let nodes = cluster.nodes.keys().cloned().collect();
-    let has_undeclared_ceph = config.rules.ceph != CephSetup::Hyperconverged
-        && pve.detect_ceph_on_nodes(&nodes, &nobody).await.values().any(|runs_ceph| *runs_ceph == Ok(true));
-    Some(ClusterDesign { cluster, layout: layout.ok()?, ceph, has_undeclared_ceph })
+    Some(ClusterDesign { cluster, layout: layout.ok()?, ceph })
 }
 
 async fn read_ceph(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Option<CephView> {

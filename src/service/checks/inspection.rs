@@ -1,4 +1,4 @@
-//! The checks of `doctor` beyond reachability: privileges, pinned certificates and the routing of alerts.
+//! The checks of `doctor` beyond reachability: pinned certificates and the routing of alerts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,7 +8,6 @@ use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_config::ClusterConfig;
 use pitlane_model::alert::matcher::Labels;
 use pitlane_model::certificate_pin::PinState;
-use pitlane_model::observed::TokenPrivileges;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_net::tls::{TlsTrust, fetch_pin_state};
 use pitlane_ports::Clock;
@@ -17,11 +16,6 @@ use super::wiring;
 
 pub(super) fn connect_proxmox(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<ProxmoxAdapter> {
     ProxmoxAdapter::with_https(wiring::proxmox_settings(config.proxmox.as_ref()?).ok()?, clock).ok()
-}
-
-/// The API token's privileges, or `None` if the cluster does not respond.
-pub(crate) async fn fetch_privileges(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<TokenPrivileges> {
-    connect_proxmox(config, clock)?.fetch_privileges().await.ok()
 }
 
 /// The state of each pinned certificate, keyed by member name or by configuration key.

@@ -12,6 +12,7 @@ mod reachability;
 mod restore_script;
 mod sensors;
 mod update_script;
+mod verdicts;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,12 +33,14 @@ use pitlane_ports::{CephPort as _, Clock};
 use super::{notify, tickets, wiring};
 
 pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ConnectionTestResults {
-    let (channels, systems, alertmanager, design) = tokio::join!(
+    let (channels, mut systems, ceph_through_helper, alertmanager, design) = tokio::join!(
         notify::send_test_notices(config),
         probe_outside_systems(config, clock.clone()),
+        probe_ceph_through_helper(config, clock.clone()),
         reachability::probe_alertmanagers_if_configured(config, clock.clone()),
         design::read_cluster_design(config, clock.clone()),
     );
+    systems.ceph_rights = systems.ceph_rights.or(ceph_through_helper);
     ConnectionTestResults { systems, channels, alertmanager, design }
 }
 
@@ -45,10 +48,8 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
     let (
         systems,
         reachability,
-        privileges,
+        judged,
         proxmox_api,
-        design,
-        skipped_checks,
         session_hint,
         pins,
         unrouted_alerts,
@@ -60,10 +61,8 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
     ) = tokio::join!(
         probe_outside_systems(config, clock.clone()),
         reachability::probe_reachability_of_systems(config, clock.clone()),
-        inspection::fetch_privileges(config, clock.clone()),
+        verdicts::judge_online_nodes(config, clock.clone()),
         proxmox_api::probe_proxmox_api(config, clock.clone()),
-        design::read_cluster_design(config, clock.clone()),
-        node_readings::describe_skipped_checks(config, clock.clone()),
         super::identity_providers::suggest_offline_access(config),
         probe_pin_states_by_server(config, clock.clone()),
         inspection::find_unrouted_alert_names(config, clock.clone()),
@@ -78,10 +77,8 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
     Diagnosis {
         systems,
         reachability,
-        privileges,
+        judged,
         proxmox_api,
-        design,
-        skipped_checks,
         session_hint,
         pins,
         unrouted_alerts,
@@ -96,7 +93,7 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
 async fn probe_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
     let (token_rights, ceph_rights, helpers, sensors, tickets) = tokio::join!(
         fetch_proxmox_token_rights(config, clock.clone()),
-        probe_ceph_access(config, clock.clone()),
+        probe_ceph_key(config, clock.clone()),
         fetch_helper_versions(config, clock.clone()),
         sensors::query_sensor_coverage(config, clock.clone()),
         tickets::probe_ticket_system_setup(config, clock.clone()),
@@ -127,21 +124,24 @@ async fn fetch_proxmox_token_rights(
     Some(request.await)
 }
 
-/// Tests the access to Ceph without changing anything. Returns `None` if pitlane does not use Ceph in this cluster.
-async fn probe_ceph_access(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<CephRights, PortError>> {
-    if config.rules.ceph != CephSetup::Hyperconverged {
+/// Tests the key of `ceph.client` without changing anything. Returns `None` if pitlane uses none in this cluster.
+async fn probe_ceph_key(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<CephRights, PortError>> {
+    let client = config.ceph.client.as_ref().filter(|_| config.rules.ceph == CephSetup::Hyperconverged)?;
+    let ceph = wiring::build_ceph_client(config, &clock, None)?;
+    Some(ceph.probe_capabilities().await.map(|found| CephRights { key: client.name.clone(), ..found }))
+}
+
+async fn probe_ceph_through_helper(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> Option<Result<CephRights, PortError>> {
+    if !config.rules.ceph_through_helper {
         return None;
     }
-    let ceph = wiring::build_ceph_client(config, &clock, None)?;
-    let Some(client) = &config.ceph.client else {
-        return Some(match ceph.observe_ceph(&BTreeSet::new()).await {
-            Seen::Unknown { why } => Err(why),
-            _ => Ok(CephRights { key: "client.admin".to_owned(), through_helper: true, ..CephRights::default() }),
-        });
-    };
-
-    let key = client.name.clone();
-    Some(ceph.probe_capabilities().await.map(|found| CephRights { key, ..found }))
+    Some(match wiring::build_ceph_client(config, &clock, None)?.observe_ceph(&BTreeSet::new()).await {
+        Seen::Unknown { why } => Err(why),
+        _ => Ok(CephRights { key: "client.admin".to_owned(), through_helper: true, ..CephRights::default() }),
+    })
 }
 
 /// Asks every member for the version of its helper. The loop uses the first helper that responds, so a missing one

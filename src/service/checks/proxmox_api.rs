@@ -9,7 +9,7 @@ use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_cli::ProxmoxApiChecks;
 use pitlane_config::ClusterConfig;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::maintenance_api::{MaintenanceCallObstacle, MaintenanceCallSupport};
+use pitlane_model::observed::maintenance_api::MaintenanceCallSupport;
 use pitlane_model::seen::PortError;
 use pitlane_ports::{Clock, PvePort as _};
 
@@ -33,15 +33,8 @@ async fn probe_maintenance_calls(
     let view = pve.observe_cluster(&nobody, &BTreeSet::new(), &nobody).await;
     let Some(cluster) = view.first.last_value() else { return BTreeMap::new() };
     let mut probes = Vec::new();
-    for (node, status) in &cluster.nodes {
-        probes.push(async move {
-            let support = if status.online {
-                pve.read_maintenance_call_support(node).await
-            } else {
-                Ok(MaintenanceCallSupport::Unavailable(MaintenanceCallObstacle::Offline))
-            };
-            (node.clone(), support)
-        });
+    for node in cluster.nodes.keys().filter(|node| cluster.is_online(node)) {
+        probes.push(async move { (node.clone(), pve.read_maintenance_call_support(node).await) });
     }
     join_all(probes).await.into_iter().collect()
 }

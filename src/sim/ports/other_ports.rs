@@ -57,6 +57,10 @@ impl HelperPort for SimulatedPorts {
         result_to_seen(shown)
     }
 
+    async fn find_helper_failure(&self, node: &NodeName, _reads_ceph: bool) -> Option<PortError> {
+        self.lock_cluster().require_helper_on(node).err()
+    }
+
     async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {
         let world = self.lock_cluster();
         let member = world.nodes.get(node)?;

@@ -72,6 +72,10 @@ impl PvePort for SimulatedPorts {
         view
     }
 
+    async fn find_endpoint_failure(&self, node: &NodeName) -> Option<PortError> {
+        self.lock_cluster().require_reachable_member(node).err().map(PortError::from)
+    }
+
     async fn probe_node_api(&self, node: &NodeName) -> Option<String> {
         let world = self.lock_cluster();
         let member = world.require_reachable_member(node).ok()?;

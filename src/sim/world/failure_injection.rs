@@ -116,12 +116,14 @@ pub enum InjectedFailure {
     GuestMoved,
     /// The first read in the background has not finished, as after a restart of pitlane.
     FirstReadPending,
+    WrongHostKey,
 }
 
 impl InjectedFailure {
     pub(crate) fn to_port_error(&self) -> PortError {
         match self {
             Self::Unreachable => PortError::Unreachable("no connection".to_owned()),
+            Self::WrongHostKey => PortError::WrongHostKey("the host key differs from the known one".to_owned()),
             Self::Refused(text) => PortError::Refused(text.clone()),
             Self::BadResponse => PortError::BadResponse("an answer that is no JSON".to_owned()),
             Self::GuestMoved => PortError::NotYet("the guest has just left its node".to_owned()),

@@ -143,6 +143,9 @@ fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Markup {
     if status.token.as_ref().is_some_and(|found| !found.lacks.is_empty()) {
         lines.push(("The Proxmox API token lacks privileges.".to_owned(), "/doctor"));
     }
+    if !status.access_warnings.is_empty() {
+        lines.push(("An access that drains need does not work.".to_owned(), "/doctor"));
+    }
     if status.token_warning.is_some() {
         lines.push(("The Proxmox API token expires soon, or has expired.".to_owned(), "/doctor"));
     }

@@ -81,7 +81,8 @@ fn list_known_problems(status: &ServiceStatus) -> Vec<Message> {
     problems.extend(status.token_warning.clone());
     problems.extend(status.not_asked.iter().map(|(node, why)| format!("{node} is not polled: {why}")));
     problems.extend(status.config.iter().flat_map(|config| config.tickets_lack.iter().cloned()));
-    describe_service_problems(status).into_iter().chain(problems.into_iter().map(Message::from)).collect()
+    let failures = describe_service_problems(status).into_iter().chain(status.access_warnings.iter().cloned());
+    failures.chain(problems.into_iter().map(Message::from)).collect()
 }
 
 fn render_doctor_banner(web_state: &WebState, caller: &Caller, mark: StatusMark, title: &str, text: Markup) -> Markup {

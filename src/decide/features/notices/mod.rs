@@ -3,6 +3,7 @@
 //!
 //! Each event causes one notice. An event that repeats within a case is sent again, up to [`REPEATS_MAX`] times in all.
 
+mod access;
 mod faults;
 mod lost_quorum;
 mod needs;

@@ -16,7 +16,6 @@ use super::quorum::VoteCount;
 use super::quorum_device::{QuorumServer, find_qdevice_problems};
 use super::served_storage::running_guests;
 use super::storage_servers::ServerFinder;
-use super::undeclared_ceph::undeclared_ceph_wait;
 
 /// The readings from which `doctor` judges the cluster.
 pub struct ClusterDesign {
@@ -25,8 +24,6 @@ pub struct ClusterDesign {
     pub layout: ClusterLayout,
     /// `None` if the nodes run no Ceph, or it cannot be read.
     pub ceph: Option<CephView>,
-    /// Nodes run Ceph, although the configuration says that none does.
-    pub has_undeclared_ceph: bool,
 }
 
 /// For each finding, the nodes to which it applies.
@@ -43,9 +40,6 @@ impl ClusterDesign {
         let server = self.find_quorum_server(rules);
         self.add_qdevice_findings(&online, findings);
         findings.missing.extend(server.iter().map(|server| describe_with_remedy(&server.to_wait())));
-        if self.has_undeclared_ceph {
-            findings.missing.push(describe_with_remedy(&undeclared_ceph_wait()));
-        }
 
         let mut found = NodeFindings::default();
         for &node in &online {

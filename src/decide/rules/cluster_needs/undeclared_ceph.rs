@@ -24,7 +24,7 @@ pub(crate) fn ensure_no_undeclared_ceph(node: &NodeName, view: &DecisionView) ->
     }
 }
 
-pub(super) fn undeclared_ceph_wait() -> Wait {
+fn undeclared_ceph_wait() -> Wait {
     let presence = "nodes run its OSDs or monitors, and ceph.setup says that none does".to_owned();
     CephWait::CephUnexpected { presence }.into()
 }

@@ -1,6 +1,9 @@
-//! What the last turn found about pitlane's access to the cluster: its token, and the pinned certificates.
+//! What the last turn found about pitlane's access to the cluster: its token, the pinned certificates, and losses.
 
 use super::super::rights::TokenRights;
+use crate::access::AccessPath;
+use crate::certificate_pin::PinState;
+use crate::message::Message;
 use crate::turn_snapshot::TurnSnapshot;
 
 impl TurnSnapshot {
@@ -20,6 +23,16 @@ impl TurnSnapshot {
     pub fn token_expiry_warning(&self) -> Option<String> {
         let expiry = self.observed.pve.token.expiry.as_ref()?;
         expiry.stage_at(self.turn_at).map(|_| expiry.describe(self.turn_at))
+    }
+
+    /// A warning, with the remedy, for each access that a drain needs and that fails. A replaced pin has its own.
+    pub fn access_warnings(&self) -> Vec<Message> {
+        let has_pin_warning = |path: &AccessPath| match path {
+            AccessPath::Endpoint(node) => matches!(self.pins.get(node), Some(PinState::Replaced { .. })),
+            AccessPath::Helper(_) | AccessPath::Ceph => false,
+        };
+        let tests = self.observed.access.iter().filter(|(path, _)| !has_pin_warning(path));
+        tests.filter_map(|(path, test)| Some(path.describe_failure(&test.failure.as_ref()?.why))).collect()
     }
 
     /// A warning for each member whose pinned certificate was replaced or will be soon.

@@ -109,6 +109,9 @@ pub struct ServiceStatus {
     pub nodes: Vec<NodeSituation>,
     /// Known members that are not queried, with the reason.
     pub not_asked: BTreeMap<NodeName, String>,
+    /// The endpoints, helpers or Ceph that a drain needs and the service cannot use, each with what to do.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub access_warnings: Vec<Message>,
     /// Pinned certificates of members that were replaced or will be soon, each with what to do.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pin_warnings: Vec<String>,

@@ -93,6 +93,10 @@ fn find_unreadable_links(context: &CaseContext) -> Option<NodeDifference> {
     if is_skipped || matches!(why, PortError::NotConfigured(_)) {
         return None;
     }
+    if matches!(why, PortError::WrongHostKey(_)) {
+        let text = "its SSH host key has changed, so the cables cannot be checked";
+        return Some(NodeDifference::new(DifferenceKind::HostKey, "cables", text));
+    }
     Some(NodeDifference::new(DifferenceKind::Unreadable, "cables", format!("the cables cannot be checked ({why})")))
 }
 

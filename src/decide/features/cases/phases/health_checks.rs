@@ -185,8 +185,10 @@ fn check_node_works_as_before(context: &CaseContext) -> Result<(), ProofFailure>
     if differences.is_empty() {
         return Ok(());
     }
-    let needs_reboot = differences.iter().any(|difference| difference.kind == DifferenceKind::Virtualization);
-    if needs_reboot || have_differences_settled(context)? {
+    let cannot_settle = differences
+        .iter()
+        .any(|difference| matches!(difference.kind, DifferenceKind::Virtualization | DifferenceKind::HostKey));
+    if cannot_settle || have_differences_settled(context)? {
         return Err(ProofFailure::Differs(differences));
     }
     Err(ProofFailure::Settling(NodeDifference::describe_all(&differences)))

@@ -275,6 +275,7 @@ fn has_work_failed(case: &Case, difference: &NodeDifference, is_patience_over: b
         | DifferenceKind::NetworkSetting
         | DifferenceKind::Service
         | DifferenceKind::RootSpace
+        | DifferenceKind::HostKey
         | DifferenceKind::Unreadable => false,
     }
 }
