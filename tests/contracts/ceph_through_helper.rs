@@ -63,7 +63,8 @@ mod timed {
         for failure in ["exit 255", "exit 127", "exit 4", "exit 2", "exit 1", "exit 0", "sleep 100"] {
             let members = Members::new(&format!("1*) {failure};;"));
             assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected, "{failure}");
-            assert_eq!(members.take_calls("192.0.2.1").len(), 1, "{failure}");
+            let calls = members.take_calls("");
+            assert!(calls.len() == 2 && calls[0].contains("192.0.2.1"), "{failure}: {calls:?}");
 
             assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected, "{failure}");
             assert_eq!(members.take_calls(""), [format!("192.0.2.2: {POLL}")], "{failure}");

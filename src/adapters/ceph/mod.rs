@@ -116,6 +116,9 @@ const POLLED_COMMANDS: [CephCommand; 6] = [
     CephCommand::Status,
 ];
 
+/// What fills the [`MapCache`]. `status` is last here too.
+const MAP_COMMANDS: [CephCommand; 3] = [CephCommand::CrushRules, CephCommand::OsdMetadata, CephCommand::Status];
+
 /// Answers that were fetched in advance, keyed by the command's text.
 type PrefetchedAnswers = BTreeMap<String, CephOutput>;
 
@@ -225,9 +228,18 @@ impl CephClient {
         if have * 2 > all.len() { Ok(quorum) } else { Err(CephError::NoQuorum { have, all: all.len() }) }
     }
 
+    /// A command such as `check` polls only once, and a second start of the client takes seconds on a busy node.
+    fn list_commands_of_poll(&self) -> Vec<CephCommand> {
+        if self.map_cache.lock_ignoring_poison().is_some() {
+            return POLLED_COMMANDS.into();
+        }
+        let before_status = POLLED_COMMANDS.into_iter().filter(|command| !matches!(command, CephCommand::Status));
+        before_status.chain(MAP_COMMANDS).collect()
+    }
+
     async fn read_view(&self, avoid: &BTreeSet<NodeName>) -> Result<CephView, CephError> {
         let scope = CallScope::new(self.timeouts.observation, avoid);
-        let mut prefetched = self.prefetch_answers(&POLLED_COMMANDS, scope).await?;
+        let mut prefetched = self.prefetch_answers(&self.list_commands_of_poll(), scope).await?;
         let quorum = self.read_quorum_or_fail(&mut prefetched, scope).await?;
         let tree = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdTree, scope).await?;
         let dump: OsdDumpResponse = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdDump, scope).await?;
@@ -297,11 +309,11 @@ impl CephClient {
         if let Some(cached) = cached.filter(|cached| Some(&cached.map_version) == map_version.as_ref()) {
             return Ok(cached);
         }
-        // Drop the prefetched status so that it is read again. The status must be read last, because its quorum
-        // confirms the earlier answers.
-        prefetched.remove(&CephCommand::Status.command_line());
-        let commands = [CephCommand::CrushRules, CephCommand::OsdMetadata, CephCommand::Status];
-        prefetched.extend(self.prefetch_answers(&commands, scope).await?);
+        if !prefetched.contains_key(&CephCommand::CrushRules.command_line()) {
+            // The status must be read last, because its quorum confirms the earlier answers.
+            prefetched.remove(&CephCommand::Status.command_line());
+            prefetched.extend(self.prefetch_answers(&MAP_COMMANDS, scope).await?);
+        }
 
         let rules = self.query_unless_prefetched(prefetched, &CephCommand::CrushRules, scope).await?;
         let metadata = self.query_unless_prefetched(prefetched, &CephCommand::OsdMetadata, scope).await?;
