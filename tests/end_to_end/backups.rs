@@ -42,13 +42,15 @@ async fn the_helper_alone_finds_a_good_backup_whose_content_is_a_guess() {
     let rows = json!([{"volid": "pbs:backup/vm/101/x", "vmid": 101, "ctime": an_hour_ago(), "size": 1 << 30}]);
     site.write_file(
         "bin/pvesh",
-        &format!("#!/bin/sh\n[ \"$2\" = /nodes/pve2/storage/pbs/content ] && echo '{rows}'\n"),
+        &format!("#!/bin/sh\n[ \"$2\" = /nodes/pve2/storage/pbs/content ] && echo >>$0.calls && echo '{rows}'\n"),
     );
     fs::set_permissions(site.path("bin/pvesh"), PermissionsExt::from_mode(0o755)).expect("ours");
     site.write_config(&format!("{CONFIG}{}", helpers.config_section()));
     let works = read_doctor_list(&site, "works").await;
     assert!(works.contains("the backups on storage pbs are listed through the helper"), "{works}");
     assert!(works.contains("the token may do all that is needed"), "{works}");
+    let calls = fs::read_to_string(site.path("bin/pvesh.calls")).expect("it was asked");
+    assert_eq!(calls.lines().count(), 1, "all verdicts share one list");
 
     site.start_service().await;
     let is_only_a_guess = |view: &Option<Value>| {

@@ -21,13 +21,23 @@ use crate::service::wiring;
 /// Much shorter than the service waits, because a person is waiting.
 const LIST_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Returns `None` if the cluster or its storages cannot be read, which another check reports.
-pub(super) async fn probe_backup_storages(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<BackupChecks> {
-    let servers = build_backup_servers(config).ok()?.map(Arc::new);
+/// All checks share one, because each list costs a node two seconds of processor time.
+pub(super) fn build_backup_lister(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BackupLister {
     let helper = wiring::build_ssh_helper(config, &clock).map(|helper| Arc::new(helper) as Arc<dyn HelperPort>);
+    let servers = build_backup_servers(config).ok().flatten();
+    BackupLister::new(helper, servers.map(|servers| Arc::new(servers) as Arc<dyn BackupServerPort>), clock)
+}
+
+/// Returns `None` if the cluster or its storages cannot be read, which another check reports.
+pub(super) async fn probe_backup_storages(
+    config: &ClusterConfig,
+    lister: &BackupLister,
+    clock: Arc<dyn Clock>,
+) -> Option<BackupChecks> {
+    let servers = build_backup_servers(config).ok()?;
     let options = wiring::proxmox_settings(config.proxmox.as_ref()?).ok()?;
-    let options = ProxmoxOptions { has_other_backup_sources: helper.is_some() || servers.is_some(), ..options };
-    let pve = ProxmoxAdapter::with_https(options, clock.clone()).ok()?;
+    let options = ProxmoxOptions { has_other_backup_sources: config.helper.is_some() || servers.is_some(), ..options };
+    let pve = ProxmoxAdapter::with_https(options, clock).ok()?;
     let nobody = BTreeSet::new();
     let view = pve.observe_cluster(&nobody, &BTreeSet::new(), &nobody).await;
     let node = view.first.last_value()?.member.clone();
@@ -37,7 +47,6 @@ pub(super) async fn probe_backup_storages(config: &ClusterConfig, clock: Arc<dyn
         Some(servers) => read_excess_privileges_by_server(servers, &survey).await,
         None => BTreeMap::new(),
     };
-    let lister = BackupLister::new(helper, servers.map(|servers| servers as Arc<dyn BackupServerPort>), clock);
     let limit = BackupListLimit::AllUntil(tokio::time::Instant::now() + LIST_TIMEOUT);
     let failed_sources = lister.complete_survey(&mut survey, &node, &privileges, |_| false, limit).await;
     let Seen::Known { value: mut stores, .. } = survey.stores else { return None };

@@ -45,10 +45,10 @@ pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Cloc
 }
 
 pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
+    let lister = backups::build_backup_lister(config, clock.clone());
     let (
         systems,
         reachability,
-        judged,
         proxmox_api,
         session_hint,
         pins,
@@ -61,17 +61,19 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
     ) = tokio::join!(
         probe_outside_systems(config, clock.clone()),
         reachability::probe_reachability_of_systems(config, clock.clone()),
-        verdicts::judge_online_nodes(config, clock.clone()),
         proxmox_api::probe_proxmox_api(config, clock.clone()),
         super::identity_providers::suggest_offline_access(config),
         probe_pin_states_by_server(config, clock.clone()),
         inspection::find_unrouted_alert_names(config, clock.clone()),
-        backups::probe_backup_storages(config, clock.clone()),
+        backups::probe_backup_storages(config, &lister, clock.clone()),
         reachability::probe_customer_list_url(config),
         names::fetch_proxmox_names(config, clock.clone()),
         restore_script::probe_restore_scripts(config),
         update_script::probe_update_scripts(config, clock.clone()),
     );
+    // A verdict's readings have only seconds, so they must not compete with the other checks for the nodes' processors.
+    let judged = verdicts::judge_online_nodes(config, &lister, clock).await;
+
     let (customer_list, customers) = customer_list.map(|(table, notes, names)| ((table, notes), names)).unzip();
     names.customers = customers.flatten();
     Diagnosis {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::join_all;
 use pitlane_adapters::store::SqlStore;
@@ -13,17 +14,23 @@ use pitlane_model::observation::Observed;
 use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
 use pitlane_ports::{Clock, PvePort};
-use pitlane_reconcile::Reconciler;
+use pitlane_reconcile::{BackupLister, Reconciler};
 
 use super::node_readings::describe_skipped_checks;
 use crate::service::standalone::build_standalone_ports;
 use crate::service::store_handles::StoreHandles;
 
+const SURVEY_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// Open cases are left out: they decide whether a node may leave, but not whether it can be judged.
-pub(super) async fn judge_online_nodes(config: &ClusterConfig, clock: Arc<dyn Clock>) -> JudgedCluster {
+pub(super) async fn judge_online_nodes(
+    config: &ClusterConfig,
+    lister: &BackupLister,
+    clock: Arc<dyn Clock>,
+) -> JudgedCluster {
     let mut judged = JudgedCluster::default();
     if config.proxmox.is_some() {
-        judged.failure = add_verdicts_and_readings(&mut judged, config, clock).await.err();
+        judged.failure = add_verdicts_and_readings(&mut judged, config, lister, clock).await.err();
     }
     judged
 }
@@ -31,6 +38,7 @@ pub(super) async fn judge_online_nodes(config: &ClusterConfig, clock: Arc<dyn Cl
 async fn add_verdicts_and_readings(
     judged: &mut JudgedCluster,
     config: &ClusterConfig,
+    lister: &BackupLister,
     clock: Arc<dyn Clock>,
 ) -> Result<(), PortError> {
     let memory = StoreHandles::from_sqlite(&SqlStore::in_memory(clock.clone()), None);
@@ -57,6 +65,10 @@ async fn add_verdicts_and_readings(
     let mut ceph = None;
     let mut machines = BTreeMap::new();
     for node in &online {
+        // If a storage hangs, the verdict reads its own survey without waiting for it.
+        let survey = reconciler.prefetch_survey(node, lister, judged.privileges.as_ref());
+        let _ = tokio::time::timeout(SURVEY_TIMEOUT, survey).await;
+
         let (observed, assessed) = reconciler.observe_and_assess_node(node, &no_guests, &state).await?;
         judged.verdicts.push(assessed.verdict);
         ceph = ceph.or_else(|| observed.ceph.last_value().cloned());
