@@ -34,8 +34,7 @@ use super::{
 const MEMBERS_MAX: usize = 256;
 
 /// What to do about a node's certificate that is not trusted. It works whichever kind of trust is configured.
-pub const NODE_CERTIFICATE_REMEDY: &str =
-    "run `pitlane init` again, or write that SHA-256 for the node under proxmox.fingerprints";
+pub const NODE_CERTIFICATE_REMEDY: &str = "append its authority to proxmox.ca_file, or run `pitlane init` again and copy the section proxmox from pitlane.yaml.new";
 
 /// Which discovered members are trusted. By default, none.
 #[derive(Debug, Clone, Default)]
