@@ -403,7 +403,10 @@ async fn the_script_warns_where_a_ceph_key_can_do_more_than_its_rights_say() {
     site.write_file("member/etc/pve/ceph.conf", "[global]\n");
     let (_, script, _) = run_pitlane_init(&site, &["--print"]).await;
     let stderr = String::from_utf8(run_script(&root, &script).stderr).expect("text");
-    assert!(stderr.contains("all is there") && !stderr.contains("Ceph"), "a first init makes no key: {stderr}");
+    assert!(
+        stderr.contains("the script has finished") && !stderr.contains("Ceph"),
+        "a first init makes no key: {stderr}"
+    );
 
     site.write_file("new/pitlane.yaml", "ceph: {client: {keyring: secrets/ceph.client.pitlane.keyring}}\n");
     let (_, script, _) = run_pitlane_init(&site, &["--print"]).await;

@@ -211,4 +211,4 @@ LIST
     break
 done
 echo '--- end'
-say "all is there"
+say "the script has finished"

@@ -202,7 +202,7 @@ async fn perform_setup(
         maintenance_api: args.maintenance_api || sections.contains_key("maintenance-api"),
         ssh_addresses,
         domains: access::parse_dns_domains_by_node(&sections).into_values().collect(),
-        runs_on: runs_on::determine_own_location(global, args, &members).await?,
+        runs_on: runs_on::determine_own_location(global, args, &found.nodes).await?,
         monitor: monitor::determine_monitor_setup(monitor_options, args, &members, backend, printer).await?,
     };
     ready.monitor.iter().try_for_each(|monitor| monitor.write_password_files(config_dir))?;

@@ -1,7 +1,10 @@
-//! Determines where pitlane itself runs: from `--runs-on`, from the existing configuration, or by asking at the
-//! terminal.
+//! Determines where pitlane itself runs: from `--runs-on`, from the existing configuration, from this host
+//! if it is a node, or by asking at the terminal.
 
+use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, Write as _};
+use std::net::{IpAddr, UdpSocket};
+use std::path::Path;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::rules::DeclaredLocation;
@@ -11,18 +14,24 @@ use super::{GlobalArgs, InitArgs, usage_error};
 use crate::exit::CliError;
 use crate::question::read_stdin_line;
 
+/// On a node, this links to `nodes/NAME`.
+const OWN_NODE_LINK: &str = "/etc/pve/local";
 const QUESTION: &str = "Does this host run outside the cluster? [y, or its guest ID or node name] ";
 
 pub(crate) async fn determine_own_location(
     global: &GlobalArgs,
     args: &InitArgs,
-    members: &[&NodeName],
+    addresses: &BTreeMap<NodeName, Option<String>>,
 ) -> Result<DeclaredLocation, CliError> {
+    let members = &Vec::from_iter(addresses.keys());
     if let Some(text) = &args.runs_on {
         return parse_own_location(text, members).map_err(|why| usage_error(format!("--runs-on: {why}")));
     }
     if global.config.exists() {
         return Ok(configured_location(global).unwrap_or_default());
+    }
+    if let Some(node) = detect_own_node(Path::new(OWN_NODE_LINK), addresses) {
+        return Ok(DeclaredLocation::Node(node));
     }
     if args.yes || !std::io::stdin().is_terminal() {
         return Ok(DeclaredLocation::Unset);
@@ -35,6 +44,13 @@ pub(crate) async fn determine_own_location(
             Err(why) => question = format!("{why}: "),
         }
     }
+}
+
+/// A node of another cluster may have the same name, so the member's address must be one of this host's too.
+fn detect_own_node(link: &Path, addresses: &BTreeMap<NodeName, Option<String>>) -> Option<NodeName> {
+    let node = NodeName::from(std::fs::read_link(link).ok()?.file_name()?.to_str()?);
+    let address: IpAddr = addresses.get(&node)?.as_ref()?.parse().ok()?;
+    UdpSocket::bind((address, 0)).is_ok().then_some(node)
 }
 
 fn configured_location(global: &GlobalArgs) -> Option<DeclaredLocation> {
@@ -58,6 +74,18 @@ fn parse_own_location(text: &str, members: &[&NodeName]) -> Result<DeclaredLocat
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_node_is_recognised_by_its_name_and_its_address() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let link = dir.path().join("local");
+        let detect = |node: &str, address: &str| detect_own_node(&link, &[(node.into(), Some(address.into()))].into());
+        assert_eq!(detect("pve3", "127.0.0.1"), None);
+
+        std::os::unix::fs::symlink("nodes/pve3", &link).expect("a link");
+        assert_eq!(detect("pve3", "127.0.0.1"), Some("pve3".into()));
+        assert_eq!((detect("pve1", "127.0.0.1"), detect("pve3", "203.0.113.13")), (None, None));
+    }
 
     #[test]
     fn the_answer_is_outside_a_guest_or_a_member() {
