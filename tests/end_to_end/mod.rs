@@ -45,7 +45,7 @@ mod notice_links;
 pub mod pages;
 mod postgres_tls;
 mod proxmox_9_3;
-mod proxy;
+pub mod proxy;
 pub mod recovery;
 mod recovery_power;
 mod redmine_real;

@@ -1,6 +1,7 @@
 //! The first drain: `init`, `drain` and `done` at a terminal. The service may be started at any moment, or never.
 
 use std::fs;
+use std::net::SocketAddr;
 use std::os::unix::fs::PermissionsExt as _;
 
 use pitlane::model::ids::NodeName;
@@ -10,9 +11,11 @@ use super::homelab::{Equipment, Homelab};
 use super::table::check_rows;
 use super::terminal::Terminal;
 use crate::end_to_end::init::create_member_root;
+use crate::end_to_end::proxy::FaultProxy;
 use crate::end_to_end::site::{TestSite, small_cluster};
 
 const WORDS_BEFORE_QUESTION_MAX: usize = 90;
+const NODE_ADDRESSES: [&str; 3] = ["127.0.0.9", "127.0.0.10", "127.0.0.11"];
 /// Runs the remote command on this machine, where `PITLANE_INIT_ROOT` stands for the node.
 const SSH_STUB: &str = "#!/bin/sh\nexec sh -s\n";
 
@@ -20,9 +23,12 @@ const SSH_STUB: &str = "#!/bin/sh\nexec sh -s\n";
 #[ignore = "needs an idle machine: tests/run first_week"]
 async fn init_asks_briefly_and_leads_to_a_drain() {
     let mut world = small_cluster(1);
-    // Use an address at which SSH connections fail immediately.
-    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
+    // SSH connections to these addresses fail immediately.
+    for (node, address) in world.nodes.values_mut().zip(NODE_ADDRESSES) {
+        address.clone_into(&mut node.address);
+    }
     let site = TestSite::new(world, 1.0).await;
+    let _forwarders = serve_nodes_on_one_port(&site).await;
     let member = site.path("member");
     create_member_root(&member, &site.api.ca_pem);
     site.write_file("member/bin/ssh", SSH_STUB);
@@ -49,6 +55,18 @@ async fn init_asks_briefly_and_leads_to_a_drain() {
     let upgrade = upgrade.agree_until_end().await;
     upgrade.assert_ends(0, &["this is an upgrade", "pitlane doctor"]);
     assert!(!upgrade.shown.contains("will create") && !upgrade.shown.contains("can be drained"), "{}", upgrade.shown);
+}
+
+/// `init` looks for the other nodes at the first one's port, and suggests a drain only if it finds them.
+async fn serve_nodes_on_one_port(site: &TestSite) -> Vec<FaultProxy> {
+    let parse = |url: &String| url.trim_start_matches("https://").parse::<SocketAddr>().expect("an address");
+    let servers: Vec<_> = site.api.endpoints.values().map(parse).collect();
+
+    let mut forwarders = Vec::new();
+    for (server, address) in servers.iter().zip(NODE_ADDRESSES) {
+        forwarders.push(FaultProxy::listen_at(&format!("{address}:{}", servers[0].port()), *server).await);
+    }
+    forwarders
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
