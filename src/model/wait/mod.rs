@@ -63,7 +63,7 @@ pub use self::other_maintenance::{OtherMaintenance, select_shown_reasons, summar
 pub use self::own_check::{CheckFailure, CheckProgress};
 pub use self::precedent::{PrecedentObstacle, PrecedentWait};
 use self::reason::{CaseArgument, Reason};
-pub use self::repair::RepairWait;
+pub use self::repair::{ProofDelay, RepairWait};
 pub(crate) use self::resolved_by::ResolvedBy;
 pub use self::round_reason::RoundWaitReason;
 pub use self::rounds::RoundWait;

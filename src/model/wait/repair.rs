@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::ResolvedBy;
 use super::node_difference::{NodeDifference, remedy_for_differences};
 use super::reason::{CaseArgument, Reason};
 use super::shared_texts::NOTHING_TO_DO;
+use super::{ResolvedBy, Wait};
 use crate::conversation::ProblemKind;
 use crate::ids::{NodeName, OsdId, Person, TicketRef};
 use crate::message::{Message, ToMessage, display_as_message, message};
@@ -42,6 +42,8 @@ pub enum RepairWait {
     Unproved {
         check: ProofCheck,
         why: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        delay: Option<ProofDelay>,
     },
     /// The node has had time to start, and still lacks something that worked before.
     NodeDiffers {
@@ -65,6 +67,37 @@ pub enum RepairWait {
     },
 }
 
+/// Why a health check does not pass although nothing speaks against the repair.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ProofDelay {
+    /// The part's sensor reads good and all other checks pass, but its alert rule still looks back on the fault.
+    AlertEnding,
+    /// A pool is being rebuilt onto the new disk.
+    Rebuilding,
+    /// The work has just ended. Daemons are starting, and the sensors' samples may be older than the repair.
+    Starting,
+    /// The source for the check does not answer.
+    Unreadable,
+}
+
+impl Wait {
+    /// Whether the repair has passed its checks, so that only time has to pass.
+    pub fn is_repair_confirmed(&self) -> bool {
+        matches!(
+            self,
+            Self::Repair(
+                RepairWait::Soaking { .. } | RepairWait::Unproved { delay: Some(ProofDelay::AlertEnding), .. }
+            )
+        )
+    }
+
+    /// Whether a reading is missing, so that the wait says nothing about the state of the cluster.
+    pub fn is_gap_in_readings(&self) -> bool {
+        matches!(self, Self::Access(_) | Self::Repair(RepairWait::Unproved { delay: Some(ProofDelay::Unreadable), .. }))
+    }
+}
+
 impl ToMessage for RepairWait {
     fn to_message(&self) -> Message {
         match self {
@@ -82,6 +115,9 @@ impl ToMessage for RepairWait {
                 "work order {ticket} was cancelled in the ticket system; nobody has confirmed that work on the \
                  server has stopped"
             ),
+            Self::Unproved { why, delay: Some(ProofDelay::AlertEnding), .. } => {
+                message!("the repair is good so far: {why:stored}")
+            }
             Self::Unproved { why, .. } => message!("health checks not passed yet: {why:stored}"),
             Self::NodeDiffers { node, differences } => {
                 message!("{node} fails its health checks: {}", NodeDifference::describe_all(differences))
@@ -113,6 +149,7 @@ impl Reason for RepairWait {
                     "ask who cancelled it; open it again there, or [pitlane cancel {case}], or [pitlane done {case}]"
                 )
             }
+            Self::Unproved { .. } if self.resolved_by() == ResolvedBy::Itself => NOTHING_TO_DO.into(),
             Self::Unproved { check, .. } => unproved_check_remedy(*check, case),
             Self::NodeDiffers { node, differences } => remedy_for_differences(node, differences, case),
             Self::StepFails { effect, .. } => failed_step_remedy(effect, case),
@@ -125,6 +162,7 @@ impl Reason for RepairWait {
 
     fn resolved_by(&self) -> ResolvedBy {
         match self {
+            Self::Unproved { delay: Some(delay), .. } if *delay != ProofDelay::Unreadable => ResolvedBy::Itself,
             Self::Unproved { check, .. } => match check {
                 ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => ResolvedBy::Itself,
                 ProofCheck::AlertsClear | ProofCheck::SensorsOk | ProofCheck::OsdsUp | ProofCheck::Inventory => {
@@ -149,6 +187,7 @@ impl Reason for RepairWait {
             Self::ProblemReported { number, .. } => Some(number.to_string()),
             Self::DisksWithTechnician { osds } => Some(format!("{osds:?}")),
             Self::Soaking { until } => Some(until.to_string()),
+            Self::Unproved { check, delay: Some(ProofDelay::AlertEnding), .. } => Some(format!("{check}/ending")),
             Self::Unproved { check, .. } => Some(check.to_string()),
             Self::NodeDiffers { differences, .. } => Some(format_list(differences.iter().map(|one| &one.name))),
             Self::StepFails { effect, .. } => Some(effect.to_string()),

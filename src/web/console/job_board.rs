@@ -100,6 +100,15 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
             None => no("it is not known which disk it is"),
         },
         Phase::HandedOver { .. } => safe(&case_view.safe_to_power_off, "SAFE TO POWER OFF", only),
+        Phase::Proving { soaking_since: None, .. }
+            if case_view.case.wait.as_ref().is_some_and(Wait::is_repair_confirmed) =>
+        {
+            new_banner(
+                StatusMark::Good,
+                "YOU CAN LEAVE",
+                html! { "The part reads good. Thank you! Its alert ends by itself. pitlane watches " (node) ", and calls if something fails." },
+            )
+        }
         Phase::Proving { soaking_since: None, .. } => {
             let good = case_view.proof.iter().filter(|line| line.why.is_none()).count();
             let text = html! { @if !case_view.proof.is_empty() { (good) " of " (case_view.proof.len()) " checks are good. " } "If the server is off, switch it on." };

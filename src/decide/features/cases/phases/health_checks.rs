@@ -10,7 +10,7 @@ use pitlane_model::rules::{AlarmsSetup, Policy, ProofCheck};
 use pitlane_model::state::ProofCheckStatus;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{AccessWait, CephWait, DifferenceKind, NodeDifference, RepairWait, Wait};
+use pitlane_model::wait::{AccessWait, CephWait, DifferenceKind, NodeDifference, ProofDelay, RepairWait, Wait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::cases::in_place::ensure_osds_back_and_list_new;
@@ -45,6 +45,7 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
             ProofFailure::Unseen(wait) => wait.to_string(),
             ProofFailure::Differs(differences) => NodeDifference::describe_all(&differences),
             ProofFailure::Elsewhere(text)
+            | ProofFailure::Delayed(_, text)
             | ProofFailure::Settling(text)
             | ProofFailure::NotYet(text)
             | ProofFailure::Bad(text) => text,
@@ -89,9 +90,10 @@ pub(super) fn failing_checks_among(wanted: &[ProofCheck], context: &CaseContext)
             Some(Wait::Repair(RepairWait::NodeDiffers { node: context.case.node.clone(), differences }))
         }
         ProofFailure::Elsewhere(why)
+        | ProofFailure::Delayed(_, why)
         | ProofFailure::Settling(why)
         | ProofFailure::NotYet(why)
-        | ProofFailure::Bad(why) => Some(Wait::Repair(RepairWait::Unproved { check, why })),
+        | ProofFailure::Bad(why) => Some(Wait::Repair(RepairWait::Unproved { check, why, delay: None })),
     };
     Ok(checks.filter_map(failure).collect())
 }
@@ -117,6 +119,8 @@ pub(super) enum ProofFailure {
     Differs(Vec<NodeDifference>),
     /// The cause is nothing that the technician could fix on this node.
     Elsewhere(String),
+    /// The check is expected to pass by itself.
+    Delayed(ProofDelay, String),
     /// The facts for the check are not observed.
     Unseen(Wait),
 }
@@ -215,7 +219,7 @@ fn check_sensor(fault: &FaultKey, context: &CaseContext) -> Result<(), ProofFail
 
 /// A resilver can take a day, and the technician cannot shorten it.
 fn rebuilding_failure(pool: &FaultKey) -> ProofFailure {
-    ProofFailure::Elsewhere(format!("pool {} of {} is resilvering", pool.component, pool.node))
+    ProofFailure::Delayed(ProofDelay::Rebuilding, format!("pool {} of {} is resilvering", pool.component, pool.node))
 }
 
 /// Alert rules keep firing for a while after a repair. The proof waits for that without reopening the work order.
@@ -242,11 +246,10 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
 
     let fires = |fault: &Fault| format!("the alert fires: {}", fault.key);
     let patience = view.rules.limits.proof_patience.0;
-    // The time for the proof is over, and the checks have not begun to pass. If the sensors read good, the alerts get
-    // longer to end before the node goes back to the technician.
-    let in_extra_time = matches!(&context.case.phase, Phase::Proving { since, soaking_since: None, .. }
-        if (patience..patience.saturating_add(MAX_ALARM_AFTER_REPAIR)).contains(&age_at(view.now, *since)));
-    if !in_extra_time {
+    // An alert that fires once the soak has begun is a new one.
+    let may_still_end = matches!(&context.case.phase, Phase::Proving { since, soaking_since: None, .. }
+        if age_at(view.now, *since) < patience.saturating_add(MAX_ALARM_AFTER_REPAIR));
+    if !may_still_end {
         return Err(ProofFailure::Bad(fires(first)));
     }
 
@@ -255,7 +258,8 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
             return Err(ProofFailure::Bad(fires(fault)));
         }
     }
-    Err(ProofFailure::Elsewhere(format!("{}; its sensor reads good, so the alert is expected to end", fires(first))))
+    let text = format!("the sensor of {} reads good, and its alert is expected to end", first.key);
+    Err(ProofFailure::Delayed(ProofDelay::AlertEnding, text))
 }
 
 /// Whether the faulty part has a sensor that reads healthy.

@@ -2,6 +2,7 @@
 //! soak. The absence of alarms is necessary but never sufficient.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
@@ -10,7 +11,7 @@ use pitlane_model::journal::{DiskEvent, RepairEvent, ReturnEvent};
 use pitlane_model::rules::ProofCheck;
 use pitlane_model::time::{Period, Time, age_at, time_after};
 use pitlane_model::wait::{
-    AccessWait, ApprovalWait, ClusterWait, DifferenceKind, NodeDifference, ReadingSource, RepairWait, Wait,
+    AccessWait, ApprovalWait, ClusterWait, DifferenceKind, NodeDifference, ProofDelay, ReadingSource, RepairWait, Wait,
 };
 
 use super::health_checks::{ProofFailure, required_proof_checks, run_proof_check};
@@ -22,7 +23,11 @@ use crate::features::cases::in_place::ensure_osds_back_and_list_new;
 use crate::features::cases::inventory::journal_replaced_parts;
 use crate::features::cases::node_comparison::{is_node_starting, track_differences};
 use crate::rules::node_off::ensure_rebooted_since_takeover;
+use crate::rules::part_health::has_no_sensor;
 use crate::rules::time_box::MAX_SOAK_AFTER_ABORT;
+
+/// How long OSDs need to start, and exporters to be scraped, after a repair.
+const READINGS_LAG: Duration = Duration::from_secs(180);
 
 pub(crate) fn run_proving_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let next = advance_proof(context);
@@ -91,15 +96,22 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         track_differences(context);
     }
 
+    let mut ending_alert = None;
     for check in &checks {
         let about_the_part = matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
         // After an abort nothing was repaired, so the part is expected to be faulty still.
         if cancelled.is_some() && about_the_part {
             continue;
         }
-        if let Err(why) = run_proof_check(*check, context) {
-            return handle_failed_check(context, *check, why);
+        match run_proof_check(*check, context) {
+            Ok(()) => {}
+            // The technician may leave during this wait, so all other checks come first.
+            Err(why @ ProofFailure::Delayed(ProofDelay::AlertEnding, _)) => ending_alert = Some(why),
+            Err(why) => return handle_failed_check(context, *check, why),
         }
+    }
+    if let Some(why) = ending_alert {
+        return handle_failed_check(context, ProofCheck::AlertsClear, why);
     }
 
     // The soak keeps guests off a node that may fail again. It is pointless if they are back already, or if the work
@@ -233,6 +245,7 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
     // The limit counts from the start of this phase, which needs both the "done" and the node online. The technician
     // may have said "done" hours before the node booted.
     let patience_over = age_at(now, *since) >= context.view.rules.limits.proof_patience.0;
+    let delay = explain_delay(context, check, &failure)?;
     let (text, goes_back) = match failure {
         // The data for the check has not been read yet; the next turn reads it.
         ProofFailure::Unseen(wait) if wait.needs_detailed_read() => return Err(wait),
@@ -240,10 +253,10 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
         ProofFailure::Unseen(wait @ Wait::Access(AccessWait::CannotSee { source: ReadingSource::Inventory, .. }))
             if is_node_starting(context)? =>
         {
-            return Err(RepairWait::Unproved { check: ProofCheck::NodeServices, why: wait.to_string() }.into());
+            return Err(RepairWait::Unproved { check: ProofCheck::NodeServices, why: wait.to_string(), delay }.into());
         }
         ProofFailure::Unseen(wait) => (wait.to_string(), false),
-        ProofFailure::Elsewhere(text) | ProofFailure::Settling(text) => (text, false),
+        ProofFailure::Elsewhere(text) | ProofFailure::Settling(text) | ProofFailure::Delayed(_, text) => (text, false),
         ProofFailure::Differs(differences) => {
             if !differences.iter().any(|difference| has_work_failed(&context.case, difference, patience_over)) {
                 return Err(RepairWait::NodeDiffers { node: context.case.node.clone(), differences }.into());
@@ -255,12 +268,33 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
         ProofFailure::Bad(text) => (text, patience_over || soaking_since.is_some()),
     };
 
-    let wait = Wait::Repair(RepairWait::Unproved { check, why: text.clone() });
+    let wait = Wait::Repair(RepairWait::Unproved { check, why: text.clone(), delay });
     if !goes_back {
         return Err(wait);
     }
     context.record_event(RepairEvent::ProofBroken { check, why: text.clone() });
     return_to_technician(context, &text).ok_or(wait)
+}
+
+/// `None` if the failure may mean that the node is not repaired.
+fn explain_delay(context: &CaseContext, check: ProofCheck, failure: &ProofFailure) -> Result<Option<ProofDelay>, Wait> {
+    let case = &context.case;
+    let is_fresh_repair = !case.faults.is_empty() && age_at(context.view.now, case.phase.since()) < READINGS_LAG;
+    let may_lag = match check {
+        ProofCheck::AlertsClear | ProofCheck::SensorsOk => is_fresh_repair,
+        ProofCheck::OsdsUp => is_fresh_repair || is_node_starting(context)?,
+        ProofCheck::Inventory | ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => false,
+    };
+
+    Ok(match failure {
+        ProofFailure::Delayed(delay, _) => Some(*delay),
+        ProofFailure::Elsewhere(_) => None,
+        // A missing sensor appears only if its exporter is starting with the node.
+        ProofFailure::Unseen(wait) if has_no_sensor(wait) && !is_node_starting(context)? => None,
+        _ if may_lag => Some(ProofDelay::Starting),
+        ProofFailure::Unseen(_) => Some(ProofDelay::Unreadable),
+        _ => None,
+    })
 }
 
 /// Whether the difference ends the health checks. Otherwise they go on while an operator fixes or accepts it.

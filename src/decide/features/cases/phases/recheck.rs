@@ -54,7 +54,7 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
     }
 
     if let Some(why) = why_node_is_being_emptied(&node, context.view)? {
-        return Err(RepairWait::Unproved { check: ProofCheck::NodeServices, why: why.to_owned() }.into());
+        return Err(RepairWait::Unproved { check: ProofCheck::NodeServices, why: why.to_owned(), delay: None }.into());
     }
 
     let due_since = match context.case.owed.recheck {

@@ -100,9 +100,9 @@ fn install_packages(context: &mut CaseContext, work: NodeWork) -> Result<Phase, 
 fn run_health_checks(context: &mut CaseContext) -> Result<Phase, Wait> {
     let next = run_proving_phase(context);
     match next {
-        Err(Wait::Repair(RepairWait::Unproved { check, why })) if are_health_checks_overdue(context) => {
+        Err(Wait::Repair(RepairWait::Unproved { check, why, delay })) if are_health_checks_overdue(context) => {
             context.record_event(RepairEvent::ProofBroken { check, why: why.clone() });
-            return_to_technician(context, &why).ok_or(RepairWait::Unproved { check, why }.into())
+            return_to_technician(context, &why).ok_or(RepairWait::Unproved { check, why, delay }.into())
         }
         next => next,
     }
