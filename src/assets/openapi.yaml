@@ -992,6 +992,7 @@ components:
         empty: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
         home: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
         basis: {$ref: "#/components/schemas/Basis"}
+        scope: {enum: [return, work, suspended], description: "What is due at `ends`: the node's return, the report that the work is done, or nothing"}
     CaseLine:
       type: object
       required: [id, node, phase, since, age, opened_at, text]

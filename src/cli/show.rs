@@ -6,7 +6,7 @@ use std::io::IsTerminal as _;
 
 use jiff::tz::TimeZone;
 use pitlane_model::api::views::{CaseView, JournalLine, NodeSummary};
-use pitlane_model::case::time_box::TimeBox;
+use pitlane_model::case::time_box::{TimeBox, TimeLimitScope};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::local_time::format_local_time_with_seconds;
@@ -196,12 +196,19 @@ fn format_time_limit(node: &NodeName, time_box: &TimeBox, may_cancel: bool, now:
     let ends = time_box.ends;
     let within = time_box.within;
     let cancel_by = time_box.abort_by;
-    let mut text = if time_box.is_exceeded(now) {
-        message!("{node} is OVERDUE: it should have been back by {ends} (limit: {within}).")
-    } else {
-        message!("{node} should be back by {ends} (limit: {within}).")
+    let is_exceeded = time_box.is_exceeded(now);
+    let mut text = match time_box.scope {
+        TimeLimitScope::Suspended => message!("The work on {node} is reported as done."),
+        TimeLimitScope::Work if is_exceeded => {
+            message!("{node} is OVERDUE: the work should have been done by {ends} (limit: {within}).")
+        }
+        TimeLimitScope::Work => message!("The work on {node} should be done by {ends} (limit: {within})."),
+        TimeLimitScope::Return if is_exceeded => {
+            message!("{node} is OVERDUE: it should have been back by {ends} (limit: {within}).")
+        }
+        TimeLimitScope::Return => message!("{node} should be back by {ends} (limit: {within})."),
     };
-    if may_cancel && !time_box.is_exceeded(now) {
+    if may_cancel && !is_exceeded && time_box.scope == TimeLimitScope::Return {
         text.push(match time_box.done_by {
             _ if time_box.is_past_safe_abort(now) => message!(" Even cancelling now would take longer."),
             Some(at) if at == time_box.abort_by => message!(" For that, finish or cancel by {cancel_by}."),
@@ -234,6 +241,7 @@ mod tests {
             home: None,
             empty: None,
             basis: ForecastBasis::Default,
+            scope: TimeLimitScope::Return,
         };
         let describe = |now| format_time_limit(&"pve3".into(), &time_box, true, at(now));
         assert_eq!(
@@ -242,5 +250,12 @@ mod tests {
              2026-01-01T08:38:00Z.\n"
         );
         assert!(describe("09:00").contains("OVERDUE") && !describe("09:00").contains("cancel"));
+
+        let describe = |scope, now| format_time_limit(&"pve3".into(), &TimeBox { scope, ..time_box }, true, at(now));
+        assert_eq!(
+            describe(TimeLimitScope::Work, "05:00"),
+            "The work on pve3 should be done by 2026-01-01T08:39:00Z (limit: 4h).\n"
+        );
+        assert_eq!(describe(TimeLimitScope::Suspended, "09:00"), "The work on pve3 is reported as done.\n");
     }
 }

@@ -265,7 +265,9 @@ impl ServiceMetrics {
             owed[3].1 += i64::from(case.owed.work_order.is_some());
             owed[4].1 += i64::from(case.owed.silence.as_ref().is_some_and(|silence| !silence.left));
             let debts = case.owed.maintenance.iter().chain(case.owed.noout.iter().map(|(_, debt)| debt));
-            overdue += debts.filter(|debt| debt.alarm_at <= snapshot.turn_at).count() as i64;
+            if !snapshot.display.time_boxes.get(&case.id).is_some_and(|limit| limit.is_suspended()) {
+                overdue += debts.filter(|debt| debt.alarm_at <= snapshot.turn_at).count() as i64;
+            }
             if case.is_holding_node() {
                 out.insert(case.node.as_str());
             }

@@ -3,12 +3,13 @@
 
 use std::time::Duration;
 
-use pitlane_model::case::time_box::TimeBox;
-use pitlane_model::case::{Case, Phase};
+use pitlane_model::case::time_box::{TimeBox, TimeLimitScope};
+use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::time::{Period, Time, age_at, time_after, time_before};
+use pitlane_model::wait::{ClusterWait, Wait};
 
 use crate::view::{ConversionResult, DecisionView, Reading};
 
@@ -63,13 +64,17 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
         _ => home,
     };
 
+    let scope = find_scope(case, within.0 + soak, now);
+    let done_by = if scope == TimeLimitScope::Return { time_before(ends, boot + soak + home) } else { ends };
+
     Some(TimeBox {
+        scope,
         within,
         since,
         ends,
         way_back: Period::secs(back.as_secs()),
         abort_by: time_before(ends, back),
-        done_by: with_technician.then(|| time_before(ends, boot + soak + home)),
+        done_by: with_technician.then_some(done_by),
         home: match &case.phase {
             _ if stuck => None,
             Phase::GivingBack { .. } => Some(time_after(now, home)),
@@ -90,6 +95,31 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
         },
         basis: view.migration_rates().forecast_basis(),
     })
+}
+
+/// A phase after "done" that lasts longer than `patience` counts as a failure, unless the checks pass.
+fn find_scope(case: &Case, patience: Duration, now: Time) -> TimeLimitScope {
+    if case.schedule.date.is_some() || case.belongs_to_round() || case.pending_cancellation().is_some() {
+        return TimeLimitScope::Return;
+    }
+
+    let goes_well = case.wait.as_ref().is_none_or(|wait| {
+        let has_failed = wait.needs_operator_action() && !wait.is_gap_in_readings();
+        let is_offline = *wait == Wait::Cluster(ClusterWait::NodeNotBack);
+        let is_slow = age_at(now, case.phase.since()) > patience;
+        wait.is_repair_confirmed() || !(has_failed || is_offline || is_slow)
+    });
+    match &case.phase {
+        Phase::HandedOver { claim: Some(claim), .. } if age_at(now, claim.at) < BOOT_TIME => TimeLimitScope::Suspended,
+        Phase::Proving { cancelled: None, .. }
+        | Phase::GivingBack { why: CaseEnding::Returned | CaseEnding::RepairedInPlace, .. }
+            if goes_well =>
+        {
+            TimeLimitScope::Suspended
+        }
+        Phase::GivingBack { .. } => TimeLimitScope::Return,
+        _ => TimeLimitScope::Work,
+    }
 }
 
 /// Returns when the node is expected to be empty. This is the approved plan's forecast, plus the longest delay among

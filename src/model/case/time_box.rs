@@ -19,8 +19,8 @@ pub struct TimeBox {
     pub way_back: Period,
     /// The latest time at which the case can be cancelled with everything still restored within the time limit.
     pub abort_by: Time,
-    /// The latest time at which the technician can report "done" so that the soak still ends within the time limit. Set
-    /// only while a technician has the node.
+    /// The latest time at which the technician can report "done" and keep the time limit. Set only while a
+    /// technician has the node.
     pub done_by: Option<Time>,
     /// When everything is expected to be restored; `None` if that depends on people.
     pub home: Option<Time>,
@@ -28,15 +28,39 @@ pub struct TimeBox {
     pub empty: Option<Time>,
     /// The basis of the estimated migration times.
     pub basis: ForecastBasis,
+    #[serde(default)]
+    pub scope: TimeLimitScope,
+}
+
+/// What has to happen before the time limit ends.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TimeLimitScope {
+    /// The node has to be back in service, as in work with an announced end and in a rolling update.
+    #[default]
+    Return,
+    /// The work has to be reported as done. The soak may be longer than the whole limit.
+    Work,
+    /// Nothing: the work is done. The limit applies again if a health check fails.
+    Suspended,
 }
 
 impl TimeBox {
+    pub fn is_suspended(&self) -> bool {
+        self.scope == TimeLimitScope::Suspended
+    }
+
+    /// When the node has to be back in service, if the limit says so.
+    pub fn back_by(&self) -> Option<Time> {
+        (self.scope == TimeLimitScope::Return).then_some(self.ends)
+    }
+
     pub fn is_exceeded(&self, now: Time) -> bool {
-        now > self.ends
+        now > self.ends && !self.is_suspended()
     }
 
     pub fn is_past_safe_abort(&self, now: Time) -> bool {
-        now >= self.abort_by
+        now >= self.abort_by && !self.is_suspended()
     }
 }
 

@@ -255,6 +255,16 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
     if let (Some(promised), Some(since)) =
         (within, held_items::collect_held_items(entries).iter().map(|held| held.since).min())
     {
+        // The limit of a repair ends at "done", and no overrun is journaled then.
+        let overran =
+            entries.iter().any(|entry| matches!(entry.what, JournalEvent::Repair(RepairEvent::TimeBoxOverrun { .. })));
+        let done =
+            entries.iter().rfind(|entry| matches!(entry.what, JournalEvent::Repair(RepairEvent::ClaimedDone { .. })));
+        let end = match done {
+            Some(done) if !overran && period_between(since, end) > promised => done.at,
+            _ => end,
+        };
+
         let took = period_between(since, end);
         let what = "the time limit".to_owned();
         let by = entries.iter().rev().find_map(|entry| match &entry.what {

@@ -168,7 +168,8 @@ pub struct ResponseRule {
     #[serde(default)]
     #[schemars(with = "Option<CalendarName>")]
     pub when: Option<Calendar>,
-    /// The time limit: how long the node may be out of service before operators are notified.
+    /// The time limit: how long the drain and the work may take before operators are paged. The health checks
+    /// after `done` do not count while they pass, except in work with a date and in rolling updates.
     #[serde(default = "default_time_box")]
     pub time_box: Period,
     /// What happens at the last moment at which the guests could still be moved back within `time_box`.

@@ -58,7 +58,7 @@ fn render_expected_time(phase: PhaseName, case_view: &CaseView, now: Time) -> Ma
     match phase {
         PhaseName::HandedOver => at(time_box.empty, "from about"),
         PhaseName::Proving => at(time_box.done_by, "“done” by"),
-        PhaseName::GivingBack => at(Some(time_box.ends), "back by"),
+        PhaseName::GivingBack => at(time_box.back_by(), "back by"),
         _ => html! {},
     }
 }

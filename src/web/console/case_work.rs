@@ -110,6 +110,11 @@ fn render_power_off_status(case_view: &CaseView, now: Time) -> Markup {
 /// Renders how much of the case's time limit is left, with the latest times for finishing the work and for calling it
 /// off.
 pub(crate) fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Markup {
+    if time_box.is_suspended() {
+        return html! { h2 { "Time limit" } p { "The work is reported as done. The limit applies again if a health check fails." } };
+    }
+
+    let is_for_return = time_box.back_by().is_some();
     let all = time_box.within.0.as_secs().max(1);
     let used = age_at(now, time_box.since).as_secs().min(all);
     let x = |at: Time| formatting::format_percent(age_at(at, time_box.since).as_secs().min(all), all);
@@ -121,9 +126,9 @@ pub(crate) fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Ma
             rect.now x=(x(time_box.abort_by)) y="0" width="2" height="24" {}
         } } }
         dl.facts {
-            @if let Some(at) = time_box.done_by { dt { (formatting::render_time(now, at)) } dd { "latest “done” that leaves time for the health checks" } }
+            @if let Some(at) = time_box.done_by && is_for_return { dt { (formatting::render_time(now, at)) } dd { "latest “done” that leaves time for the health checks" } }
             @if case.pending_cancellation().is_none() { dt { (formatting::render_time(now, time_box.abort_by)) } dd { "latest safe abort, at the current pace" } }
-            dt { (formatting::render_time(now, time_box.ends)) } dd { (case.node) " has to be back in service. If it is late, pitlane notifies you." }
+            dt { (formatting::render_time(now, time_box.ends)) } dd { @if is_for_return { (case.node) " has to be back in service." } @else { "The work has to be done." } " If it is late, pitlane notifies you." }
         }
     }
 }

@@ -75,7 +75,7 @@ fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, n
                 td { small { (formatting::render_time_and_age(now, case.phase.since())) } }
                 td { small {
                     @if let Some(took) = &case.drain_timer { (messages::format_phrase(now, &message!("{took}"))) }
-                    @if let Some(time_box) = snapshot.display.time_boxes.get(&case.id) { br; @if case.belongs_to_round() { "time limit " } @else { "back by " } (formatting::render_time(now, time_box.ends)) }
+                    @if let Some(time_box) = snapshot.display.time_boxes.get(&case.id).filter(|limit| !limit.is_suspended()) { br; @if case.belongs_to_round() || time_box.back_by().is_none() { "time limit " } @else { "back by " } (formatting::render_time(now, time_box.ends)) }
                 } }
             } } }
         } }

@@ -220,7 +220,8 @@ impl OverviewFacts<'_> {
         }
 
         let now = self.now;
-        let back_by = self.snapshot.display.time_boxes.get(&case.id).map(|time_box| time_box.ends);
+        let time_limit =
+            self.snapshot.display.time_boxes.get(&case.id).filter(|limit| limit.ends > now && !limit.is_suspended());
         // The reason of a recovery's case says that the node is offline, which it no longer is.
         let is_recovery = self.snapshot.state.outages.iter().any(|outage| outage.case == Some(case.id));
         let text = html! { p {
@@ -229,7 +230,9 @@ impl OverviewFacts<'_> {
             (self.render_detail(concern))
             @if case.belongs_to_round() {
                 @if let Some(at) = expected_return_of_node(self.web_state, case) { "Back at about " (formatting::render_time(now, at)) "." }
-            } @else if let Some(at) = back_by.filter(|at| *at > now) { "Back by " (formatting::render_time(now, at)) " at the latest." }
+            } @else if let Some(limit) = time_limit {
+                @if limit.back_by().is_some() { "Back by " } @else { "The work is due by " } (formatting::render_time(now, limit.ends)) " at the latest."
+            }
         } };
         let title = format!("{}. Nothing for you to do.", concern.headline);
         new_banner(StatusMark::Working, title, text, self.main_link(concern))

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use pitlane::model::assessment::{LostQuorum, MissingNode};
-use pitlane::model::case::time_box::TimeBox;
+use pitlane::model::case::time_box::{TimeBox, TimeLimitScope};
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, GuestId};
 use pitlane::model::pause::OperatorPause;
@@ -202,6 +202,7 @@ async fn the_overview_promises_no_return_by_a_time_that_has_passed() {
             home: None,
             empty: None,
             basis: ForecastBasis::Default,
+            scope: TimeLimitScope::Return,
         };
         turn.display.time_boxes.insert(CaseId(1), time_box);
 

@@ -3,7 +3,7 @@
 //! pitlane's clock.
 
 use pitlane_model::case::schedule::WorkDate;
-use pitlane_model::case::time_box::TimeBox;
+use pitlane_model::case::time_box::{TimeBox, TimeLimitScope};
 use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
 use pitlane_model::ids::Person;
 use pitlane_model::journal::{RepairEvent, ReturnEvent};
@@ -78,10 +78,12 @@ pub(crate) fn report_passed_deadlines(context: &mut CaseContext) {
         return;
     }
     let now = context.view.now;
-    if !matches!(context.case.phase, Phase::GivingBack { .. }) && time_box.is_past_safe_abort(now) {
+    // A limit that applies again after a failed check may be long over, and with it the chance to cancel in time.
+    let is_long_over = time_box.scope == TimeLimitScope::Work && time_box.is_exceeded(now);
+    if !matches!(context.case.phase, Phase::GivingBack { .. }) && time_box.is_past_safe_abort(now) && !is_long_over {
         report_safe_abort_deadline_passed(context, &time_box);
     }
-    if age_at(now, time_box.since) > time_box.within.0 && !context.case.overran {
+    if time_box.is_exceeded(now) && !context.case.overran {
         context.case.overran = true;
         context.record_event(RepairEvent::TimeBoxOverrun { time_box: time_box.within });
     }
