@@ -35,6 +35,11 @@ impl DrainClearance {
     pub fn plan(&self) -> &Plan {
         &self.plan
     }
+
+    /// Whether a person has approved the plan.
+    pub fn is_approved(&self) -> bool {
+        self.approval.is_some()
+    }
 }
 
 /// One observation of a node without running guests.

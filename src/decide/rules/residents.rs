@@ -11,6 +11,7 @@ use pitlane_model::plan::MoveMethod;
 use pitlane_model::rules::{NPlusOne, Policy};
 use pitlane_model::wait::Wait;
 
+use crate::rules::consent::needs_consent_to_move;
 use crate::rules::migratability::{Migratability, guest_migratability};
 use crate::rules::planner_input::{GuestPlacement, free_capacity_of_targets};
 use crate::view::{DecisionView, Reading};
@@ -32,11 +33,13 @@ pub(crate) fn guests_movable_to_make_room(
 ) -> Result<BTreeMap<GuestId, MoveMethod>, Wait> {
     let mut all = BTreeMap::new();
     for (id, guest) in candidate_guests_for_making_room(leaving_node, view)? {
+        if !is_reviewed_by_person && needs_consent_to_move(id, guest.kind, policy, view) {
+            continue;
+        }
         // A guest with huge pages may free no memory that others can use.
         if view.guest_detail(id).is_known_and("an unread guest stays", |detail| {
             detail.local_disks.is_empty() && !detail.requirements.needs_huge_pages()
-        }) && guest_migratability(id, guest, policy, is_reviewed_by_person, view)?
-            == Migratability::Move(MoveMethod::Live)
+        }) && guest_migratability(id, guest, policy, view)? == Migratability::Move(MoveMethod::Live)
         {
             all.insert(id, MoveMethod::Live);
         }

@@ -196,7 +196,7 @@ pub struct ResponseRule {
     #[serde(default)]
     pub immovable: ImmovablePolicy,
     /// Declares that hook scripts on local storage (`local:snippets/…`) exist on every node; a guest does not start
-    /// where its script is missing. Otherwise such guests need an approval, and block the drain in mode `act`.
+    /// where its script is missing. Otherwise such guests need an approval, also in mode `act`.
     #[serde(default)]
     pub hookscripts_everywhere: bool,
 }
@@ -253,7 +253,7 @@ pub enum OnOverrun {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ContainerPolicy {
-    /// A person approves the restarts with the plan; in mode `act` they block the drain.
+    /// A person approves the restarts with the plan, also in mode `act`.
     #[default]
     Ask,
     /// They may restart.

@@ -88,7 +88,7 @@ pub(crate) fn verdict_and_plan(
     ];
 
     checks.extend(storage::check_served_storage(&question));
-    checks.extend(network::check_network(&question, policy));
+    checks.extend(network::check_network(&question));
     checks.extend(channel::check_channels(&question));
     let (recoverability, cards) = recoverability::check_recoverability(&question);
     checks.push(recoverability);

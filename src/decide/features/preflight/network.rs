@@ -3,18 +3,16 @@
 
 use pitlane_model::case::{Case, Worker};
 use pitlane_model::ids::NodeName;
-use pitlane_model::rules::Policy;
 use pitlane_model::rules::rounds::RebootMode;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{ExitNodeWait, TargetWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::rules::cluster_needs::find_lost_exits;
-use crate::rules::drain_plan::is_reviewed_by_person;
 use crate::view::{DecisionView, Reading};
 
 /// Returns `None` if there is nothing to report.
-pub(super) fn check_network(context: &CheckContext, policy: &Policy) -> Option<VerdictCheck> {
+pub(super) fn check_network(context: &CheckContext) -> Option<VerdictCheck> {
     let staged = find_staged_network_changes(context.node, context.view);
     let lost_exits = find_lost_exits(context.node, context.view).if_known("the check of processors needs the same");
     let lost_exits = lost_exits.unwrap_or_default();
@@ -29,13 +27,9 @@ pub(super) fn check_network(context: &CheckContext, policy: &Policy) -> Option<V
         None => {}
     }
 
-    // If it is unknown whether any guest uses the zone, only a person can tell.
-    let is_reviewed = is_reviewed_by_person(context.case, policy, context.view.rules);
     for reason in lost_exits {
         match &reason {
-            ExitNodeWait::LastExitNode { guests, .. } if !guests.is_empty() || !is_reviewed => {
-                result.add_blocker(reason)
-            }
+            ExitNodeWait::LastExitNode { guests, .. } if !guests.is_empty() => result.add_blocker(reason),
             ExitNodeWait::LastExitNode { .. } | ExitNodeWait::PrimaryExitNode { .. } => result.add_warning(reason),
         }
     }

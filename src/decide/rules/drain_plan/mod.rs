@@ -5,17 +5,18 @@ mod departures;
 use std::collections::{BTreeMap, BTreeSet};
 
 use departures::DeparturePlanner;
-use pitlane_model::case::{Case, CaseOrigin};
+use pitlane_model::case::Case;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::{MoveMethod, MoveTiming, Plan, PlannedMigration};
 use pitlane_model::rates::{DrainForecast, MigrationRates};
-use pitlane_model::rules::{AutomationMode, HelperSetup, Policy, Rules};
+use pitlane_model::rules::{HelperSetup, Policy};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{AccessWait, DrainWait, HaWait, ReadingSource, TargetWait, Wait};
 
 use crate::rules::capacity::processor_load::overload_warning;
+use crate::rules::consent::is_reviewed_by_person;
 use crate::rules::ha::HaForecast;
 use crate::rules::migratability::{
     Migratability, MigrationTargets, forecast_ha_moves_after_shutdowns, migratability_in_case,
@@ -43,13 +44,6 @@ pub(crate) struct PlanWithProblems {
     pub guests_to_read: BTreeSet<GuestId>,
     /// Warnings for the person who approves the plan.
     pub warnings: Vec<Wait>,
-}
-
-/// Whether a person reads this case's plan before it is carried out.
-pub(crate) fn is_reviewed_by_person(case: Option<&Case>, policy: &Policy, rules: &Rules) -> bool {
-    let person = case.is_none_or(|case| matches!(case.origin, CaseOrigin::Person { .. }));
-    let is_own_node = case.is_some_and(|case| case.may_take_pitlane_down(rules));
-    person || is_own_node || rules.effective_mode(policy) != AutomationMode::Act
 }
 
 /// A plan that does nothing.
@@ -160,7 +154,6 @@ fn build_plan(
     prior: Option<&PriorPlan>,
     targets: Option<BTreeSet<NodeName>>,
 ) -> Result<PlanWithProblems, Wait> {
-    let is_reviewed = is_reviewed_by_person(case, policy, view.rules);
     let cluster = view.cluster()?;
 
     // A canary is needed only if no guest has moved yet; after that, migration is known to work.
@@ -178,7 +171,7 @@ fn build_plan(
     let mut departures = DeparturePlanner { view, predicted, plan, stuck: Vec::new(), warnings: Vec::new() };
     for (id, guest) in cluster.guests_on(node) {
         check_memory_size_known(*id, guest)?;
-        let migratability = migratability_in_case(*id, guest, case, policy, is_reviewed, view)?;
+        let migratability = migratability_in_case(*id, guest, case, policy, view)?;
         if let Some(prior) = prior
             && let Migratability::Move(how) = &migratability
             && !prior.is_move_approved(*id, *how)
@@ -201,6 +194,7 @@ fn build_plan(
     let mut placement = place_guests(&request, view)?;
     // Guests that may make room count with their real use, also if they stay. That could spoil a plan that fits.
     if is_first_plan && !guests_wanting_room(&placement, view).is_empty() {
+        let is_reviewed = is_reviewed_by_person(case, policy, view.rules);
         request.residents = guests_movable_to_make_room(node, policy, is_reviewed, view)?;
         if !request.residents.is_empty() {
             placement = place_guests(&request, view)?;

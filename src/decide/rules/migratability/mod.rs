@@ -26,6 +26,7 @@ use pitlane_model::wait::Wait;
 pub(crate) use replication_jobs::replication_jobs_of;
 pub(crate) use targets::MigrationTargets;
 
+use crate::rules::consent::is_reviewed_by_person;
 use crate::rules::ha::{commands_to_clear_ha_error, is_ignored_by_ha, is_moved_by_ha};
 use crate::rules::own_guest::is_guest_running_pitlane;
 use crate::rules::placement::find_unmet_requirement;
@@ -59,18 +60,17 @@ pub(crate) fn migratability_in_case(
     guest: &Guest,
     case: Option<&Case>,
     policy: &Policy,
-    is_reviewed: bool,
     view: &DecisionView,
 ) -> Result<Migratability, Wait> {
-    if let Some(case) = case.filter(|_| is_reviewed)
+    if let Some(case) = case.filter(|case| is_reviewed_by_person(Some(case), policy, view.rules))
         && let Some(chosen) = chosen_shutdown::find_chosen_shutdown(id, guest, case, view)?
     {
         return Ok(chosen);
     }
-    guest_migratability(id, guest, policy, is_reviewed, view)
+    guest_migratability(id, guest, policy, view)
 }
 
-/// Decides how one guest leaves its node. `is_reviewed` means that an operator reads and approves the plan.
+/// Decides how one guest leaves its node.
 ///
 /// # Errors
 /// A required fact cannot be observed, or an interrupted replication has yet to be retried.
@@ -78,7 +78,6 @@ pub(crate) fn guest_migratability(
     id: GuestId,
     guest: &Guest,
     policy: &Policy,
-    is_reviewed: bool,
     view: &DecisionView,
 ) -> Result<Migratability, Wait> {
     if guest.template {
@@ -117,29 +116,17 @@ pub(crate) fn guest_migratability(
     {
         return Ok(match policy.respond.immovable {
             // HA stops a guest by force if it does not shut down, so a person has to choose that for each guest.
-            ImmovablePolicy::ShutDown if is_reviewed && !by_ha && !is_guest_running_pitlane(id, view)? => {
+            ImmovablePolicy::ShutDown if !by_ha && !is_guest_running_pitlane(id, view)? => {
                 Migratability::ShutDown(obstacle.why)
             }
             _ => Migratability::Stuck(obstacle),
         });
     }
 
-    if let Some(script) = &detail.hookscript
-        && !policy.respond.hookscripts_everywhere
-        && !is_reviewed
-    {
-        return Ok(Migratability::Stuck(node_bindings::hookscript_obstacle(script)));
-    }
-
-    let may_restart = match policy.respond.containers {
-        ContainerPolicy::Restart => true,
-        ContainerPolicy::Ask => is_reviewed,
-        ContainerPolicy::Stay => false,
-    };
-    if guest.kind == GuestKind::Lxc && !may_restart {
+    if guest.kind == GuestKind::Lxc && policy.respond.containers == ContainerPolicy::Stay {
         return Ok(Migratability::Stuck(MigrationObstacle::new(
             "a running container has to restart to move, and the policy does not allow it",
-            "drain by hand and approve the plan, or set containers: restart in the policy",
+            "move it or shut it down, or set containers: ask in the policy",
         )));
     }
 

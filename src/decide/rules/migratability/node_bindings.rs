@@ -68,17 +68,6 @@ pub(crate) fn migration_obstacle_while_running(
     Ok(failed_replication_obstacle(kind, detail))
 }
 
-/// The obstacle for a guest with a local hook script. The API token cannot check whether other nodes have the script,
-/// and without it the guest does not start there.
-pub(crate) fn hookscript_obstacle(script: &str) -> MigrationObstacle {
-    MigrationObstacle::new(
-        format!(
-            "its hook script {script} is on storage that the nodes do not share, and without it nothing starts elsewhere"
-        ),
-        "put it on shared storage, or on every node and set hookscripts_everywhere: true in the policy; or drain by hand and approve the plan",
-    )
-}
-
 /// Returns the template's disk in the name of a linked clone, such as
 /// `local:126/base-126-disk-0.qcow2/125/vm-125-disk-0.qcow2`.
 fn linked_clone_base(volume: &str) -> Option<&str> {

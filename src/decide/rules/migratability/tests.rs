@@ -70,12 +70,12 @@ fn observed_with_guest(guest: &Guest, detail: GuestDetail, storage_type: &str) -
     seen
 }
 
-fn migratability_of(guest: &Guest, detail: GuestDetail, storage_type: &str, is_reviewed: bool) -> Migratability {
+fn migratability_of(guest: &Guest, detail: GuestDetail, storage_type: &str) -> Migratability {
     let seen = observed_with_guest(guest, detail, storage_type);
     let state = StoredState::default();
     let rules = test_rules();
     let view = DecisionView::new(&state, &seen, &rules);
-    guest_migratability(GUEST, guest, &rules.policies[0], is_reviewed, &view).expect("all is seen")
+    guest_migratability(GUEST, guest, &rules.policies[0], &view).expect("all is seen")
 }
 
 fn container_on_pve2() -> Guest {
@@ -105,7 +105,7 @@ fn a_running_guests_disks_decide_its_move_method() {
             MoveMethod::RestartWithDisks,
         ),
     ] {
-        assert_eq!(migratability_of(&row, detail, "zfspool", true), Migratability::Move(expected));
+        assert_eq!(migratability_of(&row, detail, "zfspool"), Migratability::Move(expected));
     }
 }
 
@@ -123,27 +123,19 @@ fn each_obstacle_names_its_remedy() {
             "pvesr delete 7-0",
         ),
         (running_vm_on("pve2"), detail_with_local_disk(disc), "dir", ""),
-        (
-            running_vm_on("pve2"),
-            detail_with_local_disk(|d| d.hookscript = Some("local:snippets/x".into())),
-            "dir",
-            "shared storage",
-        ),
     ] {
-        let Migratability::Stuck(obstacle) = migratability_of(&row, detail, kind, false) else {
-            panic!("it moves: {help}")
-        };
+        let Migratability::Stuck(obstacle) = migratability_of(&row, detail, kind) else { panic!("it moves: {help}") };
         assert!(obstacle.help.contains(help), "{obstacle:?}");
     }
     let hooked = GuestDetail { hookscript: Some("local:snippets/x".into()), ..GuestDetail::default() };
     assert_eq!(
-        migratability_of(&running_vm_on("pve2"), hooked, "dir", true),
+        migratability_of(&running_vm_on("pve2"), hooked, "dir"),
         Migratability::Move(MoveMethod::Live),
-        "a person has read of it"
+        "its plan needs an approval"
     );
     // On ZFS a container's snapshots migrate with it; a VM's do only if they are replicated.
     assert_eq!(
-        migratability_of(&container_on_pve2(), detail_with_local_disk(snapshots), "zfspool", true),
+        migratability_of(&container_on_pve2(), detail_with_local_disk(snapshots), "zfspool"),
         Migratability::Move(MoveMethod::RestartWithDisks)
     );
     let replicated = detail_with_local_disk(|d| {
@@ -151,7 +143,7 @@ fn each_obstacle_names_its_remedy() {
         d.replicas = vec![replication_job("pve3", 0)];
     });
     assert_eq!(
-        migratability_of(&running_vm_on("pve2"), replicated, "zfspool", true),
+        migratability_of(&running_vm_on("pve2"), replicated, "zfspool"),
         Migratability::Move(MoveMethod::ToReplica)
     );
 }
@@ -159,25 +151,22 @@ fn each_obstacle_names_its_remedy() {
 #[test]
 fn a_stopped_guest_stays_if_it_needs_something_on_its_node() {
     let off = Guest { power: PowerState::Stopped, ..running_vm_on("pve2") };
-    assert_eq!(migratability_of(&off, GuestDetail::default(), "dir", false), Migratability::Move(MoveMethod::Offline));
+    assert_eq!(migratability_of(&off, GuestDetail::default(), "dir"), Migratability::Move(MoveMethod::Offline));
     let hibernated = Guest { lock: Some(HIBERNATED.into()), ..off.clone() };
-    assert_eq!(
-        migratability_of(&hibernated, GuestDetail::default(), "dir", false),
-        Migratability::Stays("hibernated".into())
-    );
+    assert_eq!(migratability_of(&hibernated, GuestDetail::default(), "dir"), Migratability::Stays("hibernated".into()));
     for detail in [
         detail_with_local_disk(|_| {}),
         GuestDetail { local_cdrom: Some("local:iso/x.iso".into()), ..GuestDetail::default() },
         GuestDetail { hookscript: Some("local:snippets/x".into()), ..GuestDetail::default() },
     ] {
-        assert!(matches!(migratability_of(&off, detail, "dir", false), Migratability::Stays(_)));
+        assert!(matches!(migratability_of(&off, detail, "dir"), Migratability::Stays(_)));
     }
 }
 
 #[test]
 fn ha_guests_get_the_same_checks() {
     let row = Guest { ha: true, ..container_on_pve2() };
-    let way_for = |detail: GuestDetail, agreed| {
+    let way_for = |detail: GuestDetail| {
         let mut seen = observed_with_guest(&row, detail, "dir");
         let state = StoredState::default();
         let rules = test_rules();
@@ -191,15 +180,11 @@ fn ha_guests_get_the_same_checks() {
             value.resources.insert(GUEST, HaResource { requested: "started".into(), failback: true });
         }
         let view = DecisionView::new(&state, &seen, &rules);
-        guest_migratability(GUEST, &row, &rules.policies[0], agreed, &view).expect("all is seen")
+        guest_migratability(GUEST, &row, &rules.policies[0], &view).expect("all is seen")
     };
-    assert_eq!(way_for(GuestDetail::default(), true), Migratability::Ha);
-    assert!(
-        matches!(way_for(GuestDetail::default(), false), Migratability::Stuck(_)),
-        "it restarts, and nobody agreed"
-    );
+    assert_eq!(way_for(GuestDetail::default()), Migratability::Ha);
     let disc = GuestDetail { local_cdrom: Some("local:iso/x.iso".into()), ..GuestDetail::default() };
-    assert!(matches!(way_for(disc, true), Migratability::Stuck(_)));
+    assert!(matches!(way_for(disc), Migratability::Stuck(_)));
 }
 
 #[test]
@@ -285,7 +270,7 @@ fn a_storage_must_allow_the_guests_disks_and_be_able_to_copy_them() {
         let rules = test_rules();
         let view = DecisionView::new(&state, &seen, &rules);
 
-        let found = guest_migratability(GUEST, guest, &rules.policies[0], true, &view).expect("all is seen");
+        let found = guest_migratability(GUEST, guest, &rules.policies[0], &view).expect("all is seen");
         match (&found, obstacle) {
             (Migratability::Move(_), None) => {}
             (Migratability::Stuck(MigrationObstacle { why, .. }) | Migratability::Stays(why), Some(expected)) => {

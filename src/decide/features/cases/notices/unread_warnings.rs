@@ -3,12 +3,11 @@
 use pitlane_model::case::{Phase, Worker};
 use pitlane_model::journal::{CaseEvent, JournalEvent, PlanEvent};
 use pitlane_model::need::NoticeKind::Tell;
+use pitlane_model::proof::DrainClearance;
 use pitlane_model::wait::{TargetWait, Wait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::notices::{NoticeText, format_warnings, notice_text};
-use crate::rules::drain_plan::is_reviewed_by_person;
-use crate::view::Reading;
 
 /// A doubt does not stop an unattended drain. Otherwise one new setting of Proxmox would keep guests on a failing node.
 pub(super) fn unchecked_needs_notice(context: &CaseContext) -> Option<NoticeText> {
@@ -19,7 +18,7 @@ pub(super) fn unchecked_needs_notice(context: &CaseContext) -> Option<NoticeText
         .filter(|wait| matches!(wait, Wait::Target(TargetWait::TargetInDoubt { .. })))
         .map(|wait| format!("{wait}; {}", wait.remedy()))
         .collect();
-    if doubts.is_empty() || !is_unattended(context) {
+    if doubts.is_empty() || !is_unattended(context, clearance) {
         return None;
     }
     Some(notice_text(
@@ -31,13 +30,11 @@ pub(super) fn unchecked_needs_notice(context: &CaseContext) -> Option<NoticeText
     ))
 }
 
-fn is_unattended(context: &CaseContext) -> bool {
+fn is_unattended(context: &CaseContext, clearance: &DrainClearance) -> bool {
     let view = context.view;
     match context.case.worker() {
         Worker::Helper(_) => view.state.round.as_ref().is_some_and(|round| round.schedule.is_some()),
-        Worker::Technician => !view.case_policy(&context.case).is_known_and("the notice is sent", |policy| {
-            is_reviewed_by_person(Some(&context.case), policy, view.rules)
-        }),
+        Worker::Technician => !clearance.is_approved(),
     }
 }
 

@@ -36,7 +36,8 @@ use crate::features::preflight::{
 };
 use crate::rules::approval::approval_from_round;
 use crate::rules::case_history::recurring_faults;
-use crate::rules::drain_plan::{PlanWithProblems, is_reviewed_by_person};
+use crate::rules::consent::{is_reviewed_by_person, needs_consent};
+use crate::rules::drain_plan::PlanWithProblems;
 use crate::rules::unknown_domain::needs_approval;
 use crate::view::{DecisionView, Reading};
 
@@ -88,7 +89,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     if context.view.rules.effective_mode(policy) == AutomationMode::Observe {
         return Err(ApprovalWait::ObserveOnly.into());
     }
-    if !may_start_without_approval(context, policy) {
+    if !may_start_without_approval(context, policy) || needs_consent(&plan, policy, context.view)? {
         ensure_fully_approved(context, approval.as_ref(), &plan)?;
     }
     context.approved = true;

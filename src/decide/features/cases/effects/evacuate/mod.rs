@@ -33,7 +33,8 @@ use super::moves::move_retries::{
 use crate::features::case_context::CaseContext;
 use crate::features::preflight::ensure_ha_services_run;
 use crate::gate::{ensure_move_is_in_plan, guest_locked_wait};
-use crate::rules::drain_plan::{PriorPlan, TargetScope, is_reviewed_by_person, replan_drain};
+use crate::rules::consent::needs_consent_to_move;
+use crate::rules::drain_plan::{PriorPlan, TargetScope, replan_drain};
 use crate::rules::emptiness::active_guests_on;
 use crate::rules::migratability::{Migratability, MigrationTargets, migratability_in_case};
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
@@ -285,7 +286,8 @@ fn evacuate_guest(
     guest: &Guest,
 ) -> Result<(), Wait> {
     let policy = context.view.case_policy(&context.case)?;
-    let agreed = is_reviewed_by_person(Some(&context.case), policy, context.view.rules);
+    let is_unattended = matches!(&context.case.phase, Phase::Draining { clearance, .. } if !clearance.is_approved());
+    let lacks_consent = is_unattended && needs_consent_to_move(id, guest.kind, policy, context.view);
     let on_node = Wait::Drain(DrainWait::GuestsStillOnNode { guests: vec![id] });
 
     if progress.plan.stops.contains_key(&id) {
@@ -296,7 +298,7 @@ fn evacuate_guest(
     }
 
     let home = progress.home_node(id).clone();
-    match migratability_in_case(id, guest, Some(&context.case), policy, agreed, context.view)? {
+    match migratability_in_case(id, guest, Some(&context.case), policy, context.view)? {
         Migratability::Stays(_) => Ok(()),
         Migratability::Stuck(refusal) => Err(refusal.into_wait(id)),
         // The approved shutdowns were handled above, so nobody has approved this one.
@@ -309,6 +311,10 @@ fn evacuate_guest(
             record_guest_debt(context, id, guest, &home);
             resume_if_frozen(context, id, guest)?;
             track_guest_move_by_ha(context, id, &home).map_or(Err(on_node), Err)
+        }
+        // The guest or the policy has changed since the drain began.
+        Migratability::Move(how) if lacks_consent && how != MoveMethod::Offline => {
+            Err(ApprovalWait::OutsideApproval { guest: id }.into())
         }
         Migratability::Move(how) => {
             record_guest_debt(context, id, guest, &home);
