@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::api::views::{CaseView, VerdictWithPlan};
 use pitlane_model::message::{CommandWord, Message, message, name_guests};
+use pitlane_model::wait::list_shutdown_options;
 use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::client::ServiceClient;
@@ -44,10 +45,6 @@ pub(crate) async fn fetch_plan(
     let guests: Vec<String> = shut_down.iter().map(GuestId::to_string).collect();
     let query = if guests.is_empty() { String::new() } else { format!("?shut_down={}", guests.join(",")) };
     client.get_json(&format!("/api/v1/nodes/{node}/verdict{query}")).await
-}
-
-pub(crate) fn list_shutdown_options(guests: &BTreeSet<GuestId>) -> Vec<CommandWord> {
-    guests.iter().flat_map(|guest| ["--shut-down".into(), CommandWord::Value(guest.to_string())]).collect()
 }
 
 /// The drain that would get a YES, if there is one. `other_options` are those to repeat.

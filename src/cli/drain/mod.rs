@@ -15,6 +15,7 @@ use pitlane_model::node_state::NodeCondition;
 use pitlane_model::request::RequestKind;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::time::Period;
+use pitlane_model::wait::list_shutdown_options;
 use pitlane_model::wait::{ApprovalWait, Wait};
 pub use preview::format_drain_preview;
 
@@ -239,8 +240,7 @@ impl<'a> Drain<'a> {
 
     fn describe_waiting_drain(&self) -> Message {
         let node = &self.node;
-        let options =
-            [plan::list_shutdown_options(&self.args.guests_to_shut_down()), self.list_options_to_repeat()].concat();
+        let options = [list_shutdown_options(&self.args.guests_to_shut_down()), self.list_options_to_repeat()].concat();
         let purpose = if self.args.yes {
             "To start as soon as these obstacles are gone"
         } else {

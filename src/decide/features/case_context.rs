@@ -223,6 +223,7 @@ fn must_replace_stored_wait(old: &Wait, new: &Wait) -> bool {
     old.deduplication_key() != new.deduplication_key()
         || old.reasons_naming_other_nodes() != new.reasons_naming_other_nodes()
         || old.kill_files() != new.kill_files()
+        || old.shutdown_offer() != new.shutdown_offer()
 }
 
 /// Each guest that is not running gets its own journal entry, whatever else the case waits for.

@@ -291,7 +291,7 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
             entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what, wait)).map_or(end, |later| later.at);
         let reasons: Vec<&Wait> = match wait {
             Wait::Check(
-                CheckWait::Verdict { reasons }
+                CheckWait::Verdict { reasons, .. }
                 | CheckWait::NotInPlaceNow { reasons }
                 | CheckWait::UpdateInPlaceBlocked { reasons },
             ) => reasons.iter().collect(),

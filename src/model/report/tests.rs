@@ -21,7 +21,7 @@ fn test_person() -> Person {
 }
 
 fn verdict_wait_event(reasons: Vec<Wait>) -> JournalEvent {
-    CaseEvent::Waits { wait: CheckWait::Verdict { reasons }.into() }.into()
+    CaseEvent::Waits { wait: CheckWait::verdict(reasons).into() }.into()
 }
 
 fn simple_case_journal() -> Vec<JournalEntry> {

@@ -236,7 +236,7 @@ impl<'a> Forecast<'a> {
 /// When the reasons that block a verdict will have ended; `None` if that is unknown.
 fn expected_end_of_wait(wait: &Wait, earliest: Time) -> Option<Time> {
     match wait {
-        Wait::Check(CheckWait::Verdict { reasons }) if !wait.needs_detailed_read() => {
+        Wait::Check(CheckWait::Verdict { reasons, .. }) if !wait.needs_detailed_read() => {
             reasons.iter().try_fold(earliest, |at, reason| match reason {
                 Wait::Budget(BudgetWait::OutsideWindow { shut }) => Some(shut.opens.as_ref()?.at.max(at)),
                 _ => None,

@@ -1,24 +1,47 @@
 //! Reasons to wait: a set of checks that did not pass.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::reason::{CaseArgument, Reason};
 use super::{BudgetWait, MaintenanceWait, ResolvedBy, Wait, select_shown_reasons};
-use crate::message::{JoinMessages, Message, ToMessage, display_as_message, message};
+use crate::ids::{GuestId, NodeName};
+use crate::message::{CommandWord, JoinMessages, Message, ToMessage, display_as_message, message, name_guests};
 
 /// A reason to wait that concerns a set of checks that did not pass.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum CheckWait {
-    Verdict { reasons: Vec<Wait> },
-    NotInPlaceNow { reasons: Vec<Wait> },
-    UpdateInPlaceBlocked { reasons: Vec<Wait> },
+    Verdict {
+        reasons: Vec<Wait>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        shutdown_offer: Option<ShutdownOffer>,
+    },
+    NotInPlaceNow {
+        reasons: Vec<Wait>,
+    },
+    UpdateInPlaceBlocked {
+        reasons: Vec<Wait>,
+    },
+}
+
+/// The drain would pass its checks if a person had these guests shut down.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShutdownOffer {
+    pub node: NodeName,
+    pub guests: BTreeSet<GuestId>,
+}
+
+/// The options of `pitlane drain` that have these guests shut down.
+pub fn list_shutdown_options(guests: &BTreeSet<GuestId>) -> Vec<CommandWord> {
+    guests.iter().flat_map(|guest| ["--shut-down".into(), CommandWord::Value(guest.to_string())]).collect()
 }
 
 impl ToMessage for CheckWait {
     fn to_message(&self) -> Message {
         match self {
-            Self::Verdict { reasons } => message!("cannot be drained now: {}", summarize_reasons(reasons)),
+            Self::Verdict { reasons, .. } => message!("cannot be drained now: {}", summarize_reasons(reasons)),
             Self::NotInPlaceNow { reasons } => {
                 message!("no disk may be taken out now: {}", summarize_reasons(reasons))
             }
@@ -31,7 +54,15 @@ display_as_message!(CheckWait);
 
 impl Reason for CheckWait {
     fn remedy(&self, case: CaseArgument) -> Message {
-        select_shown_reasons(self.reasons()).first().map(|first| first.as_subject().remedy(case)).unwrap_or_default()
+        let remedy = select_shown_reasons(self.reasons())
+            .first()
+            .map(|first| first.as_subject().remedy(case))
+            .unwrap_or_default();
+        let Self::Verdict { shutdown_offer: Some(ShutdownOffer { node, guests }), .. } = self else { return remedy };
+
+        let options = list_shutdown_options(guests);
+        let guests = name_guests(&Vec::from_iter(guests.iter().copied()));
+        message!("{remedy}; or have {guests} shut down during the work: [pitlane drain {node} {options..}]")
     }
 
     fn resolved_by(&self) -> ResolvedBy {
@@ -61,16 +92,28 @@ impl Reason for CheckWait {
 }
 
 impl CheckWait {
+    /// A refused drain, without an offer.
+    pub fn verdict(reasons: Vec<Wait>) -> Self {
+        Self::Verdict { reasons, shutdown_offer: None }
+    }
+
     fn reasons(&self) -> &[Wait] {
         match self {
-            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
-                reasons
-            }
+            Self::Verdict { reasons, .. }
+            | Self::NotInPlaceNow { reasons }
+            | Self::UpdateInPlaceBlocked { reasons } => reasons,
         }
     }
 }
 
 impl Wait {
+    pub fn shutdown_offer(&self) -> Option<&ShutdownOffer> {
+        match self {
+            Self::Check(CheckWait::Verdict { shutdown_offer, .. }) => shutdown_offer.as_ref(),
+            _ => None,
+        }
+    }
+
     /// The reasons that refer the operator to the work on other nodes. Their keys do not include those nodes.
     pub fn reasons_naming_other_nodes(&self) -> Vec<&Self> {
         match self {

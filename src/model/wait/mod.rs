@@ -46,7 +46,7 @@ pub use self::approvals::{ApprovalWait, kill_file_remedy};
 pub use self::backups::{BackupProblem, BackupWait, ReplicationProblem};
 pub use self::budgets::BudgetWait;
 pub use self::ceph::CephWait;
-pub use self::checks::CheckWait;
+pub use self::checks::{CheckWait, ShutdownOffer, list_shutdown_options};
 pub use self::cluster::ClusterWait;
 pub use self::cluster_stop::StopWait;
 pub use self::customers::CustomerWait;

@@ -83,7 +83,7 @@ mod tests {
     fn second_drain_wait(maintenances: Vec<OtherMaintenance>) -> Wait {
         let quorum = ClusterWait::QuorumAtRisk { votes_left: 1, votes_total: 3 };
         let budget = BudgetWait::NodesOut { out: vec!["pve3".into()], max: 1, maintenances };
-        CheckWait::Verdict { reasons: vec![quorum.into(), budget.into()] }.into()
+        CheckWait::verdict(vec![quorum.into(), budget.into()]).into()
     }
 
     #[test]

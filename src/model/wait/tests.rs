@@ -154,7 +154,7 @@ fn a_verdict_is_resolved_by_the_most_important_of_its_reasons() {
         (vec![Wait::Ha(HaWait::HaDisarmed), budget], ResolvedBy::OtherCase),
         (vec![Wait::Ha(HaWait::HaDisarmed), unread], ResolvedBy::Time),
     ] {
-        let verdict = Wait::Check(CheckWait::Verdict { reasons });
+        let verdict = Wait::Check(CheckWait::verdict(reasons));
         assert_eq!(verdict.resolved_by(), expected, "{verdict}");
     }
 }

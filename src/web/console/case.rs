@@ -120,7 +120,13 @@ fn describe_plan_and_cards(case: &Case) -> String {
     let plan = case.approvable_plan().map(|hash| hash.short_form().to_owned()).unwrap_or_default();
     let claimed = matches!(case.phase, Phase::HandedOver { claim: Some(_), .. });
     let troubled: Vec<String> = case_actions::describe_troubled_guests(case).keys().map(ToString::to_string).collect();
-    format!("{plan} {claimed} {} {} {}", case.owed.is_settled(), case.owed.work_order.is_some(), troubled.join(","))
+    let shutdowns = case.wait.as_ref().and_then(|wait| wait.shutdown_offer()).map(|offer| &offer.guests);
+    format!(
+        "{plan} {claimed} {shutdowns:?} {} {} {}",
+        case.owed.is_settled(),
+        case.owed.work_order.is_some(),
+        troubled.join(",")
+    )
 }
 
 /// Returns the node's current plan if it is the one that awaits approval. The hashes are compared, so that no other

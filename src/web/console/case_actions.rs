@@ -10,10 +10,10 @@ use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::SiteFeatures;
-use pitlane_model::text::words::format_count;
+use pitlane_model::text::words::{format_count, format_guest_ids};
 use pitlane_model::wait::{Wait, WorkWait};
 
-use super::forms::{render_idempotency_key_field, render_revision_field};
+use super::forms::{render_decision_form, render_idempotency_key_field, render_revision_field};
 use super::roles::render_who_must_act;
 use super::words;
 use crate::auth::Caller;
@@ -21,6 +21,21 @@ use crate::recovery::vendor::render_vendor_form;
 
 /// Further guests can be chosen under "More actions".
 const TROUBLED_GUESTS_SHOWN: usize = 8;
+
+/// Offers a plan with shutdowns, if only guests that cannot move keep the case from starting.
+pub(crate) fn render_shutdown_offer(base_path: &str, caller: &Caller, case: &Case) -> Markup {
+    let offer = case.wait.as_ref().and_then(Wait::shutdown_offer);
+    let Some(offer) = offer.filter(|_| caller.role.has_right(AccessRight::Operate)) else { return html! {} };
+
+    let guests: Vec<GuestId> = offer.guests.iter().copied().collect();
+    let ids: Vec<String> = guests.iter().map(GuestId::to_string).collect();
+    let fields = html! {
+        input type="hidden" name="node" value=(case.node);
+        input type="hidden" name="shut_down" value=(ids.join(","));
+        button.btn.main { "Ask for a plan that shuts down " (format_guest_ids(&guests)) }
+    };
+    render_decision_form(&format!("{base_path}/drain"), &Case::facts_of_node(&case.node, Some(case)), fields)
+}
 
 /// Renders a form that sends a request about the case. The form contains a hidden idempotency key, followed by
 /// `fields`.

@@ -13,7 +13,7 @@ use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::{ApprovalWait, Wait};
 
-use super::case_actions::{may_cancel_case, render_cancel_case_form, render_case_decision_form};
+use super::case_actions::{may_cancel_case, render_cancel_case_form, render_case_decision_form, render_shutdown_offer};
 use super::cases::{case_duration_secs, case_ending_mark_and_label};
 use super::marks::StatusMark;
 use super::messages;
@@ -77,6 +77,7 @@ pub(crate) fn render_case_banner(
                     }))
                 }
             } @else if case.approvable_plan().is_none() && may_cancel_case(caller, case) {
+                (render_shutdown_offer(base_path, caller, case))
                 details.kill { summary.btn { "Abort the case" } (render_cancel_case_form(base_path, case, "card")) }
             }
         }

@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::request::RequestKind;
 use pitlane_model::roles::Role;
-use pitlane_model::wait::{CheckWait, HaWait, Wait};
+use pitlane_model::wait::{CheckWait, HaWait, ShutdownOffer, Wait};
 
 use super::browser::{assert_says, open_page, submit_as, text_between};
 use super::fakes::web_fixture;
@@ -31,7 +31,7 @@ async fn the_title_says_when_a_person_is_needed() {
     let title = async || text_between(&open_page(&fixture, "/cases/7").await, "<title>", "</title>").to_owned();
     assert_eq!(title().await, "pve2: fan · pitlane");
     fixture.set_phase(pitlane_model::case::Phase::new_preparing(super::time_after_noon(0)));
-    fixture.set_wait(CheckWait::Verdict { reasons: [Wait::Ha(HaWait::HaDisarmed)].into_iter().collect() }.into());
+    fixture.set_wait(CheckWait::verdict([Wait::Ha(HaWait::HaDisarmed)].into_iter().collect()).into());
     assert_eq!(title().await, "pve2 needs you · pve2: fan · pitlane");
 }
 
@@ -86,4 +86,15 @@ async fn one_guest_can_be_tried_again() {
     }
     let asked: Vec<RequestKind> = fixture.store.stored_requests().into_iter().map(|request| request.ask).collect();
     assert_eq!(asked, [Some(GuestId(101)), None].map(|guest| RequestKind::Retry { case: CaseId(7), guest }));
+}
+
+#[tokio::test]
+async fn a_case_that_guests_block_offers_their_shutdown() {
+    let fixture = web_fixture();
+    let shutdown_offer = Some(ShutdownOffer { node: "pve2".into(), guests: [GuestId(101), GuestId(102)].into() });
+    fixture.set_phase(pitlane_model::case::Phase::new_preparing(super::time_after_noon(0)));
+    fixture.set_wait(CheckWait::Verdict { reasons: vec![Wait::Ha(HaWait::HaDisarmed)], shutdown_offer }.into());
+
+    let page = open_page(&fixture, "/cases/7").await;
+    assert_says(text_between(&page, r#"action="/drain""#, "</form>"), &[r#"name="shut_down" value="101,102""#]);
 }

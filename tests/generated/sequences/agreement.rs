@@ -208,7 +208,7 @@ fn has_owed_flags(run: &SequenceRun) -> bool {
 
 fn blames_configuration(wait: &Wait) -> bool {
     match wait {
-        Wait::Check(CheckWait::Verdict { reasons }) => reasons.iter().any(blames_configuration),
+        Wait::Check(CheckWait::Verdict { reasons, .. }) => reasons.iter().any(blames_configuration),
         _ => matches!(
             wait,
             Wait::Access(AccessWait::CannotSee { why: UnseenReason::Unknown(PortError::NotConfigured(_)), .. })

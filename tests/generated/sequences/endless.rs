@@ -77,7 +77,7 @@ fn is_silent_node_within_timeout(run: &SequenceRun<'_>) -> bool {
 
 fn has_known_end(wait: Option<&Wait>) -> bool {
     match wait {
-        Some(Wait::Check(CheckWait::Verdict { reasons } | CheckWait::NotInPlaceNow { reasons })) => {
+        Some(Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons })) => {
             reasons.iter().all(|reason| has_known_end(Some(reason)))
         }
         Some(wait) => matches!(
@@ -112,7 +112,7 @@ fn names_who_must_act(case: &Case, snapshot: &TurnSnapshot) -> bool {
             | Wait::Drain(DrainWait::GuestsStartedAtBoot { .. })
             | Wait::Approval(ApprovalWait::ObserveOnly),
         ) => true,
-        Some(Wait::Check(CheckWait::Verdict { reasons } | CheckWait::NotInPlaceNow { reasons })) => {
+        Some(Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons })) => {
             reasons.iter().any(refers_to_marked_nodes)
         }
         Some(wait) if refers_to_marked_nodes(wait) => true,

@@ -69,7 +69,7 @@ fn why_end_is_unknown(round: &Round, cases: &[Case]) -> Option<String> {
     let own = cases.iter().find(|case| case.belongs_to_round());
     let waits = round.wait.iter().chain(own.and_then(|case| case.wait.as_ref()));
     let mut waits = waits.flat_map(|wait| match wait {
-        Wait::Check(CheckWait::Verdict { reasons }) => reasons.iter().collect(),
+        Wait::Check(CheckWait::Verdict { reasons, .. }) => reasons.iter().collect(),
         other => vec![other],
     });
     let is_open_ended = |wait: &&Wait| match wait {

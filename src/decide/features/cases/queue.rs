@@ -39,13 +39,13 @@ pub(crate) fn ensure_not_held_in_queue(context: &CaseContext) -> Result<(), Wait
         return Ok(());
     }
     reasons.push(BudgetWait::Queued { before: context.queue_position }.into());
-    Err(CheckWait::Verdict { reasons }.into())
+    Err(CheckWait::verdict(reasons).into())
 }
 
 /// Whether the case was queued in the last turn and still needs no detailed read.
 pub(crate) fn is_queued(case: &Case, cases_ahead: usize) -> bool {
     let behind = match &case.wait {
-        Some(Wait::Check(CheckWait::Verdict { reasons })) => {
+        Some(Wait::Check(CheckWait::Verdict { reasons, .. })) => {
             reasons.iter().any(|wait| matches!(wait, Wait::Budget(BudgetWait::Queued { .. })))
         }
         Some(Wait::Budget(BudgetWait::OtherDrainFirst { .. })) => true,
@@ -120,7 +120,7 @@ mod tests {
 
     #[test]
     fn a_queued_case_is_not_read_until_it_moves_up() {
-        let queued = Wait::Check(CheckWait::Verdict { reasons: vec![Wait::Budget(BudgetWait::Queued { before: 8 })] });
+        let queued = Wait::Check(CheckWait::verdict(vec![Wait::Budget(BudgetWait::Queued { before: 8 })]));
         let cases = (1..=10).map(|n| alarm_case(n, &format!("pve{n}"), Some(queued.clone())));
         let mut state = StoredState { cases: cases.collect(), ..StoredState::default() };
         let read_nodes =

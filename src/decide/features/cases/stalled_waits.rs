@@ -69,7 +69,7 @@ fn omit_reads_that_never_come(wait: Wait, previous: Option<&Wait>) -> Wait {
 fn operator_wait_without_reads(wait: &Wait) -> Option<Wait> {
     let mut shortened = wait.clone();
     let Wait::Check(
-        CheckWait::Verdict { reasons }
+        CheckWait::Verdict { reasons, .. }
         | CheckWait::NotInPlaceNow { reasons }
         | CheckWait::UpdateInPlaceBlocked { reasons },
     ) = &mut shortened

@@ -12,7 +12,7 @@ use pitlane_model::ids::{GuestId, NodeName, PolicyName};
 use pitlane_model::observation::Observed;
 use pitlane_model::rules::{MANUAL_POLICY, Policy, Rules};
 use pitlane_model::state::StoredState;
-use pitlane_model::wait::{ApprovalWait, Wait};
+use pitlane_model::wait::{ApprovalWait, ShutdownOffer, Wait};
 
 use super::in_place::verdict_for_disk_service;
 use super::verdict_and_plan;
@@ -50,7 +50,8 @@ pub fn verdict_and_plan_for_node(
             let own = verdict_and_plan_for_case(node, Some(case), &view)?;
             let differs =
                 own.verdict.blocking_reasons() != manual.verdict.blocking_reasons() || own.plan != manual.plan;
-            VerdictWithPlan { manual_drain: differs.then(|| Box::new(manual)), ..own }
+            let clear_if_shut_down = manual.clear_if_shut_down.clone();
+            VerdictWithPlan { manual_drain: differs.then(|| Box::new(manual)), clear_if_shut_down, ..own }
         }
         Phase::Draining { clearance, .. } if case.in_place.is_none() => {
             VerdictWithPlan { plan: Some(clearance.plan().clone()), ..manual }
@@ -86,6 +87,18 @@ pub(crate) fn policy_of_manual_drain(case: &Case, view: &DecisionView) -> Policy
         return MANUAL_POLICY.into();
     }
     case.policy.clone()
+}
+
+/// The shutdowns with which a person could start the case's refused drain.
+pub(crate) fn find_shutdown_offer(case: &Case, view: &DecisionView) -> Option<ShutdownOffer> {
+    // The offered command names no date, and would take the node out of its rolling update.
+    if case.schedule.date.is_some() || case.belongs_to_round() {
+        return None;
+    }
+
+    let judged = verdict_and_plan_for_manual_drain(&case.node, Some(case), &case.guest_choices.shut_down, view);
+    let guests = judged.for_display()?.clear_if_shut_down;
+    (!guests.is_empty()).then(|| ShutdownOffer { node: case.node.clone(), guests })
 }
 
 fn verdict_and_plan_for_manual_drain(

@@ -118,7 +118,9 @@ pub(super) fn is_case_stuck(case: &Case) -> bool {
 
 fn awaited_nodes(case: &Case) -> Vec<&NodeName> {
     let reasons = match &case.wait {
-        Some(Wait::Check(CheckWait::Verdict { reasons } | CheckWait::NotInPlaceNow { reasons })) => reasons.as_slice(),
+        Some(Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons })) => {
+            reasons.as_slice()
+        }
         other => other.as_slice(),
     };
     let out = reasons.iter().find_map(|reason| match reason {

@@ -14,6 +14,7 @@ use pitlane_model::verdict::Verdict;
 use pitlane_model::wait::{AccessWait, BudgetWait, Wait};
 
 use super::{NodePage, checks};
+use crate::console::case_actions::render_shutdown_offer;
 use crate::console::forms::render_decision_form;
 use crate::console::marks::StatusMark;
 use crate::console::{date, formatting, messages, paused, plan, tiles, words};
@@ -103,6 +104,7 @@ impl NodePage<'_> {
             (render_blocking_reasons(base_path, verdict, last_turn, now))
             @if !judged.clear_if_shut_down.is_empty() {
                 p { (self.node) " can be drained if you have " (format_guest_ids(&Vec::from_iter(judged.clear_if_shut_down.iter().copied()))) " shut down instead of moved." }
+                @if let Some(case) = self.case { (render_shutdown_offer(base_path, self.caller, case)) }
             }
             @if verdict.is_clear() {
                 @if let Some(list) = plan::render_warning_list(self.node, warnings, judged.plan.as_ref(), last_turn, now) { (list) }

@@ -156,7 +156,7 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
             let does = "waits; nothing is changed until a second person agrees.";
             tell(&format!("approve-too-{}", hash.short_form()), format!("{node} needs a drain: {wait}"), does)
         }
-        Wait::Check(CheckWait::Verdict { reasons } | CheckWait::NotInPlaceNow { reasons })
+        Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons })
             if is_only_window_closed(reasons) =>
         {
             tell("waits-for-its-window", format!("{node} waits for its window"), &format!("waits: {wait}."))

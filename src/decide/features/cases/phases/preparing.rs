@@ -32,7 +32,8 @@ use crate::features::cases::schedule::{
 };
 use crate::features::customers::check_customer_consent;
 use crate::features::preflight::{
-    WindowOpen, find_open_window, is_only_window_closed, verdict_and_plan, verdict_for_disk_service,
+    WindowOpen, find_open_window, find_shutdown_offer, is_only_window_closed, verdict_and_plan,
+    verdict_for_disk_service,
 };
 use crate::rules::approval::approval_from_round;
 use crate::rules::case_history::recurring_faults;
@@ -105,7 +106,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
         let reasons = verdict.blocking_reasons();
         return Err(match context.case.in_place {
             Some(_) => CheckWait::NotInPlaceNow { reasons }.into(),
-            None => CheckWait::Verdict { reasons }.into(),
+            None => CheckWait::verdict(reasons).into(),
         });
     }
     if let Some(own_check) = &context.reason_not_to_start {
@@ -127,7 +128,11 @@ fn prepare_drain(context: &mut CaseContext, policy: &Policy) -> Result<(Verdict,
         compare_plan_with_approval(context, &mut planned.plan);
     }
     if !verdict.is_clear() && !may_approve_early(context, policy, &verdict) {
-        let refusal = Wait::Check(CheckWait::Verdict { reasons: verdict.blocking_reasons() });
+        let has_guests_in_the_way =
+            planned.as_ref().is_known_and("no shutdown is offered", |planned| !planned.guests_in_the_way.is_empty());
+        let shutdown_offer =
+            if has_guests_in_the_way { find_shutdown_offer(&context.case, context.view) } else { None };
+        let refusal = Wait::Check(CheckWait::Verdict { reasons: verdict.blocking_reasons(), shutdown_offer });
         tolerate_refusal_before_scheduled_date(refusal, &planned, context)?;
     }
     Ok((verdict, planned?.plan))
