@@ -88,7 +88,7 @@ pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &
             @else if matches!(case.phase, Phase::HandedOver { .. }) { "The work order says that the work must stop. All changes are undone as soon as nobody works on the server." }
             @else if case.in_place.is_some() { "All changes are undone." } @else { "The guests migrate back, and all other changes are undone." } }
             label { "Reason" input name="text" required maxlength="400"; }
-            button.btn.danger.wide { "Abort the case" }
+            button.btn.danger.wide { "Cancel the case" }
         },
     )
 }
@@ -163,7 +163,7 @@ pub(crate) fn render_secondary_case_actions(
             @if may(AccessRight::Report) && site.has_vendor_tickets() { details.fold { summary { "Record a vendor ticket" } (render_vendor_form(base_path, case.id)) } }
             @if may(AccessRight::Operate) { (render_rare_operator_forms(base_path, case, observed)) }
             @if case.is_open() { (words::render_manual_undo_commands(std::slice::from_ref(case))) }
-            @if offers_cancel && may_cancel_case(caller, case) { details.fold { summary { "Abort the case" } (render_cancel_case_form(base_path, case, "")) } }
+            @if offers_cancel && may_cancel_case(caller, case) { details.fold { summary { "Cancel the case" } (render_cancel_case_form(base_path, case, "")) } }
             p { a href={ (base_path) "/audit/export?case=" (case.id) } { "Download its journal" } }
         }
     } }

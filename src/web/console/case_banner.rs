@@ -78,7 +78,7 @@ pub(crate) fn render_case_banner(
                 }
             } @else if case.approvable_plan().is_none() && may_cancel_case(caller, case) {
                 (render_shutdown_offer(base_path, caller, case))
-                details.kill { summary.btn { "Abort the case" } (render_cancel_case_form(base_path, case, "card")) }
+                details.kill { summary.btn { "Cancel the case" } (render_cancel_case_form(base_path, case, "card")) }
             }
         }
     }
@@ -176,7 +176,7 @@ pub(crate) fn banner_mark_title_and_text(
         }
         Phase::HandedOver { cancelled: Some(off), claim: None, .. } if case.active_helper_work().is_none() => {
             let text = html! {
-                (off.by) " aborted it" @if !off.reason.is_empty() { ": “" (words::truncate_line(&off.reason, 400)) "”" }
+                (off.by) " cancelled it" @if !off.reason.is_empty() { ": “" (words::truncate_line(&off.reason, 400)) "”" }
                 ". All changes are undone as soon as nobody works on the server."
             };
             (StatusMark::ActionNeeded, format!("Does somebody still work on {node}?"), text)

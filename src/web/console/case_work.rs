@@ -48,7 +48,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
                 details.fold { summary { @if case_view.site.technicians { "The technician told you that it is done?" } @else { "The work is done?" } }
                     (render_case_decision_form(&web_state.base_path(), case, "done", "", html! {
                         label { "What was done" input name="text" maxlength="400"; }
-                        label.pick { input type="checkbox" name="hands_off" value="yes"; span { "Nobody works on the server any more" } }
+                        @if case.pending_cancellation().is_some() { label.pick { input type="checkbox" name="hands_off" value="yes"; span { "Nobody works on the server any more" } } }
                         @if caller.role.has_right(AccessRight::Operate) && case.in_place.is_none() { (render_choice_to_leave_guests(case)) }
                         button.btn.main.wide { "It is done" }
                     }))
@@ -127,7 +127,7 @@ pub(crate) fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Ma
         } } }
         dl.facts {
             @if let Some(at) = time_box.done_by && is_for_return { dt { (formatting::render_time(now, at)) } dd { "latest “done” that leaves time for the health checks" } }
-            @if case.pending_cancellation().is_none() { dt { (formatting::render_time(now, time_box.abort_by)) } dd { "latest safe abort, at the current pace" } }
+            @if case.pending_cancellation().is_none() { dt { (formatting::render_time(now, time_box.abort_by)) } dd { "latest time to cancel, at the current pace" } }
             dt { (formatting::render_time(now, time_box.ends)) } dd { @if is_for_return { (case.node) " has to be back in service." } @else { "The work has to be done." } " If it is late, pitlane notifies you." }
         }
     }

@@ -122,7 +122,7 @@ pub(crate) fn case_ending_mark_and_label(ending: &CaseEnding) -> (StatusMark, &'
         CaseEnding::RepairedInPlace => (StatusMark::Good, "Disk replaced"),
         CaseEnding::UpdatedInPlace => (StatusMark::Good, "Updated in place"),
         CaseEnding::FalseAlarm => (StatusMark::Idle, "False alarm"),
-        CaseEnding::Aborted { .. } => (StatusMark::Stop, "Aborted"),
+        CaseEnding::Aborted { .. } => (StatusMark::Stop, "Cancelled"),
         CaseEnding::Retired { .. } => (StatusMark::Stop, "Retired"),
     }
 }

@@ -98,3 +98,10 @@ async fn a_case_that_guests_block_offers_their_shutdown() {
     let page = open_page(&fixture, "/cases/7").await;
     assert_says(text_between(&page, r#"action="/drain""#, "</form>"), &[r#"name="shut_down" value="101,102""#]);
 }
+
+#[tokio::test]
+async fn the_form_for_finished_work_has_no_box_that_would_be_refused() {
+    let page = open_page(&web_fixture(), "/cases/7").await;
+    let form = text_between(&page, "/cases/7/done", "</form>");
+    assert!(form.contains("It is done") && !form.contains("hands_off"), "{form}");
+}
