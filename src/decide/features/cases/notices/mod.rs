@@ -5,6 +5,7 @@ mod conversation;
 mod downtime;
 mod facts;
 mod planned;
+mod repetition;
 mod unread_warnings;
 mod updates;
 mod wait_texts;
@@ -41,6 +42,7 @@ const NOOUT_HELD_MAX: Duration = Duration::from_secs(3600);
 pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecision) {
     let case = &context.case;
     downtime::add_downtime_notice(context, decision);
+    repetition::keep_needs_through_gap(context, decision);
     for entry in &context.journal {
         let wait = if let JournalEvent::Case(CaseEvent::Waits { wait }) = &entry.what { Some(wait) } else { None };
         // Only a guest's first failed moves are reported. A separate notice is sent if pitlane gives the move up.
@@ -50,11 +52,11 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
         }
         let Some(text) = find_notice_text(&entry.what, context) else { continue };
 
-        // The first reason in a verdict changes every few minutes, and so may a plan that waits for its approval.
-        let may_repeat = !matches!(wait, Some(Wait::Check(_) | Wait::Approval(_)));
         let over = matches!(entry.what, JournalEvent::Case(CaseEvent::Closed { .. }));
         let text = if over { with_guests_still_down(text, context) } else { text };
-        add_notice(NoticeDraft { over, ..draft_case_notice(context, text) }, may_repeat, context.view, decision);
+        let draft = NoticeDraft { over, ..draft_case_notice(context, text) };
+        let may_repeat = wait.is_none_or(|wait| repetition::may_repeat_notice(wait, &draft.text, context));
+        add_notice(draft, may_repeat, context.view, decision);
     }
 
     let lasting =
