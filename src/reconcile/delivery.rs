@@ -24,9 +24,8 @@ const DELIVERY_MAX: Duration = Duration::from_secs(60);
 /// A second timeout around each delivery, used together with the lease check. It is longer than `DELIVERY_MAX`, so that
 /// a slow delivery reports its own error first.
 const OUTER_TIMEOUT: Duration = Duration::from_secs(2 * DELIVERY_MAX.as_secs());
-/// The maximum number of deliveries per channel in one batch; the rest follow in the next. The limit is per channel, so
-/// that a dead channel does not delay the others.
-const BATCH_MAX: usize = 50;
+/// A channel that fails this quickly is very unlikely to come back between two attempts.
+const IMMEDIATE_FAILURE: Duration = Duration::from_secs(1);
 /// How often the outbox is checked when nothing wakes the delivery task. If a wake-up signal is lost, a notice is
 /// delayed by at most this time.
 const POLL_EVERY: Duration = Duration::from_secs(30);
@@ -71,7 +70,8 @@ impl NoticeDelivery {
         self.channels.send_replace(Arc::new(channels));
     }
 
-    /// Delivers all due notices. Channels are served concurrently, each in the order in which its notices were stored.
+    /// Serves every channel that has a due notice, concurrently. Each begins with its oldest notice, due or not, because
+    /// the newest has the shortest pause and would otherwise arrive first.
     ///
     /// # Errors
     /// Fails without sending anything if the outbox cannot be read, or an obsolete downtime cannot be removed from it.
@@ -81,22 +81,18 @@ impl NoticeDelivery {
                 return Ok(());
             }
             let now = self.clock.now();
-            let mut due: BTreeMap<ChannelName, Vec<UndeliveredNotice>> = BTreeMap::new();
+            let mut queues: BTreeMap<ChannelName, Vec<UndeliveredNotice>> = BTreeMap::new();
             let undelivered = self.outbox.list_undelivered().await?;
             for pending in &undelivered {
                 if pending.is_obsolete_downtime(&undelivered, now) {
                     self.outbox.record_delivery(&pending.notice.id, &pending.channel, now, &Ok(())).await?;
                     continue;
                 }
-                if !is_attempt_due(pending, now) {
-                    continue;
-                }
-                let channel = due.entry(pending.channel.clone()).or_default();
-                if channel.len() < BATCH_MAX {
-                    channel.push(pending.clone());
-                }
+                queues.entry(pending.channel.clone()).or_default().push(pending.clone());
             }
-            join_all(due.into_iter().map(|(channel, pending)| self.deliver_to_channel(channel, pending))).await;
+
+            queues.retain(|_, queue| queue.iter().any(|pending| is_attempt_due(pending, now)));
+            join_all(queues.values().map(|queue| self.deliver_in_order(queue))).await;
             Ok(())
         })
     }
@@ -122,38 +118,63 @@ impl NoticeDelivery {
         join_all(each).await.into_iter().flatten().collect()
     }
 
-    async fn deliver_to_channel(&self, channel_name: ChannelName, pending: Vec<UndeliveredNotice>) {
-        for UndeliveredNotice { notice, tries, .. } in pending {
-            if !lease::may_start_action(&*self.lease) {
-                return;
+    async fn deliver_in_order(&self, queue: &[UndeliveredNotice]) {
+        for (position, pending) in queue.iter().enumerate() {
+            let began = self.clock.now();
+            let Some(sent) = self.send_within_lease(pending).await else { return };
+
+            // A server may answer one notice with a temporary error for ever, which must not hold up the others.
+            let may_be_passed =
+                pending.tries >= FAILING_AFTER_ATTEMPTS && age_at(self.clock.now(), began) < IMMEDIATE_FAILURE;
+            let is_channel_away = matches!(sent, Err(PortError::Unreachable(_) | PortError::TooSlow(_)));
+            if is_channel_away && !may_be_passed {
+                return self.postpone_due_notices(&queue[position..], &sent).await;
             }
-            let channels = Arc::clone(&self.channels.borrow());
-            let sending = send_with_timeout(channels.get(&channel_name), &channel_name, &notice);
-            let Ok(sent) = lease::run_within_lease(&*self.lease, OUTER_TIMEOUT, sending).await else {
-                // The lease has ended. The instance that takes it next sends the notice again, under the same ID.
-                return;
-            };
-            (self.on_result)(&channel_name, &sent);
-            match &sent {
-                Ok(()) => debug!(notice.id = %notice.id, "notification {} reached {channel_name}", notice.id),
-                Err(why) if tries + 1 == FAILING_AFTER_ATTEMPTS => {
-                    warn!(notice.id = %notice.id, "notifications do not reach {channel_name}: {why}; delivery is retried");
-                }
-                Err(why) => {
-                    info!(notice.id = %notice.id, "notification {} did not reach {channel_name}: {why}", notice.id)
-                }
-            }
-            let at = self.clock.now();
-            if let Err(error) = self.outbox.record_delivery(&notice.id, &channel_name, at, &sent).await {
-                // The notice stays in the outbox and is sent again under the same ID.
-                warn!(notice.id = %notice.id, "the delivery of {} could not be recorded: {error}", notice.id);
-                return;
-            }
-            if matches!(sent, Err(PortError::Unreachable(_) | PortError::TooSlow(_))) {
-                // The channel does not answer, so its remaining notices would only run into the same timeout.
+            if self.record_attempt(pending, &sent).await.is_err() {
                 return;
             }
         }
+    }
+
+    /// Counts the channel's failure as an attempt of each due notice, so that each waits before it causes the next.
+    async fn postpone_due_notices(&self, queue: &[UndeliveredNotice], failure: &Result<(), PortError>) {
+        let now = self.clock.now();
+        for pending in queue.iter().filter(|pending| is_attempt_due(pending, now)) {
+            if self.record_attempt(pending, failure).await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// `None` if the lease has ended. The instance that takes it next sends the notice again, under the same ID.
+    async fn send_within_lease(&self, pending: &UndeliveredNotice) -> Option<Result<(), PortError>> {
+        if !lease::may_start_action(&*self.lease) {
+            return None;
+        }
+
+        let channels = Arc::clone(&self.channels.borrow());
+        let sending = send_with_timeout(channels.get(&pending.channel), &pending.channel, &pending.notice);
+        let sent = lease::run_within_lease(&*self.lease, OUTER_TIMEOUT, sending).await.ok()?;
+        (self.on_result)(&pending.channel, &sent);
+        Some(sent)
+    }
+
+    /// If this fails, the notice stays in the outbox and is sent again under the same ID.
+    async fn record_attempt(&self, pending: &UndeliveredNotice, sent: &Result<(), PortError>) -> Result<(), PortError> {
+        let UndeliveredNotice { notice, channel, tries, .. } = pending;
+        match sent {
+            Ok(()) => debug!(notice.id = %notice.id, "notification {} reached {channel}", notice.id),
+            Err(why) if tries + 1 == FAILING_AFTER_ATTEMPTS => {
+                warn!(notice.id = %notice.id, "notifications do not reach {channel}: {why}; delivery is retried");
+            }
+            Err(why) => info!(notice.id = %notice.id, "notification {} did not reach {channel}: {why}", notice.id),
+        }
+
+        let recorded = self.outbox.record_delivery(&notice.id, channel, self.clock.now(), sent).await;
+        if let Err(error) = &recorded {
+            warn!(notice.id = %notice.id, "the delivery of {} could not be recorded: {error}", notice.id);
+        }
+        recorded
     }
 
     /// Delivers notices until `stop`. A running delivery is then cancelled, and the next process repeats it.

@@ -175,3 +175,63 @@ async fn a_notice_that_may_have_arrived_is_sent_again_under_the_same_id() {
     let same = received.iter().filter(|t| t.to_lowercase().contains("idempotency-key: case-7/died")).count();
     assert_eq!((received.len(), same), (3, 3));
 }
+
+/// Fails the notices whose IDs begin with a prefix, and lists the others.
+#[derive(Default)]
+struct ChoosyChannel {
+    failure: Mutex<Option<(&'static str, PortError)>>,
+    arrived: Mutex<Vec<String>>,
+}
+
+#[async_trait::async_trait]
+impl Notifier for ChoosyChannel {
+    async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        if let Some((prefix, error)) = &*self.failure.lock().expect("nobody panics with it")
+            && notice.id.0.starts_with(prefix)
+        {
+            return Err(error.clone());
+        }
+        self.arrived.lock().expect("nobody panics with it").push(notice.id.0.clone());
+        Ok(())
+    }
+}
+
+/// Stores three notices 50 s apart, and returns those that arrive in the first `secs`.
+async fn deliver_three_notices(failure: (&'static str, PortError), fails_for_secs: u64, secs: u64) -> Vec<String> {
+    let clock = Arc::new(SettableClock(Mutex::new(test_noon())));
+    let store = Arc::new(SqlStore::in_memory(clock.clone()));
+    let channel = Arc::new(ChoosyChannel::default());
+    let channels = [("oncall".into(), channel.clone() as Arc<dyn Notifier>)].into();
+    let delivery = NoticeDelivery::new(store.clone(), channels, clock.clone(), Arc::new(|_: &ChannelName, _| ()));
+
+    let mut ids = ["first", "second", "third"].into_iter();
+    for second in (0..=secs).step_by(5) {
+        *clock.0.lock().expect("nobody panics with it") = time_after(test_noon(), Duration::from_secs(second));
+        *channel.failure.lock().expect("nobody panics with it") = (second < fails_for_secs).then(|| failure.clone());
+        if second % 50 == 0
+            && let Some(id) = ids.next()
+        {
+            let decision = TurnDecision { notices: vec![page_notice(id)], ..TurnDecision::default() };
+            store.commit_decision(&decision, clock.now()).await.expect("commits");
+        }
+        delivery.deliver_due_notices().await.expect("reads");
+    }
+    channel.arrived.lock().expect("nobody panics with it").clone()
+}
+
+#[tokio::test]
+async fn notices_arrive_in_order_after_their_channel_was_away() {
+    for error in [PortError::Unreachable("down".into()), PortError::Refused("wrong password".into())] {
+        for away_secs in [45, 90, 170, 650] {
+            let arrived = deliver_three_notices(("", error.clone()), away_secs, 1000).await;
+            assert_eq!(arrived, ["first", "second", "third"], "{error} for {away_secs} s");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_notice_that_never_passes_holds_up_no_other() {
+    for (error, within_secs) in [(PortError::Refused("400".into()), 100), (PortError::Unreachable("500".into()), 200)] {
+        assert_eq!(deliver_three_notices(("first", error), u64::MAX, within_secs).await, ["second", "third"]);
+    }
+}
