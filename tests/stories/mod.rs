@@ -12,6 +12,7 @@ mod parallel_drains;
 mod real_shell;
 mod round_forecast;
 mod shared_reads;
+mod shipped_policies;
 mod status_page_fire;
 mod status_page_history;
 mod status_page_withdrawal;
