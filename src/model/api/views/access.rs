@@ -32,7 +32,7 @@ impl TurnSnapshot {
             AccessPath::Helper(_) | AccessPath::Ceph => false,
         };
         let tests = self.observed.access.iter().filter(|(path, _)| !has_pin_warning(path));
-        tests.filter_map(|(path, test)| Some(path.describe_failure(&test.failure.as_ref()?.why))).collect()
+        tests.filter_map(|(path, test)| Some(path.describe_failure(&test.repeated_failure()?.why))).collect()
     }
 
     /// A warning for each member whose pinned certificate was replaced or will be soon.
