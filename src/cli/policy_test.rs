@@ -286,6 +286,7 @@ fn stored_alerts_at(test: &PolicyTestCase, start_time: Time, now: Time) -> Vec<A
                 starts_at: start(firing.from.0),
                 received_at: start(firing.from.0),
                 ends_at: firing.to.map(|to| start(to.0)).filter(|end| *end <= now),
+                annotations: Default::default(),
             });
         }
     }

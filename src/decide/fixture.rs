@@ -241,7 +241,7 @@ pub(crate) fn part_alert(origin: &str, class: &str, component: &str, start_secs:
     let labels = labels.into_iter().filter(|(_, value)| !value.is_empty()).collect();
     let at = secs_after_noon(start_secs);
     let fingerprint = format!("{origin}/{class}/{component}").into();
-    AlertEpisode { fingerprint, labels, starts_at: at, received_at: at, ends_at: None }
+    AlertEpisode { fingerprint, labels, starts_at: at, received_at: at, ends_at: None, annotations: Default::default() }
 }
 
 /// [`test_rules`] with one policy for each of the classes `fan` and `disk`.

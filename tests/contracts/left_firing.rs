@@ -15,7 +15,14 @@ async fn a_newer_episode_ends_an_older_one_that_was_left_firing() {
     let fires = |minute: u64| {
         let start = time_after(lab.ports.now(), Duration::from_secs(minute * 60));
         let labels = Default::default();
-        AlertEpisode { fingerprint: "fan".into(), labels, starts_at: start, received_at: start, ends_at: None }
+        AlertEpisode {
+            fingerprint: "fan".into(),
+            labels,
+            starts_at: start,
+            received_at: start,
+            ends_at: None,
+            annotations: Default::default(),
+        }
     };
     // Only a poll can leave both episodes firing, so a poll stands in for the older version here.
     lab.store.ingest_alerts(vec![fires(5)]).await.expect("stored");

@@ -6,6 +6,7 @@ use std::fmt;
 use std::marker::PhantomData;
 
 use pitlane_model::alert::AlertEpisode;
+use pitlane_model::alert::annotations::AlertAnnotations;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::monitor::labels::ORIGIN_LABEL;
@@ -13,6 +14,7 @@ use pitlane_model::time::Time;
 use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, SeqAccess, Visitor};
 use serde_json::Value;
+use serde_json::value::RawValue;
 
 /// What [`ORIGIN_LABEL`] is renamed to in an alert of Alertmanager. Prometheus renames conflicting labels the same way.
 const COPIED_ORIGIN_LABEL: &str = "exported_pitlane_origin";
@@ -76,6 +78,16 @@ pub(super) struct RawAlert {
     ends_at: Value,
     updated_at: Value,
     fingerprint: Value,
+    annotations: Option<Box<RawValue>>,
+}
+
+/// The annotations that pitlane shows. Rules commonly use either name for the runbook.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct RawAnnotations {
+    summary: Value,
+    runbook_url: Value,
+    runbook: Value,
 }
 
 impl RawAlert {
@@ -101,7 +113,22 @@ impl RawAlert {
                 (compute_fingerprint(&labels), labels)
             }
         };
-        Ok(AlertEpisode { fingerprint, labels, starts_at, received_at, ends_at: None })
+        Ok(AlertEpisode {
+            fingerprint,
+            labels,
+            starts_at,
+            received_at,
+            ends_at: None,
+            annotations: self.read_annotations(),
+        })
+    }
+
+    /// Unreadable annotations are left out, because the alert counts without them.
+    fn read_annotations(&self) -> AlertAnnotations {
+        let Some(json) = &self.annotations else { return AlertAnnotations::default() };
+        let raw = serde_json::from_str::<RawAnnotations>(json.get()).unwrap_or_default();
+        let runbook_url = raw.runbook_url.as_str().or(raw.runbook.as_str());
+        AlertAnnotations::new(raw.summary.as_str().unwrap_or_default(), runbook_url.unwrap_or_default())
     }
 
     /// The alert's end time; `None` if `endsAt` is not set.

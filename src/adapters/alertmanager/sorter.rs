@@ -135,7 +135,14 @@ mod tests {
     fn episode_with_labels(labels: &[(&str, &str)]) -> AlertEpisode {
         let labels = labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let at = NoonClock.now();
-        AlertEpisode { fingerprint: Fingerprint::from("x"), labels, starts_at: at, received_at: at, ends_at: None }
+        AlertEpisode {
+            fingerprint: Fingerprint::from("x"),
+            labels,
+            starts_at: at,
+            received_at: at,
+            ends_at: None,
+            annotations: Default::default(),
+        }
     }
 
     /// Builds an inbox for three clusters. Berlin has the nodes pve1 and pve7, and Paris has pve1. Oslo's nodes are

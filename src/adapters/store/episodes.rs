@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::alert::annotations::AlertAnnotations;
 use pitlane_model::alert::firings::{self, EpisodeChange};
 use pitlane_model::alert::{AlertEpisode, EpisodeKey, ListedAlert};
 use pitlane_model::ids::Fingerprint;
@@ -239,7 +240,7 @@ fn query_with_episode_parameters(sql: &'static str, episode: &AlertEpisode) -> R
     let starts_at = format_timestamp(episode.starts_at);
     let ends_at = episode.ends_at.map(format_timestamp);
     let received_at = format_timestamp(episode.received_at);
-    let labels = to_json("an alert's labels", &episode.labels)?;
+    let labels = to_json("an alert's labels", &episode.annotations.join_with_labels(&episode.labels))?;
     let seal = episode_checksum(episode.fingerprint.as_str(), &starts_at, ends_at.as_deref(), &received_at, &labels);
     Ok(query!(sql, episode.fingerprint.as_str(), starts_at, ends_at, received_at, labels, seal))
 }
@@ -253,11 +254,13 @@ pub(crate) fn parse_episode(row: &SqlRow) -> Result<AlertEpisode, StoreError> {
     let labels = row.get_text(4)?;
     let read = || {
         let what = "an episode";
+        let (annotations, labels) = AlertAnnotations::split_from_labels(from_json(what, labels)?);
         Ok(AlertEpisode {
             starts_at: parse_timestamp(what, starts_at)?,
             ends_at: ends_at.map(|text| parse_timestamp(what, text)).transpose()?,
             received_at: parse_timestamp(what, received_at)?,
-            labels: from_json(what, labels)?,
+            labels,
+            annotations,
             fingerprint: fingerprint.into(),
         })
     };

@@ -154,6 +154,7 @@ mod tests {
             starts_at: at_second(start_second),
             received_at: at_second(start_second),
             ends_at: end_second.map(at_second),
+            annotations: Default::default(),
         }
     }
 

@@ -5,6 +5,7 @@
 //! duplicate. A resolved alert does not prove a repair: series go stale when a BMC hangs, and every alert resolves when
 //! Prometheus fails.
 
+pub mod annotations;
 pub mod firings;
 pub mod labels;
 pub mod matcher;
@@ -18,6 +19,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::ids::Fingerprint;
 use super::time::Time;
+use annotations::AlertAnnotations;
 use matcher::Labels;
 
 /// One uninterrupted firing of one label set, identified by fingerprint and start time.
@@ -31,6 +33,9 @@ pub struct AlertEpisode {
     /// When the alert resolved; `None` while it fires. A webhook never resets this to `None`; only a poll of
     /// Alertmanager's API can.
     pub ends_at: Option<Time>,
+    /// As first received. A summary often contains a reading, and following it would cost a write for each delivery.
+    #[serde(default, skip_serializing_if = "AlertAnnotations::is_empty")]
+    pub annotations: AlertAnnotations,
 }
 
 /// Identifies one firing of an alert. Start times are truncated to milliseconds: Alertmanager's webhook reports them
@@ -144,6 +149,7 @@ mod tests {
             starts_at: at_second(0),
             received_at: at_second(1),
             ends_at: Some(at_second(end_second)),
+            annotations: Default::default(),
         }
     }
 

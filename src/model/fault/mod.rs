@@ -257,6 +257,7 @@ mod tests {
             starts_at: test_time_at_second(start_second),
             received_at: test_time_at_second(start_second + 1),
             ends_at: end_second.map(test_time_at_second),
+            annotations: Default::default(),
         }
     }
 

@@ -105,6 +105,7 @@ mod tests {
             starts_at: test_time_at_second(0),
             received_at: test_time_at_second(0),
             ends_at: None,
+            annotations: Default::default(),
         };
         ListedAlert { episode, updated_at: test_time_at_second(0), suppressed: false }
     }

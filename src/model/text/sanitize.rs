@@ -25,6 +25,15 @@ pub fn join_into_one_line(text: &str) -> String {
     text.split(is_deceptive_char).map(str::trim).filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
+/// Reduces untrusted text to one line of at most `max_chars` characters, plus an ellipsis if it was cut.
+pub fn truncate_line(text: &str, max_chars: usize) -> String {
+    let line = join_into_one_line(text);
+    match line.char_indices().nth(max_chars) {
+        Some((end, _)) => format!("{}…", line[..end].trim_end()),
+        None => line,
+    }
+}
+
 /// Like [`join_into_one_line`], but also escapes Markdown links, images, code and HTML.
 pub(crate) fn escape_markdown(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());

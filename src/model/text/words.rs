@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::sanitize::truncate_line;
 use crate::ids::{GuestId, OsdId};
 
 /// The most items that a list in a sentence names.
@@ -68,6 +69,18 @@ pub fn capitalize_first(text: &str) -> String {
     }
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
+}
+
+/// Truncates `text` and capitalizes its first word, unless that is a name.
+pub fn to_sentence(text: &str, max_chars: usize) -> String {
+    capitalize_plain_word(&truncate_line(text, max_chars))
+}
+
+/// Capitalizes the first word if it has only small letters. The product's name is always written small.
+pub fn capitalize_plain_word(text: &str) -> String {
+    let first = text.split(' ').next().unwrap_or_default();
+    let is_name = first == "pitlane" || first.chars().any(|c| !c.is_ascii_lowercase());
+    if is_name { text.to_owned() } else { capitalize_first(text) }
 }
 
 /// Formats a size as `40.0 GiB` or `120 MiB`.

@@ -268,6 +268,7 @@ impl WebhookFiring {
             starts_at: self.since,
             received_at: self.since,
             ends_at: self.ended_at,
+            annotations: Default::default(),
         }
     }
 }

@@ -65,5 +65,6 @@ pub fn alert_episode(fault: &FaultKey, start_time: Time, end_time: Option<Time>)
         starts_at: start_time,
         received_at: start_time,
         ends_at: end_time,
+        annotations: Default::default(),
     }
 }

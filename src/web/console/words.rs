@@ -12,7 +12,9 @@ use pitlane_model::journal::{CaseEvent, JournalEvent, PersonEvent, RepairEvent};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::text::sanitize::join_into_one_line;
+pub(crate) use pitlane_model::text::sanitize::truncate_line;
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
+pub(crate) use pitlane_model::text::words::{capitalize_plain_word, to_sentence};
 use pitlane_model::time::Time;
 use pitlane_model::wait::{CustomerWait, Wait};
 
@@ -53,27 +55,6 @@ fn describe_faulty_parts<'a>(faults: impl Iterator<Item = &'a FaultKey>, hardwar
 pub(crate) fn case_heading(case: &Case) -> String {
     let reason = describe_case_reason(case);
     if reason.starts_with(&format!("{} ", case.node)) { reason } else { format!("{}: {reason}", case.node) }
-}
-
-/// Reduces untrusted text to one line of at most `max_chars` characters, plus an ellipsis if it was cut.
-pub(crate) fn truncate_line(text: &str, max_chars: usize) -> String {
-    let line = join_into_one_line(text);
-    match line.char_indices().nth(max_chars) {
-        Some((end, _)) => format!("{}…", line[..end].trim_end()),
-        None => line,
-    }
-}
-
-/// Truncates `text` and capitalizes its first word, unless that is a name.
-pub(crate) fn to_sentence(text: &str, max_chars: usize) -> String {
-    capitalize_plain_word(&truncate_line(text, max_chars))
-}
-
-/// Capitalizes the first word if it has only small letters. The product's name is always written small.
-pub(super) fn capitalize_plain_word(text: &str) -> String {
-    let first = text.split(' ').next().unwrap_or_default();
-    let is_name = first == "pitlane" || first.chars().any(|c| !c.is_ascii_lowercase());
-    if is_name { text.to_owned() } else { capitalize_first(text) }
 }
 
 /// A guest's name, or its ID if the name is unknown.

@@ -53,6 +53,7 @@ fn add_firing_alert(fixture: &WebFixture, node: &str) {
             starts_at,
             received_at: starts_at,
             ends_at,
+            annotations: Default::default(),
         }],
         place: Default::default(),
     };

@@ -45,6 +45,7 @@ fn alert_episode(alert: u64, start: u64, end: Option<u64>) -> AlertEpisode {
         starts_at: time_at(start),
         received_at: time_at(start),
         ends_at: end.map(time_at),
+        annotations: Default::default(),
     }
 }
 

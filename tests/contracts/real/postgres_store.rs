@@ -75,6 +75,7 @@ fn alert_episode(alert: &str, ends_at: Option<Time>) -> AlertEpisode {
         starts_at: FixedStoreClock.now(),
         received_at: FixedStoreClock.now(),
         ends_at,
+        annotations: Default::default(),
     }
 }
 

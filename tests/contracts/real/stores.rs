@@ -353,6 +353,7 @@ fn sample_episode(alert: u8, start: u8, end: Option<u8>) -> AlertEpisode {
         starts_at: time_at(start.into()),
         received_at: time_at(start.into()),
         ends_at: end.map(|end| time_at(end.into())),
+        annotations: Default::default(),
     }
 }
 

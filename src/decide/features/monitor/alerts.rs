@@ -57,6 +57,7 @@ impl NodeMonitor {
                 starts_at: advance_change_time(alert, at),
                 received_at: now,
                 ends_at: None,
+                annotations: Default::default(),
             };
             alert.firing.push(episode.clone());
             put_in_outbox(outbox, episode);

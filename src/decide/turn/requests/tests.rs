@@ -63,6 +63,7 @@ fn an_abort_covers_the_faults_that_opened_the_case_but_not_later_ones() {
             starts_at: received,
             received_at: received,
             ends_at: None,
+            annotations: Default::default(),
         };
         Fault { key: key(part), policy: "psu".into(), episodes: vec![episode], place: Default::default() }
     };

@@ -30,6 +30,7 @@ fn storms_at_minute(node_start_end_minutes: &[(u32, u64, Option<u64>)], minute: 
             starts_at: at_minute(*began),
             received_at: at_minute(*began),
             ends_at: ended.filter(|end| *end <= minute).map(at_minute),
+            annotations: Default::default(),
         });
     }
     let faults: Vec<Fault> = faults.into_values().collect();

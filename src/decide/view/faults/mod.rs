@@ -252,7 +252,14 @@ mod tests {
     fn firing_episode(label: &str, value: &str) -> AlertEpisode {
         let labels = Labels::from_pairs(vec![("alertname", "Broken"), (label, value)]);
         let at = secs_after_noon(NOW);
-        AlertEpisode { fingerprint: value.into(), labels, starts_at: at, received_at: at, ends_at: None }
+        AlertEpisode {
+            fingerprint: value.into(),
+            labels,
+            starts_at: at,
+            received_at: at,
+            ends_at: None,
+            annotations: Default::default(),
+        }
     }
 
     #[test]

@@ -71,6 +71,7 @@ mod tests {
             starts_at: secs_after_noon(0),
             received_at: secs_after_noon(0),
             ends_at: None,
+            annotations: Default::default(),
         }
     }
 

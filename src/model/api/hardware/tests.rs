@@ -65,6 +65,7 @@ impl TestNode {
             starts_at: seconds(900),
             received_at: seconds(900),
             ends_at: None,
+            annotations: Default::default(),
         };
         let key = FaultKey { node: "pve1".into(), class: class.to_owned(), component: component.to_owned() };
         self.faults.push(Fault { key, policy: "any".into(), episodes: vec![episode], place: Default::default() });

@@ -148,6 +148,7 @@ fn alert_episode(alert_number: u64, start_secs: u64, end_secs: Option<u64>) -> A
         starts_at: test_time_after_secs(start_secs),
         received_at: test_time_after_secs(start_secs + 1),
         ends_at: end_secs.map(test_time_after_secs),
+        annotations: Default::default(),
     }
 }
 

@@ -71,6 +71,7 @@ fn a_stopped_return_records_every_guests_location() {
         starts_at: secs_after_noon(NOW - 10),
         received_at: secs_after_noon(NOW - 10),
         ends_at: None,
+        annotations: Default::default(),
     };
     let faults = vec![Fault { key, policy: "psu".into(), episodes: vec![fires], place: Default::default() }];
     view.derived = DerivedFaults { faults, ..DerivedFaults::default() }.into();
