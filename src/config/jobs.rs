@@ -8,6 +8,7 @@ use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::NodeName;
 use pitlane_model::machines::MachineDetails;
 use pitlane_model::roles::Role;
+use pitlane_model::rules::WorkOrderRules;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -38,6 +39,14 @@ pub(crate) fn has_technicians(file: &ConfigFile, tokens: &[KnownToken]) -> bool 
     let grants = proxmox_grants.chain(file.sign_in.oidc.iter().flat_map(|oidc| oidc.role_grants()));
     let mut roles = tokens.iter().map(|token| token.role).chain(grants.map(|grant| grant.role));
     file.tickets.is_some() || file.jobs.is_meant_for_job_sheets() || roles.any(|role| role == Role::Technician)
+}
+
+pub(crate) fn build_work_order_rules(file: &ConfigFile) -> WorkOrderRules {
+    WorkOrderRules {
+        phone: file.jobs.phone.clone(),
+        has_sheet_link: file.http.public_url.is_some(),
+        has_ticket_system: file.tickets.is_some(),
+    }
 }
 
 impl JobSettings {

@@ -202,6 +202,7 @@ fn build_rules(
         monitor: super::monitor::build_monitor_rules(file),
         public: file.public.is_some(),
         has_technicians: super::jobs::has_technicians(file, tokens),
+        work_orders: super::jobs::build_work_order_rules(file),
         unused_entries: Vec::new(),
         customers: file.customers.as_ref().map(|customers| customers.rules.clone()),
         recovery: RecoveryRules {

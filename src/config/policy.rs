@@ -146,6 +146,7 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
         public: false,
         customers: None,
         has_technicians: true,
+        work_orders: Default::default(),
         unused_entries: Vec::new(),
         rounds: Default::default(),
         recovery: Default::default(),

@@ -90,6 +90,7 @@ pub(crate) fn test_rules() -> Rules {
         shared: None,
         public: false,
         has_technicians: true,
+        work_orders: Default::default(),
         unused_entries: Vec::new(),
         rounds: Default::default(),
         recovery: Default::default(),

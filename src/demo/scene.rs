@@ -15,6 +15,8 @@ use pitlane_sim::SimCluster;
 use pitlane_sim::world::hardware::cpu_flags_of_x86_64_level;
 use pitlane_sim::world::{GIB, SimBmc, SimRunState};
 
+const OPERATOR_PHONE: &str = "+44 1632 960123";
+
 /// The nodes that every demo has.
 pub(crate) const SCRIPTED_NODES: u32 = 5;
 const GUESTS_PER_FURTHER_NODE: usize = 4;
@@ -51,7 +53,7 @@ pub(crate) fn job_sheet_settings(
 ) -> JobSheetSettings {
     let mut jobs = JobSheetSettings::new(secret, Some(pages_url));
     jobs.machines = machine_locations(node_count).into();
-    jobs.phone = Some("+44 1632 960123".to_owned());
+    jobs.phone = Some(OPERATOR_PHONE.to_owned());
     jobs.photos = Some(photo_dir);
     jobs
 }
@@ -154,6 +156,7 @@ pub(crate) fn demo_rules(mut rules: Rules, node_count: usize) -> Rules {
     rules.helper = HelperSetup::Installed;
     rules.public = true;
     rules.has_technicians = true;
+    rules.work_orders.phone = Some(OPERATOR_PHONE.to_owned());
     rules.rounds.allowed = true;
     rules.recovery.service = Some(super::status_page::SERVICES[0].to_owned());
     rules.monitor.bmc_endpoints = SimBmc::endpoints_of_nodes(machine_locations(node_count).into_keys());

@@ -128,8 +128,9 @@ impl StoryRunner {
         let now = self.now();
         let world = self.ports.lock_cluster();
         let order = world.board.orders.values().next_back().ok_or("no work order was written")?;
+        let body = order.asked.to_text(None);
         let text: Vec<&str> = std::iter::once(order.asked.title.as_str())
-            .chain(order.asked.body.lines())
+            .chain(body.lines())
             .chain(order.comments.iter().map(String::as_str))
             .filter(|line| !line.is_empty())
             .collect();

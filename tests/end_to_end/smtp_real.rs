@@ -268,6 +268,7 @@ async fn a_mailed_work_order_is_one_thread_and_is_kept_on_the_board() {
         title: "pve2: fan".into(),
         body: "Fan 3 stands still.".into(),
         checklist: vec!["Ask pitlane before you begin.".into()],
+        undo_commands: Vec::new(),
     };
     let key = |what: &str| StepId::new(CASE, &what.into());
     let broken = mailed.open_work_order(&key("work-order"), CASE, &order).await.expect_err("the connection was cut");
@@ -295,7 +296,9 @@ async fn a_mailed_work_order_is_one_thread_and_is_kept_on_the_board() {
     }
     assert_eq!(mail_header(&letters[0], "Subject"), "pve2: fan [pitlane:lab:case-7]");
     let text = letters[0]["text"].as_str().expect("a text");
-    assert!(text.contains("- Ask pitlane before you begin.") && text.contains("pitlane done 7"), "{text}");
+    assert!(text.contains("- Ask pitlane before you begin.") && text.contains("Nobody reads"), "{text}");
+    let says_how_to_report = |n: usize| letters[n]["text"].as_str().expect("a text").contains("When the work is done");
+    assert!(says_how_to_report(2) && !says_how_to_report(3), "a closed work order asks for no report");
     assert!(!text.contains("In-Reply-To"), "the first one answers nobody: {text}");
 
     let sheet = store.ticket_board().find_sheet(CASE).await.expect("readable").expect("it is there");
@@ -314,7 +317,13 @@ async fn a_mail_server_that_is_down_leaves_the_work_order_on_the_board() {
     let store = store::open_store(dir.path(), Arc::new(RealClock)).expect("a fresh store");
     let post = SmtpConfig { port: 1, ..mail_config(&lab, MailTls::None, &["hands"]) };
     let mailed = MailTickets::new(Arc::new(store.ticket_board()), post, "lab", Arc::new(RealClock)).expect("is made");
-    let order = WorkOrder { node: "pve2".into(), title: "fan".into(), body: "Fan 3.".into(), checklist: Vec::new() };
+    let order = WorkOrder {
+        node: "pve2".into(),
+        title: "fan".into(),
+        body: "Fan 3.".into(),
+        checklist: Vec::new(),
+        undo_commands: Vec::new(),
+    };
     let key = StepId::new(CASE, &"work-order".into());
     for _ in 0..2 {
         let down = mailed.open_work_order(&key, CASE, &order).await.expect_err("nobody is there");

@@ -471,14 +471,9 @@ fn natural_sort_key_for_ticket(number: &str) -> (usize, String, usize, String) {
 /// Renders the ticket's text. The id has its own line, so that people and text searches find it. The text also says how
 /// to report "done" in this system, since its reader may have no access to pitlane.
 fn render_ticket_body(correlation_id: &str, order: &WorkOrder, done_status_name: Option<&str>) -> String {
-    let list: String = order.checklist.iter().map(|line| format!("- {line}\n")).collect();
-    let done_status_name = done_status_name.map_or_else(String::new, |word| {
-        format!(
-            "\nDone? Say so in pitlane, as above, or set this ticket to \"{word}\": both say the same. The node is \
-             checked before it returns to service.\n"
-        )
-    });
-    format!("{}\n\n{list}{done_status_name}\n{correlation_id}\n", order.body.trim_end())
+    let hint = done_status_name
+        .map(|word| format!("Or set this ticket to \"{word}\". The server is checked before it returns to service."));
+    format!("{}\n\n{correlation_id}\n", order.to_text(hint.as_deref()))
 }
 
 #[cfg(test)]

@@ -20,6 +20,8 @@ use pitlane_ports::{Clock, TicketPort};
 use crate::smtp::{OutgoingMail, RefusedRecipient, SHORT_SUBJECT_MAX, SmtpClient, SmtpConfig, SmtpError};
 use crate::text::shorten_line;
 
+const NO_REPLIES: &str = "Nobody reads answers to this mail.";
+
 /// A ticket port that writes to the built-in board and sends a mail for every change.
 pub struct MailTickets {
     board: Arc<dyn TicketPort>,
@@ -80,7 +82,7 @@ impl MailTickets {
             thread: Some(&key_of(&StepId::new(case, &StepKey::OPEN_WORK_ORDER))),
             sender: &sender,
             subject: &format!("{short_title} [{id}]"),
-            body: &format!("{}\n\n{}\n\n{id}\n", text.trim_end(), instructions_for_reporting_work_done(case)),
+            body: &format!("{}\n\n{id}\n", text.trim_end()),
             at: self.clock.now(),
             important: false,
             // No mail loop can form, because pitlane reads no replies.
@@ -99,31 +101,27 @@ impl MailTickets {
     }
 }
 
-fn instructions_for_reporting_work_done(case: CaseId) -> String {
-    format!(
-        "Nobody reads answers to this mail. When the work is done, report it in pitlane's web UI, or: pitlane done \
-         {case}"
-    )
+/// Ends a mail that is sent while the work goes on.
+fn append_reporting_hint(text: &str) -> String {
+    format!("{}\n\n{NO_REPLIES} When the work is done, report it as the first mail says.", text.trim_end())
 }
 
 #[async_trait]
 impl TicketPort for MailTickets {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
         let ticket = self.board.open_work_order(key, case, order).await?;
-        let list: String = order.checklist.iter().map(|line| format!("- {line}\n")).collect();
-        let text = format!("{}\n\n{list}", order.body.trim_end());
-        self.send_mail(key, case, &order.title, &text).await?;
+        self.send_mail(key, case, &order.title, &order.to_text(Some(NO_REPLIES))).await?;
         Ok(ticket)
     }
 
     async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         self.board.reopen_work_order(key, case, text).await?;
-        self.send_mail(key, case, "The work is not done", text).await
+        self.send_mail(key, case, "The work is not done", &append_reporting_hint(text)).await
     }
 
     async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         self.board.add_comment(key, case, text).await?;
-        self.send_mail(key, case, "Update on the work", text).await
+        self.send_mail(key, case, "Update on the work", &append_reporting_hint(text)).await
     }
 
     async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {

@@ -8,7 +8,7 @@ use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::time::{Period, Time, age_at, time_after, time_before};
+use pitlane_model::time::{Period, Time, age_at, format_timestamp, time_after, time_before};
 use pitlane_model::wait::{ClusterWait, Wait};
 
 use crate::view::{ConversionResult, DecisionView, Reading};
@@ -119,6 +119,16 @@ fn find_scope(case: &Case, patience: Duration, now: Time) -> TimeLimitScope {
         }
         Phase::GivingBack { .. } => TimeLimitScope::Return,
         _ => TimeLimitScope::Work,
+    }
+}
+
+/// By when a technician should report the work as done, as a work order and its notice say it. It is never in the past.
+pub(crate) fn describe_work_deadline(case: &Case, view: &DecisionView) -> String {
+    let limits =
+        compute_time_box(case, view).map(|time_box| [time_box.done_by.unwrap_or(time_box.ends), time_box.ends]);
+    match limits.into_iter().flatten().find(|limit| *limit > view.now) {
+        Some(limit) => format_timestamp(limit).to_string(),
+        None => "as soon as possible".to_owned(),
     }
 }
 

@@ -1,6 +1,7 @@
 //! A case is one maintenance of one node. It is in a phase, and a phase is a desired state of the cluster.
 
 mod allowed_requests;
+pub mod checklist;
 pub mod comparison;
 mod conversation;
 mod guest_choices;

@@ -8,6 +8,7 @@ pub mod recovery;
 pub mod rounds;
 pub mod shared_budget;
 mod site_features;
+mod work_orders;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -25,6 +26,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use shared_budget::SharedBudgetRules;
 pub use site_features::SiteFeatures;
+pub use work_orders::WorkOrderRules;
 
 use super::alert::silence::SilenceRules;
 use super::alert::site::AlertSite;
@@ -76,6 +78,8 @@ pub struct Rules {
     /// Read it through [`Self::site_features`].
     #[serde(default)]
     pub has_technicians: bool,
+    #[serde(default)]
+    pub work_orders: WorkOrderRules,
     /// A message for each entry of the configuration that is left out because of a mistake.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused_entries: Vec<String>,

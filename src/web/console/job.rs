@@ -245,7 +245,7 @@ impl JobSheet<'_> {
                 (self.render_machine_location())
                 @if known && self.right_machine == Some(true) { p { (StatusMark::Good.render_inline("It is the right server.")) } }
                 @else if known && self.work_in_progress { (self.render_serial_form("It is this one")) }
-                @else if let (false, Some(serial)) = (known, case.parts.machine_serial()) {
+                @else if let Some(serial) = case.serial_to_compare(Some(&self.machine)) {
                     p { "Serial, as its BMC reports it: " span.code { (words::truncate_line(serial, 60)) } }
                 }
             }

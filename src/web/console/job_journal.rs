@@ -3,21 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::api::views::{CaseView, JournalLine};
-use pitlane_model::case::{Case, Handover, Phase, fill_work_order_text, fill_work_order_title};
+use pitlane_model::case::checklist::{FAILED_SERVER_POWER_OFF_STEP, POWER_OFF_STEP};
+use pitlane_model::case::{Case, fill_work_order_title};
 use pitlane_model::conversation::{ConversationEntry, ProblemKind, WorkDecision};
 use pitlane_model::fault::recurring::RecurringFault;
 use pitlane_model::job_note::JobNote;
 use pitlane_model::journal::{CaseEvent, DiskEvent, JournalEvent, PersonEvent, RepairEvent};
 
-use pitlane_model::rules::is_serial_number_step;
-
-use super::words;
 use crate::WebState;
-
-const POWER_OFF_STEP: &str = "If the work needs it, switch the machine off while the job sheet is green";
-/// A server that has failed may look dead and still have power.
-const FAILED_SERVER_POWER_OFF_STEP: &str =
-    "The server has failed and may still have power. Make sure that it is off while the job sheet is green";
 
 /// A tick is stored as the text of its step. These are the parts of built-in steps that version 0.1 worded differently,
 /// each with its current wording.
@@ -41,46 +34,11 @@ pub(crate) fn work_order_title(web_state: &WebState, case_view: &CaseView) -> Op
     (!title.is_empty()).then_some(title)
 }
 
-/// Returns the steps of the policy's checklist. Unless the machine keeps running during the work, a step for switching
-/// it off comes first, and one for switching it on comes last.
+/// The steps of the work; none if the policy was removed.
 pub(crate) fn checklist_steps(web_state: &WebState, case_view: &CaseView) -> Vec<String> {
     let case = &case_view.case;
     let Some(policy) = web_state.rules.find_policy(&case.policy) else { return Vec::new() };
-    let returned = recurring_faults(&case_view.story);
-    let replace = returned.iter().filter(|one| one.needs_replacement).map(RecurringFault::replacement_instruction);
-    let machine = web_state.jobs.machines.get(&case.node);
-    let asks_serial = machine.is_some_and(|machine| machine.split_serial_into_shown_and_hidden().is_some());
-    let asked = policy.work_order.checklist.iter().filter(|step| !(asks_serial && is_serial_number_step(step)));
-    let asked = asked.map(|text| fill_work_order_text(text, case, &policy.class, &returned));
-    let asked = replace.chain(asked).map(|text| words::to_sentence(&text, 600));
-    let in_place = keeps_server_running(case);
-    let around = |text: &str| (!in_place).then(|| text.to_owned());
-    around(power_off_step(&case.phase))
-        .into_iter()
-        .chain(asked)
-        .chain(around("Put all cables back as they were, and switch the machine on"))
-        .collect()
-}
-
-fn power_off_step(phase: &Phase) -> &'static str {
-    match phase {
-        Phase::Stranded { .. }
-        | Phase::HandedOver { handover: Handover::Died { .. }, .. }
-        | Phase::Proving { handover: Handover::Died { .. }, .. }
-        | Phase::GivingBack { handover: Some(Handover::Died { .. }), .. } => FAILED_SERVER_POWER_OFF_STEP,
-        _ => POWER_OFF_STEP,
-    }
-}
-
-/// Whether the work is done while the server runs its guests. The checklist is also shown before and after the
-/// hand-over, so this must hold in every phase.
-fn keeps_server_running(case: &Case) -> bool {
-    match &case.phase {
-        Phase::HandedOver { handover, .. }
-        | Phase::Proving { handover, .. }
-        | Phase::GivingBack { handover: Some(handover), .. } => matches!(handover, Handover::InPlace { .. }),
-        _ => case.in_place.is_some(),
-    }
+    case.checklist(policy, web_state.jobs.machines.get(&case.node), &recurring_faults(&case_view.story))
 }
 
 /// The parts that failed again after an earlier repair, according to the journal.
@@ -128,7 +86,7 @@ fn stored_and_current_wording(step: &str) -> [String; 2] {
 
 /// The index of the step that switches the machine on, while the work is held and that step must not be taken.
 pub(crate) fn locked_step(case: &Case, steps: &[String]) -> Option<usize> {
-    let in_place = keeps_server_running(case);
+    let in_place = case.keeps_server_running();
     steps.len().checked_sub(1).filter(|_| !in_place && case.conversation.hold().is_some())
 }
 
@@ -162,6 +120,8 @@ pub(crate) fn is_technician_at_right_machine(journal: &[JournalLine]) -> Option<
 #[cfg(test)]
 mod tests {
     use pitlane_model::journal::JournalEntry;
+    use pitlane_model::rules::is_serial_number_step;
+    use pitlane_model::text::words;
     use pitlane_model::time::Time;
 
     use super::*;
@@ -180,11 +140,8 @@ mod tests {
     }
 
     #[test]
-    fn the_checklist_of_a_failed_server_does_not_leave_the_power_to_the_technician() {
-        let failed = Phase::Stranded { since: Time::UNIX_EPOCH, cancelled: None };
-        assert!(power_off_step(&failed).contains("Make sure that it is off"));
-        assert!(power_off_step(&Phase::new_preparing(Time::UNIX_EPOCH)).starts_with("If the work needs it"));
-        assert!(stored_and_current_wording(POWER_OFF_STEP).iter().any(|step| step == power_off_step(&failed)));
+    fn a_tick_for_switching_off_still_counts_after_the_server_has_failed() {
+        assert_eq!(stored_and_current_wording(POWER_OFF_STEP)[1], FAILED_SERVER_POWER_OFF_STEP);
     }
 
     /// pitlane recognises the serial number step only by its text. That text must not change, because operators keep

@@ -377,6 +377,7 @@ mod tests {
             shared: None,
             public: false,
             has_technicians: true,
+            work_orders: Default::default(),
             unused_entries: Vec::new(),
             rounds: Default::default(),
             recovery: Default::default(),

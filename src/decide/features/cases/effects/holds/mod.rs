@@ -4,4 +4,5 @@ pub(super) mod flags;
 pub(super) mod locate_led;
 pub(super) mod silence;
 pub(super) mod work_order;
+mod work_order_text;
 pub(super) mod work_order_warning;

@@ -1,27 +1,22 @@
 //! The technician's work order: opened once, reopened when the proof fails, closed at the end. Every call carries the
 //! step's id, so that a repeated call changes nothing.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::case::{
-    Case, CaseOrigin, Handover, Phase, SheetLink, Worker, fill_work_order_text, fill_work_order_title,
-};
-use pitlane_model::fault::recurring::ordinal_word;
-use pitlane_model::ids::OsdId;
+use pitlane_model::case::{Phase, SheetLink};
 use pitlane_model::journal::RepairEvent;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::owed::WorkOrderDebt;
 use pitlane_model::part_place::UnnamedPoolMember;
 use pitlane_model::seen::{Seen, UnseenReason};
-use pitlane_model::step::{StepAction, StepOutcome, WorkOrder};
+use pitlane_model::step::{StepAction, StepOutcome};
 use pitlane_model::step_key::{StepKey, WorkOrderStep};
-use pitlane_model::text::words::format_list;
-use pitlane_model::time::{Time, age_at, format_in_days};
+use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{AccessWait, ReadingSource, RepairWait, Wait};
 
+use super::work_order_text::{compose_work_order, describe_safety_check};
 use crate::features::case_context::CaseContext;
-use crate::rules::case_history::recurring_faults;
 use crate::rules::part_places::find_pool_reading;
 
 /// The settle time (the wait before a step is repeated) for steps that must never be repeated after a success.
@@ -31,8 +26,6 @@ const NEVER_AGAIN: Duration = Duration::MAX;
 /// because new alarms of its node would join it instead of opening a new case.
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(3 * 3600);
 const CLOSING_TRIES: u32 = 5;
-
-const TITLE_CHARS_MAX: usize = 150;
 
 /// Opens the work order, or reopens it for another repair attempt.
 pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
@@ -101,9 +94,9 @@ fn note_moved_parts_on_work_order(context: &mut CaseContext) {
         "The faulty part has changed bays"
     };
     let text = format!(
-        "{change}: {}. Before you take it out, ask: pitlane show {}",
+        "{change}: {}. Before you take it out, {}.",
         fault.describe_with_place(place),
-        context.case.id
+        describe_safety_check(context)
     );
     context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
 }
@@ -140,7 +133,9 @@ pub(crate) fn note_cancellation_on_work_order(context: &mut CaseContext) -> Resu
     }
     let text = format!(
         "Aborted by {}: {}. When nobody works on the server any more: pitlane cancel {} --hands-off",
-        cancelled.by, cancelled.reason, context.case.id
+        cancelled.by,
+        join_into_one_line(&cancelled.reason),
+        context.case.id
     );
     context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
     Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
@@ -212,106 +207,13 @@ pub(crate) fn close_work_order(context: &mut CaseContext, text: &str) -> Result<
         return Ok(());
     }
 
-    context.plan_step_if_due(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
+    context.plan_step_if_due(&key, StepAction::CloseWorkOrder { text: join_into_one_line(text) }, NEVER_AGAIN);
     Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
-}
-
-fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
-    let policy = context.view.case_policy(&context.case)?;
-    let case = &context.case;
-    let returns = recurring_faults(case, context.view);
-    let fill = |text: &str| fill_work_order_text(text, case, &policy.class, &returns);
-    let title = fill_work_order_title(&policy.work_order.title, case, &policy.class, &returns);
-    let enough: Vec<_> = returns.iter().filter(|returned| returned.needs_replacement).collect();
-    let replace: Vec<String> = enough.iter().map(|returned| returned.replacement_instruction()).collect();
-
-    let why = match &case.origin {
-        CaseOrigin::Alarm { .. } => case.describe_faults(),
-        CaseOrigin::Person { reason, .. }
-            if let Worker::Helper(work) = case.worker()
-                && let Some(why) = &work.result.failure =>
-        {
-            format!("after {reason}: {why}")
-        }
-        CaseOrigin::Person { by, reason, .. } if case.faults.is_empty() => format!("asked for by {by}: {reason}"),
-        // A person has the node drained for a disk that cannot be replaced in place. The technician must learn which.
-        CaseOrigin::Person { by, reason, .. } => {
-            format!("asked for by {by}: {reason}\nFaulty: {}", case.describe_faults())
-        }
-    };
-
-    // The text never calls it "safe" to switch the machine off. That answer is valid only at the moment when the
-    // technician asks pitlane.
-    let body = format!(
-        "{why}\n{again}\n{state}: pitlane show {case}\nWhen you are done: pitlane done {case}\n\nIf pitlane is \
-         unavailable, these commands undo its changes:\n{shell}",
-        again = replace.iter().map(|line| format!("{line}\n")).collect::<String>(),
-        state = match &case.phase {
-            Phase::Stranded { .. } if context.view.cluster()?.is_online(&case.node) => format!(
-                "{} has lost a storage, and other guests may run on it. Before you switch it off, ask",
-                case.node
-            ),
-            Phase::Stranded { .. } => format!(
-                "{} failed with guests on it; they are being recovered. Before you switch it off, ask",
-                case.node
-            ),
-            Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. }
-            | Phase::Proving { handover: Handover::InPlace { osds, .. }, .. } =>
-                disk_replacement_instructions(case, osds),
-            _ => format!("The guests have left {}. Before you switch it off, ask", case.node),
-        },
-        case = case.id,
-        shell = pitlane_model::owed::undo_commands::commands_to_undo(&case.node, &case.owed).join("\n"),
-    );
-
-    Ok(WorkOrder {
-        node: case.node.clone(),
-        title: match enough.first() {
-            None if let (CaseOrigin::Person { reason, .. }, false) = (&case.origin, case.schedule.has_begun())
-                && context.guests_down_in_ongoing_outage.is_some()
-                && !reason.trim().is_empty() =>
-            {
-                sanitize_title(reason)
-            }
-            None => sanitize_title(&title),
-            // If a part keeps failing, put the advice to replace it into the title, because a list of tickets shows
-            // only titles.
-            Some(most) => sanitize_title(&format!(
-                "{title} (replace, {} time in {})",
-                ordinal_word(most.times),
-                format_in_days(most.within)
-            )),
-        },
-        body,
-        checklist: replace.into_iter().chain(policy.work_order.checklist.iter().map(|line| fill(line))).collect(),
-    })
-}
-
-/// Reduces a text to one short line, because ticket systems accept about 250 characters as a title. The ticket's body
-/// has the full text.
-fn sanitize_title(text: &str) -> String {
-    let line: String = text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
-    match line.char_indices().nth(TITLE_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", line[..end].trim_end()),
-        None => line,
-    }
-}
-
-/// Tells the technician which disk to replace, and that guests are still running on the machine.
-fn disk_replacement_instructions(case: &Case, osds: &BTreeSet<OsdId>) -> String {
-    let disks = case.in_place.iter().flat_map(|parts| &parts.disks);
-    let osds = osds.iter().map(|osd| format!("OSD {osd}"));
-    format!(
-        "{node} still runs its guests: do NOT switch it off.\nTo be replaced: {disks}, with {osds}. Before you take \
-         a disk out, ask",
-        node = case.node,
-        disks = format_list(disks),
-        osds = format_list(osds),
-    )
 }
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::case::Handover;
     use pitlane_model::fault::FaultKey;
     use pitlane_model::observed::{HardwarePart, NodeInventories, PartInventory, PartKey, PartKind};
     use pitlane_model::part_place::PartPlace;

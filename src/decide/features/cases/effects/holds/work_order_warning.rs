@@ -10,6 +10,7 @@ use pitlane_model::step::StepAction;
 use pitlane_model::step_key::{StepKey, WorkOrderStep};
 use pitlane_model::wait::Wait;
 
+use super::work_order_text::describe_safety_check;
 use crate::features::case_context::CaseContext;
 
 /// The most warnings on one work order. By then somebody will have called the technician.
@@ -56,7 +57,7 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
     }
     let over = StepKey::WorkOrder(WorkOrderStep::WarningOver(number));
     if context.completed_outcome(&over).is_none() {
-        let text = format!("Over: {what}. Before you switch {node} off, ask: pitlane show {id}");
+        let text = format!("Over: {what}. Before you switch {node} off, {}.", describe_safety_check(context));
         context.plan_step_if_due(&over, StepAction::Comment { text }, NEVER_AGAIN);
         return;
     }

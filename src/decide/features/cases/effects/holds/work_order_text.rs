@@ -1,0 +1,170 @@
+//! The text of a work order: where, what is wrong, by when, how to learn that it is safe, and how to report back. Its
+//! reader may have no account in pitlane.
+//!
+//! Text from outside stays on one line behind a label, so that it can neither imitate an instruction nor begin markup.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, Worker, fill_work_order_title};
+use pitlane_model::fault::recurring::{RecurringFault, ordinal_word};
+use pitlane_model::machines::MachineDetails;
+use pitlane_model::owed::undo_commands::commands_to_undo;
+use pitlane_model::rules::Policy;
+use pitlane_model::step::WorkOrder;
+use pitlane_model::text::sanitize::{join_into_one_line, truncate_line};
+use pitlane_model::text::words::format_list;
+use pitlane_model::time::format_in_days;
+use pitlane_model::wait::Wait;
+
+use crate::features::case_context::CaseContext;
+use crate::rules::case_history::recurring_faults;
+use crate::rules::time_box::describe_work_deadline;
+use crate::view::Reading;
+
+/// Ticket systems accept about 250 characters as a title, and the correlation id is added to it.
+const TITLE_CHARS_MAX: usize = 150;
+
+/// The most summaries, and the most runbook links, in one work order. A case may have thousands of alerts.
+const ANNOTATIONS_MAX: usize = 5;
+
+pub(super) fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
+    let case = &context.case;
+    let view = context.view;
+    let policy = view.case_policy(case)?;
+    let recurring = recurring_faults(case, view);
+    let machine = view.rules.recovery.machines.get(&case.node);
+
+    let mut lines = describe_machine(case, machine);
+    lines.extend(describe_reason(case));
+    lines.extend(describe_alerts(context));
+    lines.push(format!("Deadline: {}", describe_work_deadline(case, view)));
+    lines.extend(view.rules.work_orders.phone.iter().map(|phone| format!("Operator's telephone: {phone}")));
+    lines.push(String::new());
+    lines.extend(describe_precautions(context)?);
+    lines.push(format!("When the work is done, {}.", describe_reporting(context)));
+
+    Ok(WorkOrder {
+        node: case.node.clone(),
+        title: truncate_line(&compose_title(context, policy, &recurring), TITLE_CHARS_MAX),
+        body: lines.iter().map(|line| join_into_one_line(line)).collect::<Vec<_>>().join("\n"),
+        checklist: case.checklist(policy, machine, &recurring),
+        undo_commands: commands_to_undo(&case.node, &case.owed),
+    })
+}
+
+fn compose_title(context: &CaseContext, policy: &Policy, recurring: &[RecurringFault]) -> String {
+    let case = &context.case;
+    let title = fill_work_order_title(&policy.work_order.title, case, &policy.class, recurring);
+
+    // A list of tickets shows only titles, so the advice to replace a part that keeps failing stands there.
+    if let Some(part) = recurring.iter().find(|part| part.needs_replacement) {
+        return format!("{title} (replace, {} time in {})", ordinal_word(part.times), format_in_days(part.within));
+    }
+
+    let is_outage = !case.schedule.has_begun() && context.guests_down_in_ongoing_outage.is_some();
+    match &case.origin {
+        CaseOrigin::Person { reason, .. } if is_outage && !reason.trim().is_empty() => reason.clone(),
+        _ => title,
+    }
+}
+
+/// Leaves out what the technician must read from the machine as a proof: the end of a configured serial number, and the
+/// number of a failed server.
+fn describe_machine(case: &Case, machine: Option<&MachineDetails>) -> Vec<String> {
+    let mut lines = vec![format!("Server: {}", case.node)];
+    if let Some(machine) = machine.filter(|machine| !machine.place.is_empty()) {
+        lines.push(format!("Place: {}", machine.place));
+    }
+
+    if let Some((shown, _)) = machine.and_then(MachineDetails::split_serial_into_shown_and_hidden) {
+        lines.push(format!("Serial number: {shown}.... (the job sheet asks for its last 4 characters)"));
+    } else if !case.has_server_failed()
+        && let Some(serial) = case.serial_to_compare(machine)
+    {
+        lines.push(format!("Serial number, as its BMC reports it: {serial}"));
+    }
+    lines
+}
+
+fn describe_reason(case: &Case) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let CaseOrigin::Person { by, reason, .. } = &case.origin {
+        let failure = match case.worker() {
+            Worker::Helper(work) => work.result.failure.as_ref(),
+            Worker::Technician => None,
+        };
+        lines.push(match failure {
+            Some(why) => format!("Reason: after {reason}: {why}"),
+            None if reason.trim().is_empty() => format!("Reason: asked for by {by}"),
+            None => format!("Reason: asked for by {by}: {reason}"),
+        });
+    }
+
+    if !case.faults.is_empty() {
+        lines.push(format!("Faulty: {}", case.describe_faults()));
+    }
+    lines
+}
+
+/// The summaries and runbook links of the case's alerts. Those that have ended count only if none of their fault fires.
+fn describe_alerts(context: &CaseContext) -> Vec<String> {
+    let mut summaries: BTreeSet<&str> = BTreeSet::new();
+    let mut runbooks: BTreeSet<&str> = BTreeSet::new();
+    for key in context.case.faults_and_aliases() {
+        let Some(fault) = context.view.find_fault(key).for_display().flatten() else { continue };
+        let last_end = fault.last_alert_ended_at();
+        for episode in fault.episodes.iter().filter(|episode| episode.ends_at == last_end) {
+            summaries.extend(episode.annotations.summary());
+            runbooks.extend(episode.annotations.runbook_url());
+        }
+    }
+
+    let summaries = summaries.into_iter().take(ANNOTATIONS_MAX).map(|summary| format!("Alert: {summary}"));
+    let runbooks = runbooks.into_iter().take(ANNOTATIONS_MAX).map(|url| format!("Runbook: {url}"));
+    summaries.chain(runbooks).collect()
+}
+
+/// The text never calls the work "safe". That answer is valid only at the moment when the technician asks for it.
+fn describe_precautions(context: &CaseContext) -> Result<Vec<String>, Wait> {
+    let case = &context.case;
+    let node = &case.node;
+    let check = describe_safety_check(context);
+
+    let state = match &case.phase {
+        Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. }
+        | Phase::Proving { handover: Handover::InPlace { osds, .. }, .. } => {
+            let disks = format_list(case.in_place.iter().flat_map(|parts| &parts.disks));
+            let osds = format_list(osds.iter().map(|osd| format!("OSD {osd}")));
+            return Ok(vec![
+                format!("{node} still runs its guests: do NOT switch it off."),
+                format!("To be replaced: {disks}, with {osds}."),
+                format!("Before you take a disk out, {check}."),
+            ]);
+        }
+        Phase::Stranded { .. } if context.view.cluster()?.is_online(node) => {
+            format!("{node} has lost a storage, and other guests may run on it.")
+        }
+        Phase::Stranded { .. } => format!("{node} failed with guests on it; they are being recovered."),
+        _ => format!("The guests have left {node}."),
+    };
+    Ok(vec![state, format!("Before you switch it off, {check}.")])
+}
+
+/// How the technician learns whether the work is safe at this moment, as the end of a sentence.
+pub(super) fn describe_safety_check(context: &CaseContext) -> String {
+    let site = &context.view.rules.work_orders;
+    if site.has_sheet_link {
+        "open the job sheet, and go on only while it is green".to_owned()
+    } else if site.phone.is_some() {
+        "call the operator, and ask whether the job sheet is green".to_owned()
+    } else {
+        format!("ask the operator whether it is safe (the operator runs pitlane show {})", context.case.id)
+    }
+}
+
+fn describe_reporting(context: &CaseContext) -> String {
+    if context.view.rules.work_orders.has_sheet_link {
+        return "press \"The work is done\" on the job sheet".to_owned();
+    }
+    format!("tell the operator (the operator runs pitlane done {})", context.case.id)
+}
