@@ -455,9 +455,10 @@ impl TicketPort for TeamTickets {
     }
 }
 
-/// The marker in a comment which shows that this step has already posted it.
+/// The marker in a comment which shows that this step has already posted it. A step's id may contain the name of a
+/// part, and templates cannot escape the marker, so it has no character that begins markup.
 fn comment_marker_for_step(step_id: &StepId) -> String {
-    format!("pitlane {step_id}")
+    format!("pitlane {step_id}").replace(['<', '['], "(")
 }
 
 /// A key that sorts ticket numbers numerically: `9` before `10`, `OPS-9` before `OPS-10`.

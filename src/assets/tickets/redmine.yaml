@@ -24,7 +24,7 @@ create:
     path: /issues.json
     body: |
       {"issue": {"project_id": {{ values.project }}, "tracker_id": {{ found }}, "subject": {{ title }},
-                 "description": {{ "<pre>\n" ~ body ~ "</pre>" }}}}
+                 "description": {{ "<pre>\n" ~ (body | replace("<", "&lt;")) ~ "</pre>" }}}}
   number: /issue/id
 read:
   request: {path: "/issues/{{ ticket }}.json"}
@@ -32,7 +32,7 @@ read:
 comment:
   method: PUT
   path: "/issues/{{ ticket }}.json"
-  body: '{"issue": {"notes": {{ text ~ "\n\n(" ~ receipt ~ ")" }}, "private_notes": true}}'
+  body: '{"issue": {"notes": {{ "<pre>\n" ~ (text | replace("<", "&lt;")) ~ "\n\n(" ~ receipt ~ ")\n</pre>" }}, "private_notes": true}}'
 comments:
   request: {path: "/issues/{{ ticket }}.json?include=journals"}
   list: /issue/journals

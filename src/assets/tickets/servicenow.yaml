@@ -41,10 +41,11 @@ adopt:
   method: PATCH
   path: "/api/now/table/{{ values.table }}/{{ ticket }}"
   body: '{"correlation_id": {{ id }}}'
+# Work notes show what stands between [code] and [/code] as HTML.
 comment:
   method: PATCH
   path: "/api/now/table/{{ values.table }}/{{ ticket }}"
-  body: '{"work_notes": {{ text ~ "\n(" ~ receipt ~ ")" }}}'
+  body: '{"work_notes": {{ (text | replace("[", "(") | replace("]", ")")) ~ "\n(" ~ receipt ~ ")" }}}'
 # As the ticket itself shows them: most accounts may not read the table sys_journal_field, and then it looks empty.
 comments:
   request:
