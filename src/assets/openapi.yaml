@@ -1020,6 +1020,7 @@ components:
         faults: {type: array, items: {$ref: "#/components/schemas/Part"}}
         phase: {type: object, required: [phase], additionalProperties: true, properties: {phase: {$ref: "#/components/schemas/Phase"}}}
         wait: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Wait"}]}
+        proven_claim: {type: object, additionalProperties: true, description: The report of the work that last passed the checks}
     CustomerLedger:
       type: object
       required: [case, customers, undisturbed, unowned]

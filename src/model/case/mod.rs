@@ -4,6 +4,7 @@ mod allowed_requests;
 pub mod checklist;
 pub mod comparison;
 mod conversation;
+mod ending;
 mod guest_choices;
 mod own_node;
 pub mod parts;
@@ -16,9 +17,9 @@ pub mod time_box;
 mod work_order_text;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 pub use conversation::{ConversationState, OpenMessage, SheetLink};
+pub use ending::CaseEnding;
 pub use guest_choices::GuestChoices;
 use parts::CaseHardware;
 pub use phase_name::PhaseName;
@@ -86,6 +87,9 @@ pub struct Case {
     pub conversation: ConversationState,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_decision: Option<LastDecision>,
+    /// The report of the work that last passed the checks, for the closing notice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proven_claim: Option<DoneClaim>,
     /// Increases with each commit. A commit based on an older revision is refused.
     pub revision: u64,
 }
@@ -257,28 +261,6 @@ pub struct CaseCancellation {
     pub reason: String,
 }
 
-/// How a case ends. This is known as soon as the case enters `GivingBack`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case", tag = "ending")]
-pub enum CaseEnding {
-    Returned,
-    /// The disks were replaced while the node stayed in service.
-    #[serde(rename = "served")]
-    RepairedInPlace,
-    /// A round installed packages while the node stayed in service.
-    UpdatedInPlace,
-    FalseAlarm,
-    Aborted {
-        by: Person,
-        reason: String,
-    },
-    /// Closed by a person although the node did not return.
-    Retired {
-        by: Person,
-        reason: String,
-    },
-}
-
 impl Case {
     /// A case that has no fault yet, and owes nothing.
     pub fn new(
@@ -310,6 +292,7 @@ impl Case {
             drain_timer: None,
             parts: Default::default(),
             last_decision: None,
+            proven_claim: None,
             revision: 0,
         }
     }
@@ -474,21 +457,6 @@ impl Phase {
             | Self::GivingBack { since, .. }
             | Self::Stranded { since, .. }
             | Self::Closed { at: since, .. } => *since,
-        }
-    }
-}
-
-impl fmt::Display for CaseEnding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Returned => f.write_str("the node is back in service"),
-            Self::RepairedInPlace => f.write_str("the disks are replaced"),
-            Self::UpdatedInPlace => f.write_str("the node is updated in place"),
-            Self::FalseAlarm => f.write_str("a false alarm"),
-            Self::Aborted { by, reason } if reason.is_empty() => write!(f, "aborted by {by}"),
-            Self::Aborted { by, reason } => write!(f, "aborted by {by}: {reason}"),
-            Self::Retired { by, reason } if reason.is_empty() => write!(f, "retired by {by}"),
-            Self::Retired { by, reason } => write!(f, "retired by {by}: {reason}"),
         }
     }
 }

@@ -3,14 +3,11 @@
 //! This module decides nothing: the journal records what has already happened.
 
 use pitlane_model::case::Handover::Died;
-use pitlane_model::case::{Case, Phase};
-use pitlane_model::journal::{
-    CaseEvent, DiskEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent, RepairEvent, ReturnEvent,
-};
+use pitlane_model::case::{Case, CaseEnding, Phase};
+use pitlane_model::journal::{CaseEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent, RepairEvent, ReturnEvent};
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::owed::undo_commands;
-use pitlane_model::rules::Rules;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
@@ -19,15 +16,11 @@ use super::conversation::conversation_notice;
 use super::wait_texts::notice_for_wait;
 use crate::features::notices::{NoticeText, notice_text, short_hash};
 
-/// Notices reach chats and mailing lists, where anybody who saw the sheet's link could report the work as done.
-const WHERE_THE_SHEET_IS: &str = "\nThe job sheet's link is secret; it is in the work order and on the case's page.";
-
 /// The notice for a journal entry, if it has one.
-pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, rules: &Rules) -> Option<NoticeText> {
+pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<NoticeText> {
     let id = case.id;
     let node = &case.node;
     let show = format!("pitlane show {id}");
-    let sheet = if rules.site_features().technicians { WHERE_THE_SHEET_IS } else { "" };
     // The repair of a dead node takes as long as it takes. Only a noout makes that urgent, because Ceph does not heal.
     let is_dead = matches!(case.phase, Phase::Stranded { .. } | Phase::HandedOver { handover: Died { .. }, .. });
 
@@ -149,35 +142,11 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, rules: &Rules)
             let todo = format!("unless {by} has said that too: pitlane cancel {id} --hands-off");
             notice_text(Tell, "cancelled", format!("{node}: the work is aborted by {by}"), does, todo)
         }
-        JournalEvent::Repair(RepairEvent::HandedOver { .. }) if case.may_take_pitlane_down(rules) => notice_text(
-            Tell,
-            "handed-over",
-            format!("{node} is handed over for the work, and pitlane goes off with it"),
-            "watches neither the cluster nor the time limit while the node is off.",
-            format!(
-                "before switching it off, ask: {show}. When it is back: pitlane done {id}{sheet}\n{}",
-                undo_commands::describe_undo_without_own_node(node, &case.owed).trim_end()
-            ),
-        ),
-        JournalEvent::Repair(RepairEvent::HandedOver { .. }) => notice_text(
-            Tell,
-            "handed-over",
-            format!("{node} is handed over for the work"),
-            "keeps the node out until the work is done and the health checks pass.",
-            format!("before switching it off, ask: {show}. When done: pitlane done {id}{sheet}"),
-        ),
-        JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. }) => notice_text(
-            Tell,
-            "handed-over",
-            format!("{node}: a disk is handed over for the work, the node stays in service"),
-            "keeps noout set until the disk is back and the health checks pass.",
-            format!("before pulling the disk, ask: {show}. When done: pitlane done {id}{sheet}"),
-        ),
         JournalEvent::Case(CaseEvent::Closed { ending, stay, .. }) => notice_text(
             Tell,
             "closed",
             format!("{node}: closed, {ending}"),
-            "has nothing left to undo.",
+            describe_closing(ending),
             match stay {
                 0 => "nothing".to_owned(),
                 n => format!("{n} guests are not on their original node; {show} names them"),
@@ -187,6 +156,15 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, rules: &Rules)
         _ => return None,
     };
     Some(text)
+}
+
+fn describe_closing(ending: &CaseEnding) -> &'static str {
+    match ending {
+        CaseEnding::Returned => "has checked the node after the work, and returned it to service.",
+        CaseEnding::RepairedInPlace => "has checked the disks after the work. The node stayed in service.",
+        CaseEnding::UpdatedInPlace => "has checked the node after the update. It stayed in service.",
+        CaseEnding::FalseAlarm | CaseEnding::Aborted { .. } | CaseEnding::Retired { .. } => "has nothing left to undo.",
+    }
 }
 
 fn page_for_dead_node(guest_count: usize, case: &Case) -> NoticeText {
@@ -237,15 +215,13 @@ mod tests {
     use pitlane_model::owed::Debt;
 
     use super::*;
-    use crate::fixture::{NOW, case_in_phase, secs_after_noon, test_rules};
+    use crate::fixture::{NOW, case_in_phase, secs_after_noon};
 
     #[test]
     fn the_page_for_a_dead_node_says_whether_ceph_heals() {
         let mut dead = case_in_phase(Phase::Stranded { since: secs_after_noon(NOW), cancelled: None });
         let died = JournalEvent::Case(CaseEvent::NodeDied { node: "pve2".into(), aboard: 3 });
-        let page = |case: &Case| {
-            notice_for_event(&died, case, &test_rules()).map(|text| (text.does, text.todo)).expect("a page")
-        };
+        let page = |case: &Case| notice_for_event(&died, case).map(|text| (text.does, text.todo)).expect("a page");
         let (does, todo) = page(&dead);
         assert!(does.contains("noout is not set") && !todo.contains("pitlane heal"), "{does} {todo}");
         let debt = Debt {
@@ -261,17 +237,5 @@ mod tests {
         assert!(todo.contains("pitlane heal 1"), "{todo}");
         dead.may_ceph_heal = true;
         assert!(page(&dead).0.contains("noout is not set"));
-    }
-
-    #[test]
-    fn the_job_sheet_is_mentioned_only_to_a_site_with_technicians() {
-        let case = case_in_phase(Phase::new_preparing(secs_after_noon(NOW)));
-        let handed_over = JournalEvent::Repair(RepairEvent::HandedOver { node: "pve2".into() });
-        for has_technicians in [false, true] {
-            let rules = Rules { has_technicians, ..test_rules() };
-            let NoticeText { title, todo, .. } = notice_for_event(&handed_over, &case, &rules).expect("a notice");
-            assert_eq!(todo.contains("job sheet"), has_technicians, "{todo}");
-            assert!(!title.contains("technician"), "{title}");
-        }
     }
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::case::schedule::WorkDate;
-use pitlane_model::case::{Case, CaseOrigin};
+use pitlane_model::case::{Case, CaseEnding, CaseOrigin, DoneClaim, Phase};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::{GuestFate, Plan, PlanEffect, RestartPause};
 use pitlane_model::text::sanitize::sanitize_name;
@@ -53,7 +53,20 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
     let off = case.owed.guests.iter().filter(|(_, debt)| debt.at == GuestLocation::ShutDown);
     let off: Vec<String> = off.map(|(id, debt)| format!("{id} ({})", sanitize_name(&debt.name))).collect();
     lines.extend((!off.is_empty()).then(|| format_line("Shut down for the work", &format_list(off))));
+    lines.extend(describe_finished_work(case));
     lines
+}
+
+/// Who has done what, once the case is closed after a repair.
+fn describe_finished_work(case: &Case) -> Option<String> {
+    if !matches!(case.phase, Phase::Closed { ending: CaseEnding::Returned | CaseEnding::RepairedInPlace, .. }) {
+        return None;
+    }
+
+    let DoneClaim { by, at, note, .. } = case.proven_claim.as_ref()?;
+    let report = format!("reported as done by {by} at {}", format_timestamp(*at));
+    let text = if note.trim().is_empty() { report } else { format!("{report} with the note: {note}") };
+    Some(format_line("Work", &text))
 }
 
 fn describe_reason(case: &Case) -> String {
@@ -112,7 +125,6 @@ fn describe_effect(plan: &Plan, view: &DecisionView) -> String {
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::case::Phase;
     use pitlane_model::fault::FaultKey;
     use pitlane_model::part_place::PartPlace;
     use pitlane_model::state::StoredState;

@@ -4,6 +4,7 @@ mod case_texts;
 mod conversation;
 mod downtime;
 mod facts;
+mod handover;
 mod planned;
 mod repetition;
 mod unread_warnings;
@@ -61,7 +62,7 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
 
     let lasting =
         planned::planned_date_notices(context).into_iter().chain(unread_warnings::unchecked_needs_notice(context));
-    for text in lasting.chain(lasting_case_pages(context)) {
+    for text in lasting.chain(handover::delayed_handover_notice(context)).chain(lasting_case_pages(context)) {
         add_notice(draft_case_notice(context, text), false, context.view, decision);
     }
 
@@ -89,7 +90,9 @@ fn most_specific_text(event: &JournalEvent, context: &CaseContext) -> Option<Not
     }
 
     let case = &context.case;
-    let usual = planned::planned_work_notice(event, case).or_else(|| notice_for_event(event, case, context.view.rules));
+    let usual = planned::planned_work_notice(event, case)
+        .or_else(|| handover::notice_for_handover(event, context))
+        .or_else(|| notice_for_event(event, case));
     match case.worker() {
         Worker::Technician => usual,
         Worker::Helper(work) => notice_for_round_case(event, context, work, usual),
@@ -157,7 +160,8 @@ fn with_guests_still_down(text: NoticeText, context: &CaseContext) -> NoticeText
 pub(crate) fn draft_case_notice(context: &CaseContext, text: NoticeText) -> NoticeDraft {
     let CaseContext { case, view, .. } = context;
     let subject = NoticeId::for_case(case.id, &text.subject).0;
-    let text = NoticeText { subject, facts: facts::describe_case(context), ..text };
+    let facts = [facts::describe_case(context), text.facts].concat();
+    let text = NoticeText { subject, facts, ..text };
     let policy = view.case_policy(case).if_known("the notice goes to the default channels");
     let draft = NoticeDraft::new(text, view).under_policy(policy, view);
 

@@ -124,6 +124,10 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         wait_for_soak(context, soak, soaking_since, silence)?;
     }
 
+    if let Phase::Proving { claim, cancelled: None, .. } = &context.case.phase {
+        context.case.proven_claim = Some(claim.clone());
+    }
+
     journal_replaced_osds(context);
     // A fault that began after the abort stops the return.
     context.case.owed.abort_before_giving_back = cancelled.as_ref().map(|cancellation| cancellation.at);
