@@ -711,7 +711,7 @@ components:
             unnamed_member: {type: string, enum: [unidentified, resilvering], description: Why the fault of a ZFS pool names no disk}
         episodes:
           type: array
-          items: {type: object, required: [fingerprint, starts_at], additionalProperties: true, properties: {fingerprint: {type: string}, starts_at: {$ref: "#/components/schemas/Time"}}}
+          items: {type: object, required: [fingerprint, starts_at], additionalProperties: true, properties: {fingerprint: {type: string}, starts_at: {$ref: "#/components/schemas/Time"}, annotations: {type: object, properties: {summary: {type: string}, runbook_url: {type: string}}}}}
     Part:
       type: object
       required: [node, class, component]

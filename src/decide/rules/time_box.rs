@@ -127,7 +127,7 @@ pub(crate) fn describe_work_deadline(case: &Case, view: &DecisionView) -> String
     let limits =
         compute_time_box(case, view).map(|time_box| [time_box.done_by.unwrap_or(time_box.ends), time_box.ends]);
     match limits.into_iter().flatten().find(|limit| *limit > view.now) {
-        Some(limit) => format_timestamp(limit).to_string(),
+        Some(limit) => format_timestamp(limit),
         None => "as soon as possible".to_owned(),
     }
 }

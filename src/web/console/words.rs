@@ -13,8 +13,8 @@ use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::text::sanitize::join_into_one_line;
 pub(crate) use pitlane_model::text::sanitize::truncate_line;
-use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 pub(crate) use pitlane_model::text::words::{capitalize_plain_word, to_sentence};
+use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 use pitlane_model::wait::{CustomerWait, Wait};
 

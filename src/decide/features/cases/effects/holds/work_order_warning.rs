@@ -26,7 +26,6 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
     }
 
     let node = context.case.node.clone();
-    let id = context.case.id;
     let Some(order) = &mut context.case.owed.work_order else { return };
     // A different danger gets its own comment.
     if order.warned < WARNINGS_MAX
@@ -46,7 +45,8 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
         let text = format!(
             "STOP: {what}. This order is about {node} and no other server: if you have just switched off or \
              unplugged another one, switch it on again and say so. Do not switch {node} off, and take nothing out of \
-             it, before you have asked: pitlane show {id}"
+             it. Before you continue, {}.",
+            describe_safety_check(context)
         );
         context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
         return;
