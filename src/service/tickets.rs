@@ -13,7 +13,7 @@ use pitlane_adapters::tickets::{
 };
 use pitlane_cli::CliError;
 use pitlane_config::{ClusterConfig, TicketKind, TicketSettings};
-use pitlane_ports::{Clock, TicketPort};
+use pitlane_ports::{ArchivePort, Clock, TicketPort};
 use tokio::sync::Notify;
 
 use super::connection::{build_client_certificate, build_proxy, build_tls_trust};
@@ -60,6 +60,7 @@ impl TicketSetup {
 pub(crate) fn build_ticket_setup(
     config: &ClusterConfig,
     board: Arc<dyn TicketPort>,
+    archive: Arc<dyn ArchivePort>,
     clock: Arc<dyn Clock>,
     wake: Arc<Notify>,
 ) -> Result<TicketSetup, CliError> {
@@ -70,9 +71,10 @@ pub(crate) fn build_ticket_setup(
     if let Some(mail) = &settings.smtp {
         let post = build_smtp_config(mail, "tickets.smtp")?;
         let mailed = MailTickets::new(board, post, cluster, clock).map_err(|e| command_failed_error("tickets", e))?;
+        let mailed = mailed.with_archive(archive);
         return Ok(TicketSetup { team: TeamBackend::Mail(mailed), hook: Router::new(), ticket_system: None });
     }
-    let team_tickets = Arc::new(build_team_tickets(settings, cluster, clock.clone())?);
+    let team_tickets = Arc::new(build_team_tickets(settings, cluster, clock.clone())?.with_archive(archive));
     let ticket_system = Some(team_tickets.clone());
     let team = Arc::new(CachedTickets::new(team_tickets, settings.poll.0, clock));
     let hook = match &settings.hook_secret {

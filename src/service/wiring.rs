@@ -86,7 +86,13 @@ pub(crate) fn build_adapters(
     let stored = &context.stored;
     let clock = context.clock.clone();
     let board = stored.board.clone();
-    let tickets = tickets::build_ticket_setup(config, board.clone(), clock.clone(), context.wake.clone())?;
+    let tickets = tickets::build_ticket_setup(
+        config,
+        board.clone(),
+        stored.archive.clone(),
+        clock.clone(),
+        context.wake.clone(),
+    )?;
     let proxmox = config.proxmox.as_ref().ok_or_else(|| {
         usage_error("no cluster is configured; add proxmox: {endpoints: …, token_file: …} to the configuration")
     })?;

@@ -22,12 +22,12 @@ use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::settings::tickets::ticket_correlation_id;
 use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_model::time::{Time, age_at};
-use pitlane_ports::{Clock, TicketPort};
+use pitlane_ports::{ArchivePort, Clock, TicketPort};
 
 use super::error::TicketError;
+use super::ids::TicketIds;
 use super::status::TicketStatus;
 
 /// A ticket as the external system reports it.
@@ -142,7 +142,7 @@ struct OpenedTicket {
 pub struct TeamTickets {
     api: Box<dyn TicketSystem>,
     system: String,
-    cluster: String,
+    ids: TicketIds,
     clock: Arc<dyn Clock>,
     started_at: Time,
     /// For each case, when a call to create its ticket last ended with an unknown outcome. Not kept across restarts.
@@ -158,12 +158,18 @@ impl TeamTickets {
         Self {
             api,
             system: system.to_owned(),
-            cluster: cluster.to_owned(),
+            ids: TicketIds::new(cluster),
             clock,
             started_at,
             uncertain_creates: Mutex::default(),
             opened: Mutex::default(),
         }
+    }
+
+    /// Reads each case from `archive`, so that cases with the same number get different ids.
+    pub fn with_archive(mut self, archive: Arc<dyn ArchivePort>) -> Self {
+        self.ids.archive = Some(archive);
+        self
     }
 
     /// Returns a message for each configured item that the ticket system lacks.
@@ -181,7 +187,8 @@ impl TeamTickets {
         report.confirmed.push(format!("{} answers; what the configuration names is there", self.system));
         let looked = async {
             // Case numbers begin at 1, so any result for case 0 means that the search ignores its filter.
-            let found = self.api.find_tickets(&self.correlation_id(CaseId(0)), SearchScope::FieldAndTitle).await?;
+            let id = self.ids.correlation_id(CaseId(0)).await?;
+            let found = self.api.find_tickets(&id, SearchScope::FieldAndTitle).await?;
             if !found.is_empty() {
                 report.problems.push(format!("its search finds {} tickets of a case that never was", found.len()));
                 return Ok(());
@@ -195,10 +202,6 @@ impl TeamTickets {
         report
     }
 
-    fn correlation_id(&self, case: CaseId) -> String {
-        ticket_correlation_id(&self.cluster, case)
-    }
-
     fn remembered_opened_ticket(&self, case: CaseId) -> Option<OpenedTicket> {
         self.opened.lock_ignoring_poison().get(&case).cloned()
     }
@@ -209,7 +212,7 @@ impl TeamTickets {
     /// # Errors
     /// A call failed, or a ticket was opened earlier and none can be found.
     async fn find_case_tickets(&self, case: CaseId, scope: SearchScope) -> Result<Vec<ExternalTicket>, TicketError> {
-        let id = self.correlation_id(case);
+        let id = self.ids.correlation_id(case).await?;
         let mut found = self.api.find_tickets(&id, scope).await?;
         let opened = self.remembered_opened_ticket(case);
         if let Some(number) = opened.as_ref().and_then(|opened| opened.number.as_ref())
@@ -248,7 +251,7 @@ impl TeamTickets {
     /// Returns the case's ticket, after restoring a lost correlation field and cancelling the duplicates that pitlane
     /// created.
     async fn resolve_case_ticket(&self, case: CaseId) -> Result<Option<ExternalTicket>, TicketError> {
-        let id = self.correlation_id(case);
+        let id = self.ids.correlation_id(case).await?;
         let mut all = self.find_case_tickets(case, SearchScope::FieldAndTitle).await?;
         let Some(first) = all.first() else { return Ok(None) };
         if first.case_link == CaseLink::TitleOnly {
@@ -301,7 +304,7 @@ impl TeamTickets {
         case: CaseId,
         order: &WorkOrder,
     ) -> Result<TicketRef, TicketError> {
-        let id = self.correlation_id(case);
+        let id = self.ids.correlation_id(case).await?;
         let title = format!("{} [{id}]", order.title);
         let ticket = NewTicket {
             id: &id,
@@ -330,7 +333,7 @@ impl TeamTickets {
         }
         let first = first.ok_or_else(|| TicketError::NoTicket(id.clone()))?;
         if first.status.is_finished() {
-            // The ticket is already closed: it dates from before the store was reset, or somebody closed it at once.
+            // The ticket is already closed: the store was restored to a time within this case, or somebody closed it at once.
             // Either way, reopen it so that the work must be reported done again.
             self.set_status_and_verify(&first.number, &id, TargetStatus::Open, "").await?;
             self.comment_once(&first.number, step_id, &ticket.body).await?;
@@ -364,11 +367,12 @@ impl TeamTickets {
     }
 
     async fn find_case_ticket_or_fail(&self, case: CaseId) -> Result<ExternalTicket, TicketError> {
-        self.resolve_case_ticket(case).await?.ok_or_else(|| TicketError::NoTicket(self.correlation_id(case)))
+        let id = self.ids.correlation_id(case).await?;
+        self.resolve_case_ticket(case).await?.ok_or(TicketError::NoTicket(id))
     }
 
     async fn fetch_work_order_view(&self, case: CaseId) -> Result<WorkOrderView, TicketError> {
-        let id = self.correlation_id(case);
+        let id = self.ids.correlation_id(case).await?;
         if let Some(OpenedTicket { name, number: Some(number) }) = self.remembered_opened_ticket(case) {
             match self.api.read_ticket(&number, &id).await {
                 Ok(ticket) if ticket.case_link == CaseLink::Id => {
@@ -411,8 +415,8 @@ impl TicketPort for TeamTickets {
             return Ok(());
         }
         if !ticket.status.is_open() {
-            match self.set_status_and_verify(&ticket.number, &self.correlation_id(case), TargetStatus::Open, text).await
-            {
+            let id = self.ids.correlation_id(case).await?;
+            match self.set_status_and_verify(&ticket.number, &id, TargetStatus::Open, text).await {
                 // An unknown status may be an open one that the workflow cannot take back. It never counts as done.
                 Err(TicketError::Refused { .. } | TicketError::NotApplied { .. }) if !ticket.status.is_finished() => {}
                 result => result?,
@@ -433,7 +437,8 @@ impl TicketPort for TeamTickets {
         };
         self.comment_once(&ticket.number, key, text).await?;
         if !ticket.status.is_finished() {
-            self.set_status_and_verify(&ticket.number, &self.correlation_id(case), TargetStatus::Closed, text).await?;
+            let id = self.ids.correlation_id(case).await?;
+            self.set_status_and_verify(&ticket.number, &id, TargetStatus::Closed, text).await?;
         }
         self.opened.lock_ignoring_poison().remove(&case);
         Ok(())

@@ -12,6 +12,9 @@ use crate::template::TemplateRenderError;
 pub enum TicketError {
     #[error("{0}")]
     Setup(String),
+    /// The store did not answer, so the id of the case's ticket is unknown.
+    #[error("{0}")]
+    CaseUnreadable(PortError),
     #[error("{system}, while {doing}: {failure}{}", message_suffix_if_outcome_unknown(failure))]
     Call { system: String, doing: &'static str, failure: HttpCallError },
     #[error("{system} is unavailable ({status}) while {doing}")]
@@ -67,6 +70,7 @@ impl From<TicketError> for PortError {
         let text = error.to_string();
         match error {
             TicketError::Setup(_) => Self::NotConfigured(text),
+            TicketError::CaseUnreadable(cause) => cause,
             TicketError::Unavailable { .. } => Self::Unreachable(text),
             TicketError::Call { failure, .. } => failure.to_port_error_for_write(text),
             TicketError::Lagging { .. } => Self::TooSlow(text),

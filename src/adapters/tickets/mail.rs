@@ -12,11 +12,11 @@ use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::local_time::localize_stored_text;
 use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::settings::tickets::ticket_correlation_id;
 use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_model::step_key::StepKey;
-use pitlane_ports::{Clock, TicketPort};
+use pitlane_ports::{ArchivePort, Clock, TicketPort};
 
+use super::ids::TicketIds;
 use crate::smtp::{OutgoingMail, RefusedRecipient, SHORT_SUBJECT_MAX, SmtpClient, SmtpConfig, SmtpError};
 use crate::text::shorten_line;
 
@@ -26,7 +26,7 @@ const NO_REPLIES: &str = "Nobody reads answers to this mail.";
 pub struct MailTickets {
     board: Arc<dyn TicketPort>,
     smtp: Arc<SmtpClient>,
-    cluster: String,
+    ids: TicketIds,
     clock: Arc<dyn Clock>,
     /// The zone of the times in mails. The board keeps UTC.
     zone: TimeZone,
@@ -46,7 +46,7 @@ impl MailTickets {
         Ok(Self {
             board,
             smtp: Arc::new(SmtpClient::new(config)?),
-            cluster: cluster.to_owned(),
+            ids: TicketIds::new(cluster),
             clock,
             zone: TimeZone::UTC,
         })
@@ -57,10 +57,16 @@ impl MailTickets {
         Self {
             board,
             smtp: self.smtp.clone(),
-            cluster: self.cluster.clone(),
+            ids: self.ids.clone(),
             clock: self.clock.clone(),
             zone: self.zone.clone(),
         }
+    }
+
+    /// Reads each case from `archive`, so that cases with the same number get different ids.
+    pub fn with_archive(mut self, archive: Arc<dyn ArchivePort>) -> Self {
+        self.ids.archive = Some(archive);
+        self
     }
 
     pub fn with_time_zone(self, zone: TimeZone) -> Self {
@@ -68,18 +74,20 @@ impl MailTickets {
     }
 
     async fn send_mail(&self, key: &StepId, case: CaseId, title: &str, text: &str) -> Result<(), PortError> {
-        let id = ticket_correlation_id(&self.cluster, case);
-        let key_of = |key: &StepId| format!("{}\n{key}", self.cluster);
+        let id = self.ids.correlation_id(case).await?;
+        let mail_key = self.ids.mail_key(case, key).await?;
+        let thread_key = self.ids.mail_key(case, &StepId::new(case, &StepKey::OPEN_WORK_ORDER)).await?;
+
         // The id is never cut, because help desks find their ticket by it. A title that is cut stands whole in the text.
         let short_title = shorten_line(title, SHORT_SUBJECT_MAX);
         let text = if short_title == title { text.to_owned() } else { format!("{title}\n\n{text}") };
         let text = localize_stored_text(&text, &self.zone);
-        let sender = format!("pitlane {}", self.cluster);
+        let sender = format!("pitlane {}", self.ids.cluster);
         let mail = OutgoingMail {
-            key: &key_of(key),
+            key: &mail_key,
             // Every mail of a case replies to the mail that opened the work order. This key must therefore match the id
             // of the opening step.
-            thread: Some(&key_of(&StepId::new(case, &StepKey::OPEN_WORK_ORDER))),
+            thread: Some(&thread_key),
             sender: &sender,
             subject: &format!("{short_title} [{id}]"),
             body: &format!("{}\n\n{id}\n", text.trim_end()),

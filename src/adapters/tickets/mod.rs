@@ -9,6 +9,7 @@ mod contract;
 mod error;
 pub mod hook;
 mod http;
+mod ids;
 mod linked;
 mod mail;
 mod mirrored;

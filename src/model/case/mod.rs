@@ -90,6 +90,9 @@ pub struct Case {
     /// The report of the work that last passed the checks, for the closing notice.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proven_claim: Option<DoneClaim>,
+    /// Whether the id in the case's ticket depends on `opened_at`. Cases that version 1.1.0 or older opened keep their ids.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_dated_ticket_id: bool,
     /// Increases with each commit. A commit based on an older revision is refused.
     pub revision: u64,
 }
@@ -293,6 +296,7 @@ impl Case {
             parts: Default::default(),
             last_decision: None,
             proven_claim: None,
+            has_dated_ticket_id: true,
             revision: 0,
         }
     }

@@ -65,7 +65,7 @@ impl TicketStatusNames {
     }
 }
 
-/// The ID by which a case's ticket can be found even if stored data is lost: `pitlane:CLUSTER:case-7`.
+/// The beginning of the ID by which a case's ticket is found: `pitlane:CLUSTER:case-7`.
 pub fn ticket_correlation_id(cluster: &str, case: CaseId) -> String {
     format!("pitlane:{cluster}:case-{case}")
 }
