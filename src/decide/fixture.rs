@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::alert::AlertEpisode;
-use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::monitor::labels::ORIGIN_LABEL;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
@@ -13,6 +13,7 @@ use pitlane_model::observed::{
     ClusterSnapshot, Guest, GuestBackup, GuestKind, HaRules, HaView, NodeCapabilities, NodeCapacity, NodeDetail,
     NodeStatus, NodeSurvey, PowerState, PveTask, ShutdownState, TaskEnd, TokenPrivileges,
 };
+use pitlane_model::owed::WorkOrderDebt;
 use pitlane_model::plan::Plan;
 use pitlane_model::proof::DrainClearance;
 use pitlane_model::rules::{
@@ -210,6 +211,22 @@ pub(crate) fn unverified_backup(guest: GuestId, made_secs: u64, volume: String) 
 pub(crate) fn case_in_phase(phase: Phase) -> Case {
     let origin = CaseOrigin::Person { by: "alice".into(), reason: "fan".into(), yes: true };
     Case::new(CaseId(1), "pve2".into(), "psu".into(), origin, phase, secs_after_noon(0))
+}
+
+/// Case 1, handed over at [`NOW`]. Its ticket is not opened yet.
+pub(crate) fn case_with_work_order(handover: Handover) -> Case {
+    let since = secs_after_noon(NOW);
+    let mut case = case_in_phase(Phase::HandedOver { since, handover, claim: None, cancelled: None });
+    case.owed.work_order = Some(WorkOrderDebt {
+        since,
+        round: 1,
+        ticket: None,
+        why: String::new(),
+        warning: None,
+        warned: 0,
+        mentioned_faults: Default::default(),
+    });
+    case
 }
 
 /// A plan for `pve2` without any moves.

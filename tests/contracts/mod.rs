@@ -76,6 +76,7 @@ mod sim_served_storage;
 mod sim_shape;
 mod sim_views;
 mod sim_world;
+mod tickets_cases;
 mod tickets_helpdesks;
 mod tickets_server;
 mod tickets_shapes;

@@ -74,6 +74,21 @@ mod tests {
     }
 
     #[test]
+    fn annotations_become_single_lines_and_never_cost_the_alert() {
+        let cases = [
+            (r#"{"summary":"a\nb","runbook_url":"https://wiki.example"}"#, Some("a b"), Some("https://wiki.example")),
+            (r#"{"summary":7,"runbook":"page 4"}"#, None, Some("page 4")),
+            ("null", None, None),
+            ("3", None, None),
+        ];
+        for (json, summary, runbook_url) in cases {
+            let alert = LISTED.replace(r#"{"summary":"lab"}"#, json);
+            let read = parse_listed_alert(&alert, fixed_poll_time()).expect("an alert").episode.annotations;
+            assert_eq!((read.summary(), read.runbook_url()), (summary, runbook_url), "{json}");
+        }
+    }
+
+    #[test]
     fn a_suppressed_alert_is_listed_and_fires() {
         let listing = parse_unfiltered_alert_listing(&format!("[{LISTED}]")).expect("a list");
         assert_eq!(listing.first_error, None);

@@ -1,5 +1,7 @@
 //! Tests of storing and pruning alerts, operators' requests and unreadable alert deliveries.
 
+use pitlane_model::alert::annotations::AlertAnnotations;
+
 use super::*;
 use crate::store::sqlite::connect;
 
@@ -94,6 +96,17 @@ async fn of_unreadable_deliveries_the_beginning_is_kept() {
         (unreadable[0].size, unreadable[0].beginning.len(), unreadable[0].why.as_str()),
         (100_000, 4_096, "not JSON")
     );
+}
+
+#[test]
+fn annotations_are_stored_and_do_not_become_labels() {
+    let conn = in_memory_connection();
+    let annotations = AlertAnnotations::new("FAN3 stands still", "https://wiki.example/fan");
+    let alerts = [AlertEpisode { annotations, ..alert_episode(1, 0, None) }];
+    store_alerts(&conn, &alerts);
+
+    let loaded = episodes::load_episodes_since(&mut SqliteTransaction::new(&conn, "loading"), Time::UNIX_EPOCH);
+    assert_eq!(loaded.expect("loads"), alerts);
 }
 
 fn in_memory_connection() -> Connection {

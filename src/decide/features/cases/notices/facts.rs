@@ -127,11 +127,25 @@ fn describe_effect(plan: &Plan, view: &DecisionView) -> String {
 mod tests {
     use pitlane_model::fault::FaultKey;
     use pitlane_model::part_place::PartPlace;
+    use pitlane_model::proof::SettledProof;
     use pitlane_model::state::StoredState;
     use pitlane_model::time::Time;
 
     use super::*;
     use crate::fixture::{case_in_phase, observed_cluster, secs_after_noon, test_rules};
+
+    #[test]
+    fn only_a_repaired_case_says_what_was_done() {
+        let at = secs_after_noon(0);
+        for (ending, is_repaired) in [(CaseEnding::Returned, true), (CaseEnding::FalseAlarm, false)] {
+            let paid = SettledProof::from_owed(&Default::default()).expect("nothing is owed");
+            let mut case = case_in_phase(Phase::Closed { at, ending, paid });
+            case.proven_claim =
+                Some(DoneClaim { by: "bob".into(), at, note: "new fan".into(), source: Default::default() });
+            let line = describe_finished_work(&case).unwrap_or_default();
+            assert_eq!(line.contains("by bob") && line.ends_with("new fan"), is_repaired, "{line}");
+        }
+    }
 
     #[test]
     fn a_reason_stays_one_line_and_a_date_names_its_second_day() {

@@ -101,3 +101,80 @@ fn describe_ticket_and_deadline(context: &CaseContext) -> Vec<String> {
     let ticket = context.case.owed.work_order.as_ref().and_then(|order| order.ticket.as_ref());
     vec![format_line("Ticket", ticket.map_or("not opened yet", |ticket| ticket.0.as_str())), deadline]
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::case::Case;
+    use pitlane_model::rules::Rules;
+    use pitlane_model::seen::PortError;
+    use pitlane_model::state::{StoredState, TurnDecision};
+    use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
+
+    use super::*;
+    use crate::features::cases::add_case_notices;
+    use crate::fixture::{NOW, case_with_work_order, observed_cluster, secs_after_noon, test_rules};
+    use crate::view::DecisionView;
+
+    fn handed_over_case() -> Case {
+        case_with_work_order(Handover::InPlace { osds: Default::default(), host_osds_at_handover: Default::default() })
+    }
+
+    fn rules_with_ticket_system() -> Rules {
+        let mut rules = test_rules();
+        rules.work_orders.has_ticket_system = true;
+        rules
+    }
+
+    /// The text of the notices of one turn, which are then remembered as sent.
+    fn run_turn(case: &Case, state: &mut StoredState, rules: &Rules, hands_over: bool) -> String {
+        let seen = observed_cluster();
+        let before = state.clone();
+        let view = DecisionView::new(&before, &seen, rules);
+        let mut context = CaseContext::new(&view, case.clone());
+        if hands_over {
+            context.record_event(DiskEvent::HandedOverInPlace { node: "pve2".into(), osds: Default::default() });
+        }
+
+        let mut decision = TurnDecision::default();
+        add_case_notices(&context, &mut decision);
+        state.issued_notices.extend(decision.notices.iter().map(|notice| notice.id.clone()));
+        decision.notices.iter().map(|notice| notice.body.as_str()).collect()
+    }
+
+    #[test]
+    fn the_notice_waits_for_the_ticket_and_is_sent_once() {
+        let rules = rules_with_ticket_system();
+        let mut state = StoredState::default();
+        let mut case = handed_over_case();
+        assert_eq!(run_turn(&case, &mut state, &rules, true), "");
+
+        case.owed.work_order.as_mut().expect("a work order").ticket = Some("OPS-7".into());
+        let text = run_turn(&case, &mut state, &rules, false);
+        assert!(text.contains("Ticket: OPS-7\nDeadline: 20"), "{text}");
+        assert_eq!(run_turn(&case, &mut state, &rules, false), "");
+    }
+
+    #[test]
+    fn a_dead_or_silent_ticket_system_does_not_hold_the_notice_back() {
+        let rules = rules_with_ticket_system();
+        let mut case = handed_over_case();
+        let outcome = StepOutcome::Failed { trouble: PortError::Unreachable("no route".into()) };
+        let attempt = StepAttempt { tries: 1, at: secs_after_noon(NOW), outcome };
+        let mut state = StoredState::default();
+        state.ledger.insert(StepId::new(case.id, &StepKey::OPEN_WORK_ORDER), attempt);
+        assert!(run_turn(&case, &mut state, &rules, false).contains("Ticket: not opened yet"));
+
+        case.owed.work_order.as_mut().expect("a work order").since = secs_after_noon(NOW - 60);
+        assert!(run_turn(&case, &mut StoredState::default(), &rules, false).contains("Ticket: not opened yet"));
+    }
+
+    #[test]
+    fn the_job_sheet_is_mentioned_only_to_a_site_with_technicians() {
+        for has_technicians in [false, true] {
+            let rules = Rules { has_technicians, ..test_rules() };
+            let text = run_turn(&handed_over_case(), &mut StoredState::default(), &rules, true);
+            assert_eq!(text.contains("job sheet"), has_technicians, "{text}");
+            assert!(!text.contains("technician"), "{text}");
+        }
+    }
+}

@@ -168,3 +168,80 @@ fn describe_reporting(context: &CaseContext) -> String {
     }
     format!("tell the operator (the operator runs pitlane done {})", context.case.id)
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::alert::annotations::AlertAnnotations;
+    use pitlane_model::fault::{Fault, FaultKey};
+    use pitlane_model::rules::Rules;
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{case_with_work_order, observed_cluster, part_alert, secs_after_noon, test_rules};
+    use crate::view::{DecisionView, DerivedFaults};
+
+    fn compose_text(mut case: Case, rules: &Rules) -> String {
+        let key = FaultKey { node: "pve2".into(), class: "psu".into(), component: "PS1".into() };
+        case.faults.insert(key.clone());
+        let mut alert = part_alert("", "psu", "PS1", 0);
+        alert.annotations = AlertAnnotations::new("PS1 has no input", "https://wiki.example/psu");
+        let faults = vec![Fault { key, policy: "psu".into(), episodes: vec![alert], place: Default::default() }];
+
+        let state = StoredState::default();
+        let seen = observed_cluster();
+        let mut view = DecisionView::new(&state, &seen, rules);
+        view.derived = DerivedFaults { faults, ..DerivedFaults::default() }.into();
+        let context = CaseContext::new(&view, case);
+        compose_work_order(&context).expect("a work order").to_text(None)
+    }
+
+    #[test]
+    fn a_technician_needs_nothing_but_the_ticket_and_its_link() {
+        let mut rules = test_rules();
+        let machine = MachineDetails { place: "rack 14".into(), serial: Some("5N81-4D0W".into()) };
+        rules.recovery.machines.0.insert("pve2".into(), machine);
+        rules.work_orders.phone = Some("+44 1632 960123".into());
+        rules.work_orders.has_sheet_link = true;
+        let text = compose_text(case_with_work_order(Handover::Halfway), &rules);
+
+        let mut rest = text.as_str();
+        for part in [
+            "Place: rack 14",
+            "Faulty: psu PS1",
+            "Alert: PS1 has no input",
+            "Runbook: https://wiki.example/psu",
+            "Deadline: 20",
+            "+44 1632 960123",
+            "only while it is green",
+            "When the work is done",
+            "If the work needs it",
+            "switch the machine on",
+            "For the operator only",
+        ] {
+            rest = rest.split_once(part).unwrap_or_else(|| panic!("{part} is missing or out of order: {text}")).1;
+        }
+        assert!(!text.contains("pitlane show") && !text.contains("4D0W"), "{text}");
+    }
+
+    #[test]
+    fn a_pasted_reason_stays_on_its_line() {
+        let mut case = case_with_work_order(Handover::Halfway);
+        case.origin = CaseOrigin::Person { by: "alice".into(), reason: "see:\n```\n# stalls".into(), yes: true };
+        let text = compose_text(case, &test_rules());
+        assert!(text.contains("\nReason: asked for by alice: see: ``` # stalls\n"), "{text}");
+    }
+
+    #[test]
+    fn nobody_is_asked_to_compare_an_unknown_serial_number() {
+        let mut rules = test_rules();
+        rules.policies[0].work_order.checklist = vec!["compare the serial number on the sheet".into(), "look".into()];
+        let text = compose_text(case_with_work_order(Handover::Halfway), &rules);
+        assert!(text.contains("- Look") && !text.contains("serial number"), "{text}");
+    }
+
+    #[test]
+    fn a_failed_server_must_be_switched_off_whatever_the_work_needs() {
+        let text = compose_text(case_with_work_order(Handover::Died { at: secs_after_noon(0) }), &test_rules());
+        assert!(text.contains("Make sure that it is off"), "{text}");
+    }
+}
