@@ -38,7 +38,10 @@ pub fn merge_delivered_episode(known: &[&AlertEpisode], episode: &AlertEpisode) 
     let same = known.iter().find(|one| one.starts_at == start);
     let end = episode.ends_at.map(|end| if is_inferred_end(end) { end - INFERRED_END_OFFSET } else { end });
     let mut merged = same.map_or_else(|| episode.clone(), |same| AlertEpisode::clone(same));
-    merged.received_at = merged.received_at.min(episode.received_at);
+    if episode.received_at < merged.received_at {
+        merged.received_at = episode.received_at;
+        merged.annotations = episode.annotations.clone();
+    }
     merged.ends_at = match (same.and_then(|same| same.ends_at), end) {
         (Some(known), Some(end)) if !is_inferred_end(known) => Some(known.max(end)),
         (_, Some(end)) => Some(end),
