@@ -357,6 +357,15 @@ impl SmtpClient {
     }
 }
 
+/// Connects and logs in, and sends no mail.
+pub async fn probe_mail_server(config: SmtpConfig) -> Result<(), SmtpError> {
+    let client = SmtpClient::new(config)?;
+    let connected = tokio::time::timeout(client.limit, client.connect_and_log_in()).await;
+    let mut connection = connected.map_err(|_| SmtpError::NoConnection("it does not answer".to_owned()))??;
+    let _ = tokio::time::timeout(QUIT_TIMEOUT, connection.quit()).await;
+    Ok(())
+}
+
 fn parse_mailbox(text: &str) -> Result<Mailbox, SmtpError> {
     text.parse().map_err(|e| SmtpError::Setup(format!("{text:?} is not a valid email address: {e}")))
 }

@@ -376,6 +376,32 @@ paths:
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Round"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/drill:
+    post:
+      summary: Test one link of a drill. Go through the links in order, and ask again every few seconds while one is waiting
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [id, node, link]
+              properties:
+                id: {type: string, description: Twelve random hexadecimal digits that all requests of a drill share}
+                node: {type: string}
+                link: {type: string, enum: [scrape, rules, alerting, route, webhook, policy, channels, ticket]}
+      responses:
+        "200":
+          description: The result of the test
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result, text]
+                properties:
+                  result: {type: string, enum: [passed, skipped, waiting, failed]}
+                  text: {type: string}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/reload:
     post:
       summary: Reload the configuration and the policies

@@ -93,6 +93,11 @@ pub enum CliCommand {
     /// certificates will expire, which privileges can be removed, and what could be added, also after an upgrade. Exits
     /// with 1 if something is missing.
     Doctor,
+    /// Test the way from an alert to its ticket.
+    ///
+    /// It sends a harmless alert through Prometheus and Alertmanager, shows what the fan's policy would do, notifies each
+    /// channel, and opens and closes a test ticket. It changes nothing in the cluster. Exits with 1 if a link fails.
+    Drill(crate::DrillArgs),
     /// Try pitlane on a simulated cluster; it needs and touches nothing.
     Demo(DemoArgs),
     /// Can a node be drained now, and where would its guests go?

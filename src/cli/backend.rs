@@ -124,6 +124,9 @@ pub struct SystemChecks {
     pub helpers: Vec<(NodeName, Result<HelperVersion, PortError>)>,
     /// Which nodes the policies' sensor queries cover.
     pub sensors: Option<Result<SensorCoverage, PortError>>,
+    /// What keeps the alerts of Prometheus from reaching a policy. Without a configured Alertmanager these are only hints,
+    /// because Grafana may raise the alerts instead.
+    pub alerting_problems: Vec<String>,
     /// The result of checking the ticket system. `None` if only the built-in board is used.
     pub tickets: Option<TicketCheckResult>,
 }

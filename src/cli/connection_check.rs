@@ -29,7 +29,8 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
     let ConnectionTestResults { systems, channels, alertmanager, design } =
         backend.test_connections(cluster_config).await;
     let blockers = find_drain_blockers(cluster_config, design.as_ref());
-    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
+    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, alerting_problems, tickets } =
+        systems;
     let all: Vec<_> = channels
         .iter()
         .map(|(name, sent)| json!({"channel": name, "error": sent.as_ref().err().map(ToString::to_string)}))
@@ -38,6 +39,7 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
     let failed = channels.iter().any(|(_, sent)| sent.is_err())
         || tables.iter().any(|table| !table.is_readable())
         || tickets.as_ref().is_some_and(|tickets| !tickets.lacks.is_empty())
+        || (alertmanager.is_some() && !alerting_problems.is_empty())
         || matches!(&rights, Some(Ok(found)) if !found.lacks.is_empty())
         || matches!(&alertmanager, Some(Err(PortError::Refused(_))))
         || match &ceph {
@@ -56,6 +58,7 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
         "ceph": result_to_json(ceph.as_ref()),
         "helpers": helpers.iter().map(helper_result_to_json).collect::<Vec<_>>(),
         "sensors": result_to_json(sensors.as_ref()),
+        "alerting_problems": alerting_problems,
         "alertmanager": alertmanager.as_ref().map(|answer| json!({"error": answer.as_ref().err().map(ToString::to_string)})),
     });
     printer.print_result(&answer, || {
@@ -66,6 +69,7 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
             + &format_ceph_result(ceph.as_ref())
             + &format_helper_results(&helpers)
             + &format_sensor_result(sensors.as_ref())
+            + &alerting_problems.iter().map(|problem| format!("{problem}.\n")).collect::<String>()
             + &format_alertmanager_result(alertmanager.as_ref())
             + &blockers.iter().map(|blocker| format!("Blocks every drain: {blocker}.\n")).collect::<String>()
     });

@@ -41,6 +41,8 @@ impl ApiConnection {
 /// What was discovered about a cluster, independent of Proxmox's wire formats.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct DiscoveredCluster {
+    /// The cluster's name in Proxmox.
+    pub name: Option<String>,
     /// The member that answered.
     pub member: NodeName,
     pub version: Option<String>,
@@ -98,6 +100,8 @@ pub enum DiscoveredCeph {
 /// an explanatory comment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ExistingSetup {
+    /// The value of the key `name`.
+    pub name: Option<String>,
     /// A person at a terminal gets mode approve, and a script mode observe.
     pub asks_before_moving: bool,
     /// Whether `secrets/hand` and `known_hosts` exist.
@@ -163,6 +167,9 @@ pub(crate) fn render_config_yaml(
         line(&format!("# WARNING: the token lacks {privilege} on {path}; see docs/reference/permissions.md#proxmox"));
     }
     line("");
+    if let Some(name) = &existing.name {
+        line(&format!("name: {:<23} # tickets are found by it, so keep it", json!(name).to_string()));
+    }
     line(if existing.asks_before_moving {
         "mode: approve                 # nothing moves without a yes; observe touches nothing, and act needs no yes"
     } else {
@@ -282,6 +289,7 @@ mod tests {
 
     fn sample_discovery(ceph: DiscoveredCeph) -> DiscoveredCluster {
         DiscoveredCluster {
+            name: None,
             member: "pve1".into(),
             version: Some("9.2.11".into()),
             quorate: true,

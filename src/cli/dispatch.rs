@@ -63,6 +63,7 @@ pub(crate) async fn dispatch_command(
             check::run_standalone_check(global, node.as_deref(), *all, backend, printer).await
         }
         CliCommand::Doctor => doctor::run_doctor(global, backend, printer).await,
+        CliCommand::Drill(args) => super::drill::run_drill(client()?, args, printer).await,
         CliCommand::Init(args) => init::run_init(global, args, backend, printer).await,
         CliCommand::Drain(args @ DrainArgs { date: DateArgs { at: Some(at), .. }, dry_run: false, .. }) => {
             schedule::schedule_drain(&client()?, args, at, printer).await

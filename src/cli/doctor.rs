@@ -193,7 +193,8 @@ async fn add_external_system_findings(
     names::add_name_findings(&reported_names, config, findings);
     restore_script::add_restore_script_findings(&restore_scripts, findings);
     update_script::add_update_script_findings(&update_scripts, config, findings);
-    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
+    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, alerting_problems, tickets } =
+        systems;
     // If Proxmox does not answer, that is reported once, below.
     if let (Some(checks), Some(Ok(_))) = (&api_checks, &rights) {
         proxmox_api::add_proxmox_api_findings(checks, config.helper.is_some(), findings);
@@ -270,6 +271,8 @@ async fn add_external_system_findings(
             .push(Message::from_stored(&pin.describe(&server)));
     }
     missing.extend(tickets.into_iter().flat_map(|found| found.lacks).map(|line| message!("tickets: {line}")));
+    let list = if config.alertmanager.is_some() { &mut *missing } else { &mut *could_be_added };
+    list.extend(alerting_problems.into_iter().map(Message::from));
     match sensors {
         Some(Ok(found)) => {
             could_be_added.extend(found.describe_gaps().into_iter().map(|line| message!("prometheus: {line}")))

@@ -6,6 +6,7 @@ use pitlane_model::message::Message;
 use pitlane_model::text::sanitize::sanitize_for_terminal;
 
 use crate::Printer;
+use crate::exit::{CliError, CliExit};
 
 /// Scripts are never asked, so a question needs a terminal for both the question and the answer.
 pub(crate) fn is_interactive() -> bool {
@@ -17,6 +18,19 @@ impl Printer {
     pub(crate) fn is_interactive(self) -> bool {
         !self.json && is_interactive()
     }
+}
+
+/// A script agrees with `--yes`, and is never asked.
+pub(crate) async fn confirm(warning: Message, question: &str, yes: bool, printer: Printer) -> Result<(), CliError> {
+    if printer.is_interactive() && !yes {
+        let agrees = ask_yes_or_no(warning, question).await;
+        return if agrees { Ok(()) } else { Err(CliError::new(CliExit::Refused, "nothing was changed")) };
+    }
+
+    if !warning.is_empty() {
+        printer.print_hint(warning);
+    }
+    if yes { Ok(()) } else { Err(CliError::new(CliExit::Refused, "nothing was changed; in a script, add --yes")) }
 }
 
 /// Shows `preview` and the question, and returns whether the answer is yes.

@@ -178,7 +178,11 @@ fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     }
     // This hint never appears in a fleet: `site.clusters` is empty there, because the fleet routes the alerts.
     let site = &config.rules.mapping.site;
-    if let Some(name) = config.cluster.as_ref().filter(|_| !site.clusters.is_empty() && !site.configured) {
+    // With a Prometheus to ask, `doctor` and `drill` check the label itself.
+    let is_label_unchecked = config.prometheus.is_none() && (gets_prometheus_alerts || config.alertmanager.is_some());
+    if let Some(name) =
+        config.cluster.as_ref().filter(|_| is_label_unchecked && !site.clusters.is_empty() && !site.configured)
+    {
         hint(&format!(
             "name is {name}: an alert whose label cluster says something else is taken for another site's; write what \
              yours say in mapping.clusters"
@@ -195,12 +199,11 @@ fn add_node_name_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
         for name in endpoints.difference(&helpers) {
             hints.push(format!("hand.members lacks {name}, which is an endpoint; install the helper there, too"));
         }
-        // If only one endpoint is configured, the other members are discovered at runtime. In that case, report a
-        // helper's node only if its name is nearly identical to the endpoint's.
-        for name in helpers.difference(&endpoints).filter(|name| {
-            endpoints.len() > 1
-                || closest_match(name, endpoints.iter().copied()).is_some_and(|e| is_spelt_alike(e, name))
-        }) {
+        // Members that are no endpoints are discovered at runtime, so only a nearly identical name is suspicious.
+        for name in helpers
+            .difference(&endpoints)
+            .filter(|name| endpoints.iter().any(|endpoint| is_spelt_alike(endpoint, name)))
+        {
             hints.push(format!("hand.members names {name}, which is no endpoint; are the names spelt alike?"));
         }
     }

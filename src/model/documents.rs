@@ -32,6 +32,8 @@ macro_rules! with_json_documents {
             $crate::step::StepOutcome,
             $crate::step::WorkOrder,
             // Types that the store keeps as generic records, by kind and key.
+            $crate::api::drill::OwedDrillTicket,
+            $crate::api::drill::ReceivedDrillAlert,
             $crate::customers::AnswerHistory,
             $crate::customers::AnswerLink,
             $crate::recovery::CardCounts,
@@ -77,6 +79,8 @@ macro_rules! with_json_documents {
             $crate::api::cluster_stop::StopPreview,
             $crate::api::conversation::ConversationView,
             $crate::api::conversation::StoredPhoto,
+            $crate::api::drill::DrillRequest,
+            $crate::api::drill::DrillResult,
             $crate::api::views::ActiveConfig,
             $crate::webhook::WebhookAlertList,
             $crate::report::CaseReport,

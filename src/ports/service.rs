@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use async_trait::async_trait;
 use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::doctor::DoctorFindings;
+use pitlane_model::api::drill::{DrillRequest, DrillResult};
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::{ActiveConfig, VerdictWithPlan};
 use pitlane_model::cluster_stop::StopOptions;
@@ -27,6 +28,11 @@ pub trait ConfigPort: Send + Sync {
 pub trait DoctorPort: Send + Sync {
     /// Asks every configured system whether it lets pitlane do its work. It changes nothing and sends no notice.
     async fn examine_setup(&self) -> DoctorFindings;
+
+    /// Tests one link for a drill. A simulated setup has none.
+    async fn test_drill_link(&self, _request: DrillRequest) -> DrillResult {
+        DrillResult::Skipped("this link is simulated".to_owned())
+    }
 }
 
 /// Queries that observe the cluster on request and never change it.

@@ -17,6 +17,7 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
+use super::drill::ticket::keep_closing_left_tickets;
 use super::leadership::{LeaderTerm, Leadership};
 use super::lease_watch::LeaseWatch;
 use super::store_handles::{SharedClusterStore, StoreHandles, retention_periods};
@@ -198,6 +199,11 @@ impl ClusterService {
             self.context.clock.clone(),
             stop.clone(),
         );
+        if self.context.is_long_running() {
+            let cleanup = keep_closing_left_tickets(self.context.clone(), leadership.clone()).instrument(span.clone());
+            let stop = stop.clone();
+            tokio::spawn(async move { stop.run_until_cancelled(cleanup).await });
+        }
         tokio::spawn(outage_alerts.instrument(span));
         match &self.ownership {
             DecisionAuthority::File(term) => term.spawn_tasks(&leadership, stop),

@@ -53,6 +53,7 @@ pub(crate) async fn discover_cluster(
         stores.map(|(name, store)| (name, store.datastore)).collect()
     });
     Ok(DiscoveredCluster {
+        name: snapshot.cluster.clone(),
         member: node,
         version,
         quorate: snapshot.quorate,

@@ -5,11 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use axum::Router;
+use axum::middleware::from_fn_with_state;
 use pitlane_adapters::alertmanager::{
     self, ClusterDirectory, ClusterInbox, FleetInbox, HasNode, IntakeOutcome, WebhookIntake, WebhookState,
 };
 use pitlane_cli::CliError;
 use pitlane_config::{ClusterConfig, ServiceConfig};
+use pitlane_model::alert::drill::{is_drill_alert, to_fan_alert};
 use pitlane_model::alert::matcher::Labels;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::roles::Role;
@@ -18,7 +20,9 @@ use pitlane_web::{AcceptedTokens, FleetMember, FleetWebContext};
 use tokio::sync::Notify;
 
 use super::cluster_service::ClusterService;
+use super::drill::intake::note_refused_token;
 use super::running::FleetParts;
+use super::telemetry::DrillSignal;
 use super::{count_alert_delivery, sessions, unavailable_clusters, usage_error};
 
 /// Builds the complete router from this configuration. `ticket_webhooks` are in the same order as `cluster_services`.
@@ -26,6 +30,18 @@ use super::{count_alert_delivery, sessions, unavailable_clusters, usage_error};
 /// # Errors
 /// A running cluster is missing from the configuration.
 pub(crate) fn build_service_router(
+    service: &ServiceConfig,
+    cluster_services: &Arc<Vec<ClusterService>>,
+    ticket_webhooks: Vec<Router>,
+    fleet_parts: Option<&FleetParts>,
+) -> Result<Router, CliError> {
+    let signals: Arc<[DrillSignal]> =
+        cluster_services.iter().map(|cluster| cluster.context.metrics.drill.clone()).collect();
+    let router = build_routes(service, cluster_services, ticket_webhooks, fleet_parts)?;
+    Ok(router.layer(from_fn_with_state(signals, note_refused_token)))
+}
+
+fn build_routes(
     service: &ServiceConfig,
     cluster_services: &Arc<Vec<ClusterService>>,
     ticket_webhooks: Vec<Router>,
@@ -170,6 +186,9 @@ fn has_node_named_in_labels(
     snapshot: &TurnSnapshot,
     rules: &pitlane_model::rules::Rules,
 ) -> Option<bool> {
+    if is_drill_alert(labels) {
+        return has_node_named_in_labels(&to_fan_alert(labels), snapshot, rules);
+    }
     let members = snapshot.observed.pve.first.last_value()?;
     let cluster = pitlane_decide::ResolverCluster { members, ceph: snapshot.observed.ceph.last_value() };
     Some(pitlane_decide::resolve_node_with_explanation(labels, rules, cluster).1.is_ok())

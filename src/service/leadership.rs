@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
 use pitlane_adapters::bmc::BmcAdapter;
+use pitlane_adapters::tickets::TeamTickets;
 use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
@@ -169,6 +170,10 @@ impl Leadership {
         current.adapters = adapters;
         current.rules = rules;
         current.channels = channels;
+    }
+
+    pub(crate) fn ticket_system(&self) -> Option<Arc<TeamTickets>> {
+        self.lock_setup().adapters.ticket_system()
     }
 
     pub(crate) fn bmc_adapter(&self) -> Option<Arc<BmcAdapter>> {

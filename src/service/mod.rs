@@ -11,6 +11,7 @@ mod customer_list;
 mod customers;
 mod discover;
 mod doctor;
+mod drill;
 mod fleet;
 mod hardware_capture;
 mod hardware_reader;
@@ -211,7 +212,11 @@ impl ClusterContext {
             last_turn: leadership.subscribe_snapshot(),
             mailing: leadership.mailing.subscribe(),
             live_queries: leadership.clone(),
-            doctor: Some(Arc::new(ConfiguredDoctor(config.clone()))),
+            doctor: Some(Arc::new(ConfiguredDoctor {
+                config: config.clone(),
+                context: self.clone(),
+                leadership: leadership.clone(),
+            })),
             clock: self.clock.clone(),
             rules: Arc::new(config.rules.clone()),
             wake: self.wake.clone(),

@@ -14,6 +14,7 @@ use pitlane_ports::{
 };
 
 use super::connection::build_client_certificate;
+use super::drill::intake::DrillFilter;
 use super::{command_failed_error, usage_error};
 
 /// The cluster name under which alerts that match no cluster are stored. No real cluster can have it.
@@ -44,7 +45,7 @@ impl StoreHandles {
     ) -> Self {
         Self {
             store: Arc::new(store.clone()),
-            inbox: Arc::new(store.clone()),
+            inbox: Arc::new(DrillFilter { inbox: Arc::new(store.clone()), records: Arc::new(store.clone()) }),
             outbox: Arc::new(store.clone()),
             archive: Arc::new(store.clone()),
             records: Arc::new(store.clone()),

@@ -5,6 +5,7 @@
 //! `pitlane_node_maintenance` to inhibit their own alerts about a node in maintenance.
 
 mod backups;
+mod drill;
 mod hardware;
 mod logging;
 mod patches;
@@ -18,6 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 pub(crate) use backups::BackupMetrics;
+pub(crate) use drill::DrillSignal;
 pub(crate) use logging::{LogLineFormat, init_logging};
 use pitlane_model::api::views::ActiveConfig;
 use pitlane_model::case::PhaseName;
@@ -76,6 +78,7 @@ pub struct ServiceMetrics {
     config_good: IntGauge,
     config_read: Gauge,
     config_restart: IntGauge,
+    pub(crate) drill: DrillSignal,
     hardware: hardware::HardwareMetrics,
     patches: patches::PatchMetrics,
     pins: pins::PinMetrics,
@@ -204,6 +207,7 @@ impl ServiceMetrics {
             )?,
             hardware: hardware::HardwareMetrics::new(&registry)?,
             patches: patches::PatchMetrics::new(&registry)?,
+            drill: DrillSignal::new(&registry)?,
             pins: pins::PinMetrics::new(&registry)?,
             recovery: recovery::RecoveryMetrics::new(&registry)?,
             schedules: schedules::ScheduleMetrics::new(&registry)?,

@@ -6,6 +6,7 @@ use std::time::Duration;
 use axum::Router;
 use jiff::tz::TimeZone;
 use pitlane_adapters::local_times::WithLocalTimes;
+use pitlane_adapters::smtp::probe_mail_server;
 use pitlane_adapters::tickets::hook::{self, TicketWebhook};
 use pitlane_adapters::tickets::{
     CachedTickets, HttpTicketConfig, HttpTickets, MailTickets, MirroredTickets, RequestTracker, RtConfig, TeamTickets,
@@ -115,11 +116,18 @@ pub(crate) async fn probe_ticket_system_setup(
     clock: Arc<dyn Clock>,
 ) -> Option<TicketSetupReport> {
     let settings = config.tickets.as_ref()?;
+    let lacks = |text: String| TicketSetupReport { confirmed: Vec::new(), problems: vec![text] };
     if let Some(mail) = &settings.smtp {
-        let saw = format!("mail to {}: nothing can be checked in advance, and no email was sent", mail.to.join(", "));
+        let smtp = match build_smtp_config(mail, "tickets.smtp") {
+            Ok(smtp) => smtp,
+            Err(error) => return Some(lacks(error.to_string())),
+        };
+        if let Err(why) = probe_mail_server(smtp).await {
+            return Some(lacks(format!("{why}; check the mail server {}, and tickets.smtp", mail.host)));
+        }
+        let saw = format!("mail to {}: the server answers, and no email was sent", mail.to.join(", "));
         return Some(TicketSetupReport { confirmed: vec![saw], problems: Vec::new() });
     }
-    let lacks = |text: String| TicketSetupReport { confirmed: Vec::new(), problems: vec![text] };
     let team_tickets = match build_team_tickets(settings, config.cluster.as_deref().unwrap_or_default(), clock) {
         Ok(team_tickets) => team_tickets,
         Err(stop) => return Some(lacks(stop.to_string())),

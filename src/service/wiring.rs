@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_adapters::alertmanager::{self, Alertmanagers, AlertmanagersConfig};
+use pitlane_adapters::alertmanager::{self, AlertFilter, Alertmanagers, AlertmanagersConfig};
 use pitlane_adapters::bmc::{BmcAdapter, BmcConfig, IdentitySettings, IpmiConfig, PowerLogin, RedfishConfig};
 use pitlane_adapters::ceph::{self, CephClient, CephProgram, CephRunner, CephThroughHelper};
 use pitlane_adapters::helper::{self, HelperConfig, SharedConnections, SshHelper, SshRestoreScript};
@@ -248,17 +248,26 @@ pub(super) fn build_alarm_port(
     config: &ClusterConfig,
     clock: Arc<dyn Clock>,
 ) -> Result<Option<Arc<dyn AlarmPort>>, CliError> {
+    let policies = config.rules.policies.clone();
+    let filter: AlertFilter = Arc::new(move |labels| policies.iter().any(|policy| policy.matches_alert(labels)));
+    build_filtered_alarm_port(config, clock, filter)
+}
+
+pub(super) fn build_filtered_alarm_port(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+    filter: AlertFilter,
+) -> Result<Option<Arc<dyn AlarmPort>>, CliError> {
     let Some(settings) = config.alertmanager.clone() else { return Ok(None) };
     let urls = settings.urls.iter().map(|url| url.parse());
     let urls = urls.collect::<Result<_, _>>().map_err(|e| usage_error(format!("alertmanager.urls: {e}")))?;
-    let policies = config.rules.policies.clone();
     let settings = AlertmanagersConfig {
         urls,
         receiver: settings.receiver,
         login: build_http_auth(settings.login),
         trust: build_tls_trust("alertmanager", settings.ca_pem, &settings.fingerprints)?,
         certificate: build_client_certificate(settings.client_certificate),
-        filter: Arc::new(move |labels| policies.iter().any(|policy| policy.matches_alert(labels))),
+        filter,
     };
     let alertmanagers = Alertmanagers::new(settings, clock).map_err(|e| command_failed_error("alertmanager", e))?;
     Ok(Some(Arc::new(alertmanagers)))

@@ -25,6 +25,7 @@ const LABELS: &str = "\
 cases: `phase`
 concerns: `kind`: as in the status of the API, such as lost-quorum
 deliveries_total: `outcome`: stored, truncated (by Alertmanager), unreadable, too_large, not_now, not_stored
+drill: `drill`; `drill_node`
 episodes_total: `outcome`: new, resolved, known
 last_reading_timestamp_seconds: `source`: cluster, ha, ceph, hand (the helper), alarms (Alertmanager)
 looks_total: `source`; `outcome`: ok, unreachable, refused, nonsense, too_slow, no_trace, not_configured

@@ -4,6 +4,7 @@
 //! A part is healthy only if every sample is 1. Missing samples never count as healthy: a hung BMC and a removed power
 //! supply both produce none.
 
+mod alerting;
 mod coverage;
 mod node_matching;
 mod template;
@@ -12,6 +13,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use alerting::AlertingSetup;
 use async_trait::async_trait;
 use node_matching::NodeMatchers;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
@@ -127,14 +129,24 @@ struct SampleRow {
     value: Option<(f64, String)>,
 }
 
-/// The only Prometheus endpoint that pitlane calls.
 const QUERY_PATH: &str = "api/v1/query";
 
 /// Lists the calls that pitlane can make to Prometheus.
 pub fn list_possible_prometheus_calls() -> Vec<ExternalCall> {
     let ask =
         ExternalCall::new(ExternalSystem::Prometheus, "GET", format!("/{QUERY_PATH}"), CallEffect::Read, "reading");
-    vec![ExternalCall { parameters: ["query", "timeout"].map(str::to_owned).to_vec(), ..ask }]
+    let mut calls = vec![ExternalCall { parameters: ["query", "timeout"].map(str::to_owned).to_vec(), ..ask }];
+    for path in alerting::SETUP_PATHS {
+        let needs = "reading; only to check the setup";
+        calls.push(ExternalCall::new(
+            ExternalSystem::Prometheus,
+            "GET",
+            format!("/api/v1/{path}"),
+            CallEffect::Read,
+            needs,
+        ));
+    }
+    calls
 }
 
 impl PrometheusClient {

@@ -13,6 +13,8 @@
 //!
 //! pitlane closes, cancels or reopens a ticket only if it has the case's correlation id.
 
+pub(super) mod drill;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

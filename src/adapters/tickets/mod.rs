@@ -17,6 +17,7 @@ mod rt;
 mod status;
 
 pub use cached::CachedTickets;
+pub use contract::drill::mail_test_ticket;
 pub use contract::{
     CaseLink, ExternalTicket, NewTicket, SearchScope, TargetStatus, TeamTickets, TicketSetupReport, TicketSystem,
 };

@@ -1,5 +1,5 @@
 # Alert rules about pitlane itself. `pitlane` has to be in the name of the job that reads its metrics. These alerts are for
-# people and carry no alarm_class: pitlane cannot repair itself. The annotation `manual` names the page to read.
+# people, and only the drill's has an alarm_class: pitlane cannot repair itself. The annotation `manual` names the page to read.
 groups:
   - name: pitlane
     rules:
@@ -79,6 +79,26 @@ groups:
           summary: "{{ $labels.node }} has waited for a person for four hours"
           manual: docs/how-to/troubleshooting.md
           action: "pitlane status says what is missing, and the command for it: most often an approval."
+
+      - alert: PitlanePaused
+        # A failover does not restart the four hours.
+        expr: max without (instance, pod) (max_over_time(pitlane_paused[5m])) == 1
+        for: 4h
+        labels: {severity: warning}
+        annotations:
+          summary: "pitlane{{ with $labels.cluster }} of {{ . }}{{ end }} has been paused for four hours, and drains no node"
+          manual: docs/how-to/drain-a-node.md#pause-everything
+          action: "pitlane status says who paused it and why. pitlane resume ends the pause; a kill file has to be removed."
+
+      - alert: PitlaneDrill
+        # It has the labels of FanFailed, so that it takes the same routes. Keep its alertname, by which pitlane knows that it is
+        # no fault. Keep the label name too: version 1.1.0 takes that for a health check of Ceph, and assigns it to no node.
+        expr: max without (instance, pod) (pitlane_drill) > 0
+        labels: {alarm_class: fan, severity: warning, node: "{{ $labels.drill_node }}", name: TELEMETRY_CHANGED}
+        annotations:
+          summary: "TEST: a drill for {{ $labels.drill_node }}; nothing is wrong"
+          manual: docs/start/put-into-service.md
+          action: "There is nothing to do. The alert ends by itself."
 
       - alert: PitlaneAlertsUnplaced
         # Alerts with why="unseen" are assigned once the cluster can be read.

@@ -129,3 +129,20 @@ tests:
               action: >-
                 Check systemctl status pitlane and journalctl -u pitlane, and start it again. If it cannot start, pitlane owed on its
                 host prints the commands that undo its changes.
+
+  - name: a forgotten pause, and a drill on two instances
+    interval: 1m
+    input_series:
+      - {series: 'pitlane_paused{instance="a"}', values: '1x300'}
+      - {series: 'pitlane_drill{instance="a", node="pve1", drill="1f", drill_node="pve3"}', values: '1 2 stale'}
+      - {series: 'pitlane_drill{instance="b", node="pve1", drill="1f", drill_node="pve3"}', values: '1 2 stale'}
+    promql_expr_test:
+      - expr: count by (node, name) (ALERTS{alertname="PitlaneDrill", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{labels: '{node="pve3", name="TELEMETRY_CHANGED"}', value: 1}]
+      - expr: ALERTS{alertname=~"PitlaneDrill|PitlanePaused", alertstate="firing"}
+        eval_time: 3h
+        exp_samples: []
+      - expr: count(ALERTS{alertname="PitlanePaused", alertstate="firing"})
+        eval_time: 5h
+        exp_samples: [{labels: '{}', value: 1}]

@@ -126,8 +126,13 @@ async fn run_stop(client: &ServiceClient, args: &StopArgs, printer: Printer) -> 
         Some(_) => {}
         None if !is_going_down(&view) => agree_on_plan(client, options, args.yes, printer).await?,
         None if adds_power_off => {
-            confirm("The cluster is being stopped already.".into(), "Also switch the nodes off?", args.yes, printer)
-                .await?;
+            question::confirm(
+                "The cluster is being stopped already.".into(),
+                "Also switch the nodes off?",
+                args.yes,
+                printer,
+            )
+            .await?;
         }
         None => printer.print_hint("The cluster is being stopped already."),
     }
@@ -166,7 +171,7 @@ async fn agree_on_plan(
     if !plan.obstacles.is_empty() {
         return Err(CliError::new(exit_for_obstacles(&plan.obstacles), "the cluster was not stopped"));
     }
-    confirm(Message::new(), "Stop the whole cluster?", yes, printer).await?;
+    question::confirm(Message::new(), "Stop the whole cluster?", yes, printer).await?;
 
     let mut reported = BTreeSet::new();
     loop {
@@ -196,7 +201,7 @@ async fn run_start(client: &ServiceClient, args: &StartArgs, printer: Printer) -
             "Make sure that {nodes} cannot run guests: switched off, not only unreachable. When HA is armed, it recovers \
              the HA guests from there on other nodes. The other guests stay off."
         );
-        confirm(warning, &format!("Start the cluster without {nodes}?"), args.yes, printer).await?;
+        question::confirm(warning, &format!("Start the cluster without {nodes}?"), args.yes, printer).await?;
     }
 
     // It is sent even if no stop shows, because an order to stop may still wait for its reply or its second person.
@@ -211,19 +216,6 @@ async fn run_start(client: &ServiceClient, args: &StartArgs, printer: Printer) -
 
     print_acceptance(None, printer);
     StopFollower::new(client, StopGoal::Started, printer).follow().await
-}
-
-/// A script agrees with `--yes`, and is never asked.
-async fn confirm(warning: Message, question: &str, yes: bool, printer: Printer) -> Result<(), CliError> {
-    if printer.is_interactive() && !yes {
-        let agrees = question::ask_yes_or_no(warning, question).await;
-        return if agrees { Ok(()) } else { Err(CliError::new(CliExit::Refused, "nothing was changed")) };
-    }
-
-    if !warning.is_empty() {
-        printer.print_hint(warning);
-    }
-    if yes { Ok(()) } else { Err(CliError::new(CliExit::Refused, "nothing was changed; in a script, add --yes")) }
 }
 
 /// Ends a command that follows a case without the service, because the stop needs the loop that this command has.

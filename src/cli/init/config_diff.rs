@@ -90,6 +90,7 @@ mod tests {
     fn config_yaml_discovered_via_member(member_number: usize, member_count: usize) -> String {
         let name = |n| format!("pve{n}").as_str().into();
         let found = DiscoveredCluster {
+            name: None,
             member: name(member_number),
             version: None,
             quorate: true,

@@ -1,8 +1,10 @@
 //! Writes the discovered configuration. An existing file belongs to the operator and is never overwritten.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use pitlane_config::{ConfigFile, Mistakes, parse_document, validate_cluster_name};
 use pitlane_model::message::{Message, message};
+use pitlane_model::settings::tickets::is_valid_in_correlation_id;
 use pitlane_model::text::words::format_list;
 
 use super::config_dir::ConfigDir;
@@ -15,6 +17,18 @@ pub(crate) struct WrittenConfig {
     pub file: PathBuf,
     /// A message that tells the user what was written.
     pub text: Message,
+}
+
+/// An existing installation keeps its name, or its lack of one: the name decides which alerts and tickets are its own.
+pub(crate) fn choose_cluster_name(config_file: &Path, name_in_proxmox: Option<&str>) -> Option<String> {
+    if config_file.exists() {
+        let text = pitlane_files::read_text(config_file).ok()?;
+        let config = parse_document::<ConfigFile>(&text, &mut Mistakes::default())?.json;
+        return config["name"].as_str().map(str::to_owned);
+    }
+
+    let usable = name_in_proxmox.filter(|name| validate_cluster_name(name).is_ok() && is_valid_in_correlation_id(name));
+    Some(usable.unwrap_or("proxmox").to_owned())
 }
 
 pub(crate) fn write_discovered_config(
@@ -64,5 +78,23 @@ fn describe_existing_config(global: &GlobalArgs) -> Message {
             Ok(config) => message!(", in mode {}", config.mode),
             Err(_) => Message::new(),
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::choose_cluster_name;
+
+    #[test]
+    fn only_a_new_installation_takes_the_name_from_proxmox() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let file = dir.path().join("pitlane.yaml");
+        assert_eq!(choose_cluster_name(&file, Some("lab")).as_deref(), Some("lab"));
+        assert_eq!(choose_cluster_name(&file, Some("a\nb")).as_deref(), Some("proxmox"));
+
+        for (existing, expected) in [("name: shop\n", Some("shop")), ("mode: approve\n", None)] {
+            std::fs::write(&file, existing).expect("writable");
+            assert_eq!(choose_cluster_name(&file, Some("lab")).as_deref(), expected);
+        }
     }
 }

@@ -191,6 +191,7 @@ async fn perform_setup(
         None => Default::default(),
     };
     let ready = ExistingSetup {
+        name: config_output::choose_cluster_name(&global.config, found.name.as_deref()),
         restore_key: RESTORE_SCRIPT.is_set_up(&sections, config_dir),
         update_key: UPDATE_SCRIPT.is_set_up(&sections, config_dir),
         backup_token_files,

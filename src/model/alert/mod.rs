@@ -6,6 +6,7 @@
 //! Prometheus fails.
 
 pub mod annotations;
+pub mod drill;
 pub mod firings;
 pub mod labels;
 pub mod matcher;

@@ -8,6 +8,7 @@ pub mod coverage;
 pub mod customers;
 pub mod demo;
 pub mod doctor;
+pub mod drill;
 pub mod hardware;
 pub mod job_sheet;
 pub mod patches;

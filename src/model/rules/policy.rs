@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::AutomationMode;
 use super::customers::EffectRules;
+use crate::alert::drill::is_drill_alert;
 use crate::alert::labels::LabelName;
 use crate::alert::matcher::{LabelMatcher, Labels};
 use crate::calendar::Calendar;
@@ -124,7 +125,7 @@ impl Policy {
     /// Whether the policy handles an alert. Grafana's alerts about failed queries never match: they carry the rule's
     /// labels but say nothing about the part.
     pub fn matches_alert(&self, labels: &Labels) -> bool {
-        if is_datasource_error(labels) {
+        if is_datasource_error(labels) || is_drill_alert(labels) {
             return false;
         }
         let fits = |all: &Vec<LabelMatcher>| !all.is_empty() && all.iter().all(|m| m.matches(labels));

@@ -8,14 +8,21 @@ use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_config::ClusterConfig;
 use pitlane_model::alert::matcher::Labels;
 use pitlane_model::certificate_pin::PinState;
+use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_net::tls::{TlsTrust, fetch_pin_state};
-use pitlane_ports::Clock;
+use pitlane_ports::{Clock, PvePort as _};
 
 use super::wiring;
 
 pub(super) fn connect_proxmox(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<ProxmoxAdapter> {
     ProxmoxAdapter::with_https(wiring::proxmox_settings(config.proxmox.as_ref()?).ok()?, clock).ok()
+}
+
+pub(crate) async fn read_cluster_snapshot(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<ClusterSnapshot> {
+    let proxmox = connect_proxmox(config, clock)?;
+    let view = proxmox.observe_cluster(&BTreeSet::new(), &BTreeSet::new(), &BTreeSet::new()).await;
+    view.first.last_value().cloned()
 }
 
 /// The state of each pinned certificate, keyed by member name or by configuration key.

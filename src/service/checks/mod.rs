@@ -1,6 +1,7 @@
 //! The checks of outside systems that the commands `doctor` and `config check --send` run. The checks run concurrently.
 //! They change nothing, except that `config check --send` sends test notices.
 
+pub(super) mod alerting;
 mod backups;
 mod bmc;
 mod design;
@@ -18,7 +19,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub(crate) use bmc::{TemporaryDir, build_temporary_adapter, test_bmc_logins};
-pub(crate) use inspection::probe_pin_states_by_server;
+pub(crate) use inspection::{probe_pin_states_by_server, read_cluster_snapshot};
 use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_cli::{ConnectionTestResults, Diagnosis, SystemChecks, TicketCheckResult};
 use pitlane_config::ClusterConfig;
@@ -93,15 +94,16 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
 }
 
 async fn probe_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
-    let (token_rights, ceph_rights, helpers, sensors, tickets) = tokio::join!(
+    let (token_rights, ceph_rights, helpers, sensors, alerting_problems, tickets) = tokio::join!(
         fetch_proxmox_token_rights(config, clock.clone()),
         probe_ceph_key(config, clock.clone()),
         fetch_helper_versions(config, clock.clone()),
         sensors::query_sensor_coverage(config, clock.clone()),
+        alerting::find_alerting_problems(config, clock.clone()),
         tickets::probe_ticket_system_setup(config, clock.clone()),
     );
     let tickets = tickets.map(|report| TicketCheckResult { saw: report.confirmed, lacks: report.problems });
-    SystemChecks { token_rights, ceph_rights, helpers, sensors, tickets }
+    SystemChecks { token_rights, ceph_rights, helpers, sensors, alerting_problems, tickets }
 }
 
 /// Queries the token's privileges. Returns `None` if no Proxmox cluster is configured.

@@ -8,7 +8,7 @@ use pitlane_model::api::coverage::SensorCoverage;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::Policy;
 use pitlane_model::seen::PortError;
-use pitlane_ports::{Clock, PvePort};
+use pitlane_ports::Clock;
 
 /// Checks that Prometheus has a sample of each node for each active policy. Returns `None` if Prometheus or the cluster
 /// is not configured.
@@ -35,12 +35,8 @@ pub(crate) async fn query_sensor_coverage(
 /// The cluster's members or, if it cannot be queried, the configured endpoints.
 async fn member_names(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeSet<NodeName> {
     let Some(proxmox) = &config.proxmox else { return BTreeSet::new() };
-    if let Some(pve) = super::inspection::connect_proxmox(config, clock) {
-        let nobody = Default::default();
-        let view = pve.observe_cluster(&nobody, &Default::default(), &Default::default()).await;
-        if let Some(snapshot) = view.first.last_value() {
-            return snapshot.nodes.keys().cloned().collect();
-        }
+    if let Some(snapshot) = super::read_cluster_snapshot(config, clock).await {
+        return snapshot.nodes.keys().cloned().collect();
     }
     proxmox.endpoints.iter().map(|endpoint| endpoint.node.clone()).collect()
 }

@@ -144,6 +144,7 @@ fn every_metric_that_operators_are_shown_exists() {
     metrics.count_notice_attempt(&Ok(()));
     metrics.count_alert_delivery(AlertDeliveryOutcome::Stored);
     metrics.count_ingested_alerts(&IngestCounts { new: 1, resolved: 0, known: 0 });
+    metrics.drill.requests.with_label_values(&["0123456789ab", "pve1"]).inc();
     let exported = metrics.encode_text();
 
     let series = |name: &str| exported.lines().find(|line| line.split(['{', ' ']).next() == Some(name));

@@ -3,6 +3,7 @@
 mod alerts;
 mod audit;
 mod doctor;
+mod drill;
 pub(crate) mod webhook_alerts;
 
 use std::time::Duration;
@@ -10,7 +11,7 @@ use std::time::Duration;
 use maud::{Markup, html};
 use pitlane_model::roles::AccessRight::{Operate, View};
 
-use crate::access_table::RouteAccess::Page;
+use crate::access_table::RouteAccess::{Api, Page};
 use crate::auth::Caller;
 use crate::console::layout::{NavTab, PageMeta, render_page};
 use crate::routes::Routes;
@@ -34,6 +35,7 @@ pub(crate) fn system_page_routes() -> Routes<WebState> {
         .post("/alerts/resolve", Page(Operate), webhook_alerts::submit_resolve_form)
         .get("/doctor", Page(View), doctor::show_doctor_page)
         .post("/doctor", Page(Operate), doctor::submit_doctor_form)
+        .post("/api/v1/drill", Api(Operate), drill::post_drill)
         .get("/audit", Page(View), audit::show_audit_page)
         .post("/audit", Page(View), audit::submit_verify_form)
         .get("/audit/export", Page(View), audit::download_journal)

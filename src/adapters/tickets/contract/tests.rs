@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::WorkOrderStatus;
+use pitlane_model::settings::tickets::ticket_correlation_id;
 use pitlane_net::http::HttpCallError;
 
 use super::*;

@@ -16,7 +16,7 @@ const OTHER_GROUPS: [CommandGroup; 11] = [
     CommandGroup { title: "Look", commands: &["cases", "alerts", "hardware", "patches", "report", "owed"] },
     CommandGroup { title: "Intervene", commands: &["approve", "pause", "resume", "retry", "heal", "accept", "note"] },
     CommandGroup { title: "Power work", commands: &["cluster"] },
-    CommandGroup { title: "Set up", commands: &["demo", "config", "policy", "run", "reload"] },
+    CommandGroup { title: "Set up", commands: &["demo", "config", "policy", "run", "reload", "drill"] },
     CommandGroup { title: "Access", commands: &["token", "session", "calls"] },
     CommandGroup { title: "Stored data", commands: &["store", "audit"] },
     CommandGroup { title: "Debug", commands: &["resolve", "explain", "planner"] },

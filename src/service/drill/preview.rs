@@ -1,0 +1,66 @@
+//! Says what would happen today if the drill's alert were that of a real fan.
+
+use pitlane_decide::{ResolverCluster, map_alert_to_fault};
+use pitlane_model::alert::drill::to_fan_alert;
+use pitlane_model::alert::labels::Labels;
+use pitlane_model::api::drill::DrillResult;
+use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::rules::{AutomationMode, FaultResponse, Policy};
+use pitlane_model::seen::PortError;
+use pitlane_model::text::words::format_count;
+use pitlane_ports::LiveQueries as _;
+
+use super::Drill;
+use crate::service::checks::read_cluster_snapshot;
+
+impl Drill {
+    pub(super) async fn preview_policy(&self) -> Result<DrillResult, PortError> {
+        let node = &self.request.node;
+        let rules = &self.config.rules;
+        let labels = match self.find_received_alert().await? {
+            Some(alert) => alert.labels,
+            None => Labels::from([("alarm_class", "fan"), ("severity", "warning")]),
+        };
+        // The site's exporters may name the node in another label than the shipped rule does.
+        let node_label = rules.mapping.node_labels.first().map_or("node", String::as_str);
+        let labels = to_fan_alert(&labels).with_label(node_label, node.as_str());
+
+        let members = read_cluster_snapshot(&self.config, self.context.clock.clone()).await;
+        let members = members.ok_or_else(|| PortError::Unreachable("the cluster cannot be read".into()))?;
+        let policy = match map_alert_to_fault(&labels, ResolverCluster { members: &members, ceph: None }, rules) {
+            Ok((_, policy)) => policy,
+            Err(why) => {
+                return Ok(DrillResult::Failed(format!("{why}; check the fan's policy, and mapping in pitlane.yaml")));
+            }
+        };
+
+        let mode = rules.effective_mode(policy);
+        let response = match policy.respond.action {
+            _ if mode == AutomationMode::Observe => "only log the fault, because the mode is observe".to_owned(),
+            FaultResponse::Record => "only record the fault".to_owned(),
+            FaultResponse::Page => "only notify you".to_owned(),
+            FaultResponse::Drain | FaultResponse::InPlace => {
+                describe_drain(policy, mode, &self.leadership.assess_node(node).await?)
+            }
+        };
+
+        let snapshot = self.leadership.subscribe_snapshot().borrow().clone();
+        let is_paused = snapshot.state.paused.is_some() || snapshot.observed.kill_file;
+        let pause = if is_paused { ". No work starts until the pause is ended" } else { "" };
+        let delay = policy.confirm.steady_for;
+        Ok(DrillResult::Passed(format!("after {delay}, the policy {} would {response}{pause}", policy.name)))
+    }
+}
+
+fn describe_drain(policy: &Policy, mode: AutomationMode, judged: &VerdictWithPlan) -> String {
+    let node = &judged.verdict.node;
+    if let Some(reason) = judged.verdict.shown_reasons().first() {
+        return format!("wait, because {node} cannot be drained today: {}", judged.verdict.describe_reason(reason));
+    }
+    let Some(plan) = &judged.plan else { return format!("wait, because there is no plan for {node} today") };
+
+    let approval = if mode == AutomationMode::Act { "without asking" } else { "after your approval" };
+    let window = if policy.respond.when.is_some() { ", within its calendar" } else { "" };
+    let guests = format_count(plan.moves.len() + plan.ha.len() + plan.stops.len(), "guest");
+    format!("drain {node} ({guests}) {approval}{window}")
+}
