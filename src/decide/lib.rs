@@ -21,7 +21,9 @@ use features::cases::plan_guest_reads;
 use features::cluster_stop::plan_stop_reads;
 pub use features::cluster_stop::preview_cluster_stop;
 use features::preflight::find_open_window;
-pub use features::preflight::{REQUIRED_PRIVILEGES, guests_that_might_make_room, verdict_and_plan_for_node};
+pub use features::preflight::{
+    REQUIRED_PRIVILEGES, guests_that_might_make_room, preview_drain_by_policy, verdict_and_plan_for_node,
+};
 use features::recovery::{plan_outage_reads, plan_test_reads};
 pub use features::rounds::{continue_planning, draft_round};
 use features::rounds::{plan_owner_reads, plan_round_reads};

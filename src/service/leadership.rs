@@ -228,7 +228,7 @@ impl Leadership {
     }
 
     /// The running reconciler or, without the lease, a temporary one that can only read.
-    fn reconciler_for_queries(&self) -> Arc<Reconciler> {
+    pub(super) fn reconciler_for_queries(&self) -> Arc<Reconciler> {
         let current = self.lock_setup();
         match &current.term {
             Some(term) => term.reconciler.clone(),

@@ -1,6 +1,8 @@
 //! Says what would happen today if the drill's alert were that of a real fan.
 
-use pitlane_decide::{ResolverCluster, map_alert_to_fault};
+use std::collections::BTreeSet;
+
+use pitlane_decide::{ResolverCluster, map_alert_to_fault, preview_drain_by_policy};
 use pitlane_model::alert::drill::to_fan_alert;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::api::drill::DrillResult;
@@ -8,7 +10,6 @@ use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::rules::{AutomationMode, FaultResponse, Policy};
 use pitlane_model::seen::PortError;
 use pitlane_model::text::words::format_count;
-use pitlane_ports::LiveQueries as _;
 
 use super::Drill;
 use crate::service::checks::read_cluster_snapshot;
@@ -34,17 +35,20 @@ impl Drill {
             }
         };
 
+        let snapshot = self.leadership.subscribe_snapshot().borrow().clone();
         let mode = rules.effective_mode(policy);
         let response = match policy.respond.action {
             _ if mode == AutomationMode::Observe => "only log the fault, because the mode is observe".to_owned(),
             FaultResponse::Record => "only record the fault".to_owned(),
             FaultResponse::Page => "only notify you".to_owned(),
             FaultResponse::Drain | FaultResponse::InPlace => {
-                describe_drain(policy, mode, &self.leadership.assess_node(node).await?)
+                let reconciler = self.leadership.reconciler_for_queries();
+                let (observed, _) = reconciler.observe_and_assess_node(node, &BTreeSet::new(), &snapshot.state).await?;
+                let (judged, needs_approval) = preview_drain_by_policy(node, policy, &snapshot.state, &observed, rules);
+                describe_drain(policy, needs_approval, &judged)
             }
         };
 
-        let snapshot = self.leadership.subscribe_snapshot().borrow().clone();
         let is_paused = snapshot.state.paused.is_some() || snapshot.observed.kill_file;
         let pause = if is_paused { ". No work starts until the pause is ended" } else { "" };
         let delay = policy.confirm.steady_for;
@@ -52,14 +56,14 @@ impl Drill {
     }
 }
 
-fn describe_drain(policy: &Policy, mode: AutomationMode, judged: &VerdictWithPlan) -> String {
+fn describe_drain(policy: &Policy, needs_approval: bool, judged: &VerdictWithPlan) -> String {
     let node = &judged.verdict.node;
     if let Some(reason) = judged.verdict.shown_reasons().first() {
         return format!("wait, because {node} cannot be drained today: {}", judged.verdict.describe_reason(reason));
     }
     let Some(plan) = &judged.plan else { return format!("wait, because there is no plan for {node} today") };
 
-    let approval = if mode == AutomationMode::Act { "without asking" } else { "after your approval" };
+    let approval = if needs_approval { "after your approval" } else { "without asking" };
     let window = if policy.respond.when.is_some() { ", within its calendar" } else { "" };
     let guests = format_count(plan.moves.len() + plan.ha.len() + plan.stops.len(), "guest");
     format!("drain {node} ({guests}) {approval}{window}")

@@ -37,7 +37,7 @@ pub(super) use in_place::verdict_for_disk_service;
 pub(super) use locks::wait_reason_for_locked_guest;
 pub(super) use network::find_staged_network_changes;
 pub(crate) use on_request::{find_shutdown_offer, policy_of_manual_drain};
-pub use on_request::{guests_that_might_make_room, verdict_and_plan_for_node};
+pub use on_request::{guests_that_might_make_room, preview_drain_by_policy, verdict_and_plan_for_node};
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::Policy;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::case::{Case, CaseOrigin, GuestChoices, Phase};
-use pitlane_model::fault::Fault;
+use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{GuestId, NodeName, PolicyName};
 use pitlane_model::observation::Observed;
 use pitlane_model::rules::{MANUAL_POLICY, Policy, Rules};
@@ -16,6 +16,7 @@ use pitlane_model::wait::{ApprovalWait, ShutdownOffer, Wait};
 
 use super::in_place::verdict_for_disk_service;
 use super::verdict_and_plan;
+use crate::rules::consent::{is_reviewed_by_person, needs_consent};
 use crate::rules::drain_plan::plan_drain;
 use crate::view::{DecisionView, Reading};
 
@@ -58,6 +59,26 @@ pub fn verdict_and_plan_for_node(
         }
         _ => manual,
     })
+}
+
+/// The verdict and plan under an alert's policy, and whether that drain would wait for an approval.
+pub fn preview_drain_by_policy(
+    node: &NodeName,
+    policy: &Policy,
+    state: &StoredState,
+    observed: &Observed,
+    rules: &Rules,
+) -> (VerdictWithPlan, bool) {
+    let view = DecisionView::new(state, observed, rules);
+    let open = state.cases.iter().find(|case| &case.node == node);
+    let (verdict, planned) = verdict_and_plan(node, open, policy, &view);
+    let plan = planned.for_display().map(|planned| planned.plan);
+
+    let fault = FaultKey { node: node.clone(), class: policy.class.clone(), component: String::new() };
+    let trial = Case { origin: CaseOrigin::Alarm { fault }, ..Case::trial_of_manual_drain(node.clone(), view.now) };
+    let needs_approval = is_reviewed_by_person(Some(&trial), policy, rules)
+        || plan.as_ref().is_some_and(|plan| needs_consent(plan, policy, &view).or_assume(true, "it is only shown"));
+    (VerdictWithPlan::new(verdict, plan), needs_approval)
 }
 
 /// Guests on other nodes that might make room. They should be read before a guest is reported to have no target.
