@@ -26,7 +26,7 @@ pub(crate) struct NoticeText {
 }
 
 impl NoticeText {
-    pub(super) fn one_line_title(&self) -> String {
+    pub(crate) fn one_line_title(&self) -> String {
         self.title.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TITLE_MAX).collect()
     }
 

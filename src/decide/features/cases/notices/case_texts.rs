@@ -149,7 +149,8 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             describe_closing(ending),
             match stay {
                 0 => "nothing".to_owned(),
-                n => format!("{n} guests are not on their original node; {show} names them"),
+                1 => format!("nothing, unless you want the guest back that stays on another node; {show} names it"),
+                n => format!("nothing, unless you want the {n} guests back that stay on other nodes; {show} names them"),
             },
         ),
         JournalEvent::Case(CaseEvent::Waits { wait }) => return notice_for_wait(wait, case),
