@@ -82,6 +82,6 @@ mod tickets_server;
 mod tickets_shapes;
 mod tickets_statuses;
 mod tickets_survey;
-mod tickets_systems;
+pub mod tickets_systems;
 mod webhook;
 mod webhook_server;

@@ -21,6 +21,7 @@ use crate::contracts::tickets_server::{
 use crate::contracts::tickets_shapes::{
     TicketMockHandler, mock_gitlab, mock_glpi, mock_jira, mock_redmine, mock_servicenow, mock_zammad,
 };
+use crate::end_to_end::site::TestSite;
 
 /// Long enough for a busy test machine.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -214,6 +215,20 @@ impl TicketFixture {
         Self { tickets: shelf, requests: server.requests, _dir: dir, config }
     }
 
+    /// Starts a mock of GitLab, and returns it with its section for the site's configuration.
+    pub async fn start_for_site(site: &TestSite) -> (Self, String) {
+        let setup = TICKET_SYSTEMS.into_iter().find(|setup| setup.name == "gitlab").expect("it is shipped");
+        let fixture = Self::start(&setup).await;
+        site.write_file("gitlab.token", "the-token\n");
+        let keys = "kind: http, template: gitlab, secret_files: {token: gitlab.token}";
+        let section = format!("tickets: {{{keys}, url: '{}', values: {}}}\n", fixture.config.url, setup.values);
+        (fixture, section)
+    }
+
+    pub fn lose_next_create_response(&self) {
+        self.tickets.lock().expect("unhurt").responses_to_lose = 1;
+    }
+
     /// Creates a client with nothing cached, as after a restart of pitlane.
     pub fn new_client(&self) -> HttpTickets {
         HttpTickets::new(self.config.clone()).expect("a good configuration")
@@ -230,6 +245,19 @@ impl TicketFixture {
 
 fn template_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("src/assets/tickets/{name}.yaml"))
+}
+
+#[tokio::test]
+async fn every_system_opens_and_closes_the_ticket_of_a_drill() {
+    for setup in &TICKET_SYSTEMS {
+        let fixture = TicketFixture::start(setup).await;
+        let tickets = new_ticket_adapter(fixture.new_client());
+
+        tickets.open_and_close_test_ticket("0123456789ab", &sample_work_order()).await.expect(setup.name);
+
+        let stored = fixture.stored_tickets();
+        assert_eq!((stored.len(), stored[0].status.as_str()), (1, setup.done), "{}", setup.name);
+    }
 }
 
 #[tokio::test]

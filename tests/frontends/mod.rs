@@ -5,6 +5,7 @@ mod cluster_stop;
 mod configuration_keys;
 mod demo;
 mod documents;
+mod drill;
 mod embedded_files;
 mod files;
 mod fingerprints;

@@ -41,3 +41,17 @@ fn prometheus_is_mentioned_only_to_a_site_that_gets_its_alerts() {
         assert!(!hints.contains("kill_file"), "{hints}");
     }
 }
+
+#[test]
+fn a_helper_that_is_no_endpoint_is_doubted_only_if_it_is_spelt_like_one() {
+    for (name, is_doubted) in [("pve4", false), ("pve-2", true)] {
+        let config = format!(
+            "state: state\nproxmox:\n  token_file: token\n  endpoints:\n  \
+             - {{node: pve1, url: 'https://192.0.2.1:8006'}}\n  - {{node: pve2, url: 'https://192.0.2.2:8006'}}\n\
+             hand: {{key: key, known_hosts: hosts, members: [{{node: {name}, address: 192.0.2.4}}]}}\n"
+        );
+        let files = [("token", "pitlane@pve!ctl=secret"), ("key", "a key"), ("hosts", "192.0.2.4 ssh-ed25519 AAAA")];
+        let config = load_config_with_files(&config, &files).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        assert_eq!(config_hints_for_cluster(&config).concat().contains("spelt alike"), is_doubted, "{name}");
+    }
+}

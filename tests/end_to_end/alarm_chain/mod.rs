@@ -6,6 +6,7 @@
 
 mod alertmanagers;
 mod disks;
+mod drill;
 mod every_class;
 mod hot_room;
 mod memory;
