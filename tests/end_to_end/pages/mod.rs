@@ -22,9 +22,11 @@ use crate::end_to_end::site::MANUAL_POLICY;
 
 /// The time limit for one block of commands.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(180);
-/// How long a read-only command is repeated until it prints the documented output. The slowest is the end of an alert
-/// that Alertmanager had not delivered yet: it must be missing from the polls for 150 s.
+/// How long a read-only command is repeated until it prints the documented output.
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(330);
+/// The relay on pitlane's host that the start page names. It discards all mail, and ends with the sandbox.
+const START_MAIL_RELAY: &str =
+    "nohup setsid -f /usr/bin/python3 -m aiosmtpd -n -l 127.0.0.1:25 </dev/null >/dev/null 2>&1";
 /// Configuration that shortens pitlane's intervals for tests.
 const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
 
@@ -47,7 +49,6 @@ const WITH_THE_PACKAGE: &[&str] = &[
     "start/install.md#Install the Debian package",
     "start/quick-start.md",
     "start/put-into-service.md",
-    "integrations/alertmanager.md#Deliver alerts to pitlane",
     "start/install.md#Back up",
     "start/install.md#Upgrade",
     "start/install.md#Uninstall",
@@ -129,6 +130,7 @@ fn every_command_block_of_the_start_pages_is_run() {
 /// Executes and checks the guides' code blocks from top to bottom.
 async fn follow_guides(pages: &[&str], cluster: SimCluster, wrapper: &str) {
     let site = SandboxCluster::serve(cluster, 10.0).await;
+    site.run_in_terminal(wrapper, "the mail relay", START_MAIL_RELAY).await;
     let mut output = String::new();
     let mut before = String::new();
     for block in pages.iter().flat_map(|page| blocks::read_doc_blocks(page)) {
