@@ -34,7 +34,7 @@ use super::schedule::ProceedArgs;
 #[command(
     name = "pitlane",
     version,
-    about = "Node maintenance for Proxmox VE and Ceph: drain, repair, return to service",
+    about = "Node maintenance for Proxmox VE and Ceph: alert, drain, ticket, return",
     arg_required_else_help = true
 )]
 pub struct CliArgs {

@@ -8,13 +8,15 @@ pub(super) struct CommandGroup {
 /// The overview shows only these.
 pub(super) const MAIN_GROUP: CommandGroup = CommandGroup {
     title: "Commands",
-    commands: &["init", "doctor", "status", "check", "drain", "done", "cancel", "show", "update", "recovery"],
+    commands: &[
+        "init", "doctor", "status", "check", "drain", "approve", "done", "cancel", "show", "update", "recovery",
+    ],
 };
 
 /// `pitlane help --all` and the reference add these.
 const OTHER_GROUPS: [CommandGroup; 11] = [
     CommandGroup { title: "Look", commands: &["cases", "alerts", "hardware", "patches", "report", "owed"] },
-    CommandGroup { title: "Intervene", commands: &["approve", "pause", "resume", "retry", "heal", "accept", "note"] },
+    CommandGroup { title: "Intervene", commands: &["pause", "resume", "retry", "heal", "accept", "note"] },
     CommandGroup { title: "Power work", commands: &["cluster"] },
     CommandGroup { title: "Set up", commands: &["demo", "config", "policy", "run", "reload", "drill"] },
     CommandGroup { title: "Access", commands: &["token", "session", "calls"] },

@@ -14,6 +14,11 @@ const NEXT_LINE_INDENT: usize = 10;
 /// The global options that every help names. The others matter only with a remote service or several clusters.
 const COMMON_OPTIONS: [&str; 3] = ["json", "config", "help"];
 
+const SERVICE_HELP: [&str; 2] = [
+    "The service acts on alerts. Start it: systemctl enable --now pitlane",
+    "Or run it in the foreground: pitlane run",
+];
+
 #[derive(Clone, Copy)]
 pub(super) struct HelpLayout {
     pub width: usize,
@@ -41,7 +46,8 @@ impl HelpLayout {
             self.render_section(group.title, commands.map(command_row))
         };
         if !self.is_complete {
-            return vec![describe_group(&MAIN_GROUP), "All commands: pitlane help --all\n".to_owned()];
+            let service: String = SERVICE_HELP.iter().map(|line| wrap_text("", line, self.width)).collect();
+            return vec![describe_group(&MAIN_GROUP), service, "All commands: pitlane help --all\n".to_owned()];
         }
         let mut sections: Vec<String> = all_groups().map(describe_group).collect();
         let options = visible_arguments(root).map(|arg| self.shared_option_row(arg));

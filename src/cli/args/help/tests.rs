@@ -76,10 +76,13 @@ fn every_command_and_argument_has_a_text() {
 }
 
 #[test]
-fn the_overview_shows_ten_commands_and_leads_to_all() {
+fn the_overview_shows_the_daily_commands_and_leads_to_all() {
     let short = help_for("pitlane --help", 80);
     let complete = help_for("pitlane help --all", 80);
-    assert_eq!(short.lines().filter(|line| line.starts_with("  ")).count(), 10, "{short}");
+    assert_eq!(short.lines().filter(|line| line.starts_with("  ")).count(), 11, "{short}");
+    for expected in ["\n  approve  ", "systemctl enable --now pitlane\n", "pitlane run\n"] {
+        assert!(short.contains(expected), "{expected}:\n{short}");
+    }
     assert!(short.ends_with("All commands: pitlane help --all\n"), "{short}");
     assert_eq!(help_for("pitlane --help", 200).lines().count(), short.lines().count());
     assert!(short.lines().chain(complete.lines()).all(|line| line.chars().count() <= 80), "{short}{complete}");
