@@ -10,7 +10,7 @@ use crate::systemd_unit::instructions_for_starting_service;
 
 /// Who advances a case after this command has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CaseRunner {
+pub(crate) enum CaseRunner {
     Service,
     OtherCommand { process: u32 },
     Nobody,

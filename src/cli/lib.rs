@@ -76,15 +76,6 @@ mod webhook_alerts;
 mod work_ref;
 mod wrapping;
 
-/// The lines that `drain` and `done` print at a terminal, for the demo.
-pub mod terminal_lines {
-    pub use crate::case_runner::CaseRunner;
-    pub use crate::drain::format_drain_preview;
-    pub use crate::follow::{describe_soak, format_progress_line};
-    pub use crate::next_steps::describe_case_and_next_steps;
-    pub use crate::screen::fit_to_terminal;
-}
-
 use std::io::Write as _;
 use std::path::PathBuf;
 
@@ -114,6 +105,7 @@ use pitlane_model::message::message;
 use pitlane_model::text::sanitize::sanitize_for_terminal;
 use printer::Printer;
 pub use rounds::RoundCommand;
+pub use screen::fit_to_terminal;
 use serde_json::json;
 pub use status_page::StatusPageCopy;
 

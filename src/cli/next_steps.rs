@@ -17,7 +17,7 @@ use super::node_state;
 use super::text::format_age;
 
 /// What is true of the case now, and what to do next.
-pub fn describe_case_and_next_steps(view: &CaseView, runner: CaseRunner) -> Message {
+pub(crate) fn describe_case_and_next_steps(view: &CaseView, runner: CaseRunner) -> Message {
     let case = &view.case;
     let id = case.id;
     let mut out = message!("Case {id}: {}.\n", describe_phase(view));

@@ -51,8 +51,8 @@ pub(super) struct DemoEnvironment {
     /// The fraction of a simulated second that has not been applied to the cluster yet.
     fraction: Cell<Duration>,
     saved_at: Cell<Instant>,
-    /// The scripted maintenance is about a plain site with Alertmanager. The monitor, the BMCs and the restore script
-    /// are used only after it.
+    /// The scripted maintenance is about a plain site with Alertmanager, in mode `act`. Approvals, the monitor, the
+    /// BMCs and the restore script are used only after it.
     is_serving: Cell<bool>,
     clock_lock: Arc<RwLock<()>>,
     api: SimApiServer,
@@ -207,6 +207,7 @@ impl DemoEnvironment {
     /// Switches on what the scripted maintenance does without. The first turn tells the monitor the nodes.
     pub(super) async fn start_optional_features(&self) -> anyhow::Result<()> {
         scene::add_missing_bmcs(&mut self.ports.lock_cluster());
+        scene::pass_device_through(&mut self.ports.lock_cluster());
         recovery_scene::install_restore_script(&mut self.ports.lock_cluster());
         self.save_earlier_restore_tests().await?;
         self.is_serving.set(true);
@@ -232,6 +233,7 @@ impl DemoEnvironment {
             recovery_scene::allow_restores_and_power(&mut rules);
             loop_ports.bmc = Some(Arc::new(self.ports.clone()));
         } else {
+            scene::allow_unattended_drain(&mut rules, &self.ports.lock_cluster());
             rules.monitor.proxmox = false;
             rules.monitor.bmc = false;
         }

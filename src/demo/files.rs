@@ -72,8 +72,8 @@ pub(super) fn write_configuration(dir: &Path, api: &SimApiServer, listen: Socket
 # The demo's configuration. Each start writes it again; until then, `pitlane reload` applies your changes to the
 # mode, budgets, limits, packing, monitor, policies and tokens.
 # Ceph, the helper, the restore script and its tests, sensors, BMCs, customers and the status page are simulated inside
-# the demo, so they have no section here, and `pitlane config check` misses them. In every policy the demo asks for
-# approval, may shut down a guest that cannot migrate, and soaks for at most 20 minutes.
+# the demo, so they have no section here, and `pitlane config check` misses them. After its first repair, the demo asks
+# for approval in every policy, may shut down a guest that cannot migrate, and soaks for at most 20 minutes.
 mode: approve
 state: state
 policies: policies

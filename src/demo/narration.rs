@@ -5,12 +5,15 @@ use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use pitlane_cli::terminal_lines::{fit_to_terminal, format_progress_line};
-use pitlane_model::api::views::{JournalLine, MoveProgress};
+use pitlane_cli::fit_to_terminal;
+use pitlane_model::api::views::MoveProgress;
 use pitlane_model::case::{Case, PhaseName};
-use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent, PlanEvent};
+use pitlane_model::journal::{
+    CaseEvent, DrainEvent, HoldEvent, JournalEntry, JournalEvent, PlanEvent, RepairEvent, ReturnEvent,
+};
 use pitlane_model::json::ToJson;
-use pitlane_model::message::Message;
+use pitlane_model::message::{Message, message};
+use pitlane_model::step::WorkOrder;
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::turn_snapshot::TurnSnapshot;
@@ -126,9 +129,9 @@ impl DemoNarrator {
                     "{}",
                     json!({"at": entry.at, "who": "pitlane", "case": entry.case, "text": entry.what.to_string(), "note": entry.what.to_json_value()})
                 );
-            } else if !matches!(entry.what, JournalEvent::Plan(PlanEvent::Warned { .. })) {
-                // The question of `pitlane drain` shows the warnings.
-                self.print_lines(format_progress_line(&JournalLine::from((*seq, entry.clone()))).unwrap_or_default());
+            } else if is_milestone(&entry.what) {
+                let clock = entry.at.to_zoned(jiff::tz::TimeZone::system()).strftime("%H:%M:%S").to_string();
+                self.print_wrapped(message!("{clock}  {}", entry.what));
             }
             if matches!(entry.what, JournalEvent::Case(CaseEvent::PhaseChanged { .. })) {
                 self.verdict_printed = false;
@@ -136,28 +139,24 @@ impl DemoNarrator {
         }
     }
 
-    /// Whether the typed commands and their output are printed. JSON has only events.
-    pub(crate) fn shows_terminal(&self) -> bool {
-        !self.json
+    /// Prints the part of the ticket that is meant for the technician. JSON has only events.
+    pub(crate) fn print_ticket(&self, mut order: WorkOrder) {
+        if self.json {
+            return;
+        }
+
+        order.undo_commands.clear();
+        let text = format!("Ticket: {}\n{}", order.title, order.to_text(None));
+
+        self.write_line("");
+        for line in text.lines() {
+            self.print_wrapped(message!("    {line:stored}"));
+        }
+        self.write_line("");
     }
 
-    pub(crate) fn print_typed_command(&self, command: Message) {
-        if self.shows_terminal() {
-            out!(self, "\n$ {command}");
-        }
-    }
-
-    pub(crate) fn print_blank_line(&self) {
-        if self.shows_terminal() {
-            self.write_line("");
-        }
-    }
-
-    /// Prints what a command shows.
-    pub(crate) fn print_lines(&self, text: Message) {
-        if self.shows_terminal() && !text.is_empty() {
-            self.write_line(&fit_to_terminal(text.trim_end()));
-        }
+    fn print_wrapped(&self, text: Message) {
+        self.write_line(&fit_to_terminal(text.trim_end()));
     }
 
     /// In JSON mode, prints the verdict once when the node may leave, and the progress of migrations.
@@ -228,6 +227,7 @@ impl DemoNarrator {
             return;
         }
         out!(self, "\nThe simulated cluster keeps running, and its clock runs fast.");
+        out!(self, "From here on, pitlane waits for your approval before each drain.");
         out!(self, "The web UI is at {url}/ (sign in with the token {OPERATOR_TOKEN}).");
         out!(self, "The status page for customers is at {status_page}/");
         out!(self, "The technician's token is {TECHNICIAN_TOKEN}, and Alertmanager's is {ALERTS_TOKEN}.");
@@ -256,4 +256,33 @@ impl DemoNarrator {
             _ => out!(self, "{clock}  {text}"),
         }
     }
+}
+
+/// Whether the prose shows this event. With a line for each guest, it would not fit on a screen.
+fn is_milestone(event: &JournalEvent) -> bool {
+    matches!(
+        event,
+        JournalEvent::Case(
+            CaseEvent::AlarmOpened { .. }
+                | CaseEvent::ConfirmedFlapping { .. }
+                | CaseEvent::FaultJoined { .. }
+                | CaseEvent::Closed { .. }
+        ) | JournalEvent::Plan(PlanEvent::Planned { .. })
+            | JournalEvent::Drain(DrainEvent::DrainBegins { .. } | DrainEvent::NodeEmpty { .. })
+            | JournalEvent::Hold(
+                HoldEvent::MaintenanceAsked { .. }
+                    | HoldEvent::NooutAsked { .. }
+                    | HoldEvent::NooutGone { .. }
+                    | HoldEvent::MaintenanceGone { .. }
+            )
+            | JournalEvent::Repair(
+                RepairEvent::HandedOver { .. }
+                    | RepairEvent::ComparedWithPeers { .. }
+                    | RepairEvent::ProofBegins { .. }
+                    | RepairEvent::ProofBroken { .. }
+                    | RepairEvent::Proved { .. }
+                    | RepairEvent::WorkOrderClosed
+            )
+            | JournalEvent::Return(ReturnEvent::ReturnBegins { .. })
+    )
 }

@@ -1,17 +1,14 @@
-//! The demo's simulated actors: a flapping alert, an operator who approves, and a technician who cleans the fans.
+//! The demo's simulated actors: a flapping alert, a technician who cleans the fans, and an operator if a plan needs one.
 //!
 //! They use only what a person could see: the web pages and the machine. Their next action follows from the current
 //! state, so a killed demo resumes where it stopped.
 
 use anyhow::{Context, ensure};
 use http::Method;
-use pitlane_cli::terminal_lines::{CaseRunner, describe_case_and_next_steps, format_drain_preview};
 use pitlane_model::alert::AlertEpisode;
-use pitlane_model::api::views::{CaseView, VerdictWithPlan};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
-use pitlane_model::message::message;
 use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::monitor::reading::PartHealth;
 use pitlane_model::observed::{PartKey, PartKind};
@@ -19,7 +16,6 @@ use pitlane_model::time::{Time, age_at};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_net::http::{HttpClient, HttpClientSettings};
 use pitlane_net::tls::TlsTrust;
-use pitlane_readers::FromJson;
 use pitlane_sim::world::SimSensorState;
 use pitlane_sim::world::sensor::fan_fault;
 use pitlane_sim::{SimCluster, SimulatedPorts};
@@ -86,9 +82,8 @@ impl DemoActors {
         };
         let now = ports.lock_cluster().now;
         match &case.phase {
-            Phase::Preparing { shown: Some(hash), approval: None, .. } => {
+            Phase::Preparing { shown: Some(hash), approval: None, .. } if case.needs_approval() => {
                 narrator.print_actor_event("The operator reads the plan and approves it.");
-                self.show_drain_question(&case.node, narrator).await?;
                 self.submit_request(OPERATOR_TOKEN, json!({"ask": "approve", "case": case.id, "hash": hash})).await?;
                 Ok(None)
             }
@@ -103,26 +98,6 @@ impl DemoActors {
             Phase::Proving { soaking_since: Some(_), .. } => Ok(Some(SOAK_SKIP_SECS)),
             _ => Ok(None),
         }
-    }
-
-    async fn show_drain_question(&self, node: &NodeName, narrator: &DemoNarrator) -> anyhow::Result<()> {
-        if !narrator.shows_terminal() {
-            return Ok(());
-        }
-        let judged: VerdictWithPlan = self.get_json(&format!("/api/v1/nodes/{node}/verdict")).await?;
-        narrator.print_typed_command(message!("[pitlane drain {node}]"));
-        narrator.print_lines(format_drain_preview(judged.for_manual_drain()) + format!("Drain {node}? [y/N] y"));
-        Ok(())
-    }
-
-    /// Prints the last lines of the command that follows the case.
-    pub(crate) async fn show_result(&self, case: &Case, narrator: &DemoNarrator) -> anyhow::Result<()> {
-        if !narrator.shows_terminal() {
-            return Ok(());
-        }
-        let view: CaseView = self.get_json(&format!("/api/v1/cases/{}?limit=1", case.id)).await?;
-        narrator.print_lines(describe_case_and_next_steps(&view, CaseRunner::Service));
-        Ok(())
     }
 
     /// Sends three fan alerts from the last five minutes, each already resolved.
@@ -176,7 +151,6 @@ impl DemoActors {
                 }
                 narrator.print_actor_event("The technician reports the work as done.");
                 let note = "cleaned FAN3 and FAN4, connector of FAN4 reseated";
-                narrator.print_typed_command(message!("[pitlane done {node} --note {note}]"));
                 self.submit_request(
                     TECHNICIAN_TOKEN,
                     json!({"ask": "done", "case": case.id, "note": note, "hands_off": false}),
@@ -230,13 +204,6 @@ impl DemoActors {
 
     async fn submit_request(&self, token: &str, request: serde_json::Value) -> anyhow::Result<()> {
         self.post_json("/api/v1/requests", token, &request).await
-    }
-
-    async fn get_json<T: FromJson>(&self, path: &str) -> anyhow::Result<T> {
-        let request = self.http.build_request(Method::GET, format!("{}{path}", self.url)).bearer_auth(OPERATOR_TOKEN);
-        let answer = self.http.send(request).await.context("asking pitlane")?;
-        ensure!(answer.status().is_success(), "pitlane answers {} to {path}", answer.status());
-        T::from_json(answer.body()).map_err(|why| anyhow::anyhow!("the answer to {path}: {why}"))
     }
 
     async fn post_json(&self, path: &str, token: &str, body: &serde_json::Value) -> anyhow::Result<()> {

@@ -24,11 +24,13 @@ const NODES_PER_RACK: usize = 10;
 /// The node whose fan fails.
 pub(crate) const FAULTY_NODE: &str = "pve2";
 /// The eight guests of each node: three managed by HA, two containers and one stopped. On the faulty node, one also has
-/// a local disk and one a passed-through device. On pve3, two have a local disk, and one of those has no backup.
+/// a local disk. On pve3, two have a local disk, and one of those has no backup.
 const GUEST_NAMES: [&str; 8] = ["shop", "mail", "db", "web", "wiki", "cache", "build", "archive"];
 
 /// It has a local disk, so it cannot be recovered if its node dies.
 const GUEST_WITHOUT_BACKUP: u32 = 307;
+/// It gets its device only after the scripted maintenance, because its shutdown would need an approval.
+const GUEST_WITH_DEVICE: GuestId = GuestId(207);
 
 /// Made-up rack locations and serial numbers for the simulated nodes.
 fn machine_locations(node_count: usize) -> BTreeMap<NodeName, MachineDetails> {
@@ -79,12 +81,6 @@ pub(crate) fn build_demo_cluster(start: Option<Time>, node_count: u32) -> SimClu
                     _ if [204, 304, GUEST_WITHOUT_BACKUP].contains(&id) => {
                         guest.local_disks.insert(format!("local-lvm:vm-{id}-disk-0"), 20 * GIB);
                     }
-                    // With `onboot`, Proxmox would start it when the technician switches the node on, before the
-                    // work is reported as done, and pitlane would rightly page about that.
-                    7 if node == 2 => {
-                        guest.devices = vec!["hostpci0".to_owned()];
-                        guest.onboot = false;
-                    }
                     8 => {
                         guest.run = SimRunState::Stopped;
                         guest.onboot = false;
@@ -117,8 +113,35 @@ pub(crate) fn build_demo_cluster(start: Option<Time>, node_count: u32) -> SimClu
             privileges.remove("Sys.PowerMgmt");
         }
     });
-    // Guest 207 has the passed-through device; the operator's approval of the plan allows shutting it down.
-    builder.with_ha_guests(&ha).with_change(|world| world.safety.may_shut_down = [GuestId(207)].into()).build()
+    builder.with_ha_guests(&ha).build()
+}
+
+/// Ties a guest of the faulty node to its hardware, so that the user's own drains show a shutdown.
+pub(crate) fn pass_device_through(cluster: &mut SimCluster) {
+    let Some(guest) = cluster.guests.get_mut(&GUEST_WITH_DEVICE) else { return };
+    if guest.node.as_str() != FAULTY_NODE {
+        return;
+    }
+
+    guest.devices = vec!["hostpci0".to_owned()];
+    // With `onboot`, Proxmox would start it when the technician switches the node on, before the work is reported as
+    // done, and pitlane would rightly page about that.
+    guest.onboot = false;
+    cluster.safety.may_shut_down.insert(GUEST_WITH_DEVICE);
+}
+
+/// Lets the scripted maintenance run without an operator. A cluster that version 1.1 or earlier saved has the
+/// passed-through device from the start, so its plan is approved as usual.
+pub(crate) fn allow_unattended_drain(rules: &mut Rules, cluster: &SimCluster) {
+    if cluster.guests.get(&GUEST_WITH_DEVICE).is_some_and(|guest| !guest.devices.is_empty()) {
+        return;
+    }
+
+    rules.mode = AutomationMode::Act;
+    for policy in &mut rules.policies {
+        policy.respond.mode = AutomationMode::Act;
+        policy.respond.containers = ContainerPolicy::Restart;
+    }
 }
 
 /// Gives each node a BMC that reports its serial number and firmware, also in a cluster that an earlier run saved without.

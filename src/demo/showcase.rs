@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use anyhow::bail;
-use pitlane_cli::terminal_lines::describe_soak;
 use pitlane_model::case::Case;
 use pitlane_ports::{ArchivePort, StorePort};
 use pitlane_sim::world::{AuditExpectations, audit_final_state};
@@ -31,8 +30,7 @@ impl DemoEnvironment {
         }
         narrator.print_intro(&self.ports.lock_cluster(), cases.first());
 
-        let mut is_drain_result_shown = false;
-        let mut is_soak_shown = false;
+        let mut is_ticket_shown = false;
         loop {
             let interval = self.run_turn().await?;
             let entries = self.store.read_journal(None, narrator.last_printed_seq(), JOURNAL_PAGE).await;
@@ -44,19 +42,15 @@ impl DemoEnvironment {
             }
             let case = scripted_case(&self.store.list_cases(CASES_MAX).await.map_err(to_anyhow)?).cloned();
             if let Some(case) = case.as_ref().filter(|case| !case.is_open()) {
-                self.actors.show_result(case, narrator).await?;
                 return self.audit_and_summarize(narrator, case);
             }
 
-            let is_cleared = |case: &&Case| snapshot.power_off_clearance_time_or_refusal(case.id, self.now()).is_ok();
-            if !is_drain_result_shown && let Some(case) = case.as_ref().filter(is_cleared) {
-                is_drain_result_shown = true;
-                self.actors.show_result(case, narrator).await?;
-                narrator.print_blank_line();
-            }
-            if !is_soak_shown && let Some(soak) = case.as_ref().and_then(describe_soak) {
-                is_soak_shown = true;
-                narrator.print_lines(soak);
+            if !is_ticket_shown && let Some(case) = &case {
+                let sheet = self.store.ticket_board().find_sheet(case.id).await.map_err(to_anyhow)?;
+                is_ticket_shown = sheet.is_some();
+                if let Some(sheet) = sheet {
+                    narrator.print_ticket(sheet.order);
+                }
             }
 
             match self.actors.act_and_return_skippable_secs(case.as_ref(), &self.ports, &snapshot, narrator).await? {

@@ -96,18 +96,29 @@ fn assert_forecast_is_near_the_truth(narration: &[Value]) {
 }
 
 #[test]
-fn the_demo_shows_a_drain_as_it_is_typed_in_at_most_60_lines() {
+fn the_demo_goes_from_the_alert_to_the_return_without_an_operator_in_at_most_60_lines() {
     let dir = tempfile::tempdir().expect("a directory");
     let (code, out, err) = super::run_pitlane_with_env(dir.path(), &[("COLUMNS", "100")], &["demo", "--speed", "60"]);
     assert_eq!(code, 0, "{out}{err}");
 
     assert!(out.lines().count() <= 60, "{out}");
+    assert!(!out.contains("approves") && !out.contains("$ pitlane"), "{out}");
+
+    let story = [
+        "An alert opens a case for pve2",
+        "the drain begins",
+        "set noout on pve2",
+        "Ticket: pve2: fan fault",
+        "hall B, rack 14",
+        "- clean the fan",
+        "The technician reports the work as done",
+        "noout on pve2 is cleared",
+        "back in service",
+    ];
     let mut rest = out.as_str();
-    for expected in ["$ pitlane drain pve2", "Drain pve2? [y/N] y", "Safe to power off", "$ pitlane done pve2"] {
+    for expected in story {
         (_, rest) = rest.split_once(expected).unwrap_or_else(|| panic!("{expected}: not in its place in\n{out}"));
     }
-    let (_, after_return) = out.split_once("back in service").expect("the result");
-    assert!(!after_return.contains("back in service") && !after_return.contains("Guest "), "{out}");
 }
 
 #[test]

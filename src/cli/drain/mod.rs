@@ -17,7 +17,6 @@ use pitlane_model::rules::AutomationMode;
 use pitlane_model::time::Period;
 use pitlane_model::wait::list_shutdown_options;
 use pitlane_model::wait::{ApprovalWait, Wait};
-pub use preview::format_drain_preview;
 
 use super::args::DEFAULT_TIMEOUT;
 use super::case_runner::describe_how_other_cases_go_on;

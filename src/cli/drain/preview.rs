@@ -11,7 +11,7 @@ use crate::plan_text::{self, PlanWarnings};
 use crate::screen::{plain_table, render_table};
 
 /// The lines above the question.
-pub fn format_drain_preview(judged: &VerdictWithPlan) -> Message {
+pub(crate) fn format_drain_preview(judged: &VerdictWithPlan) -> Message {
     let Some(plan) = &judged.plan else { return plan_text::format_plan(judged, PlanWarnings::Listed) };
     let node = &plan.node;
     let mut out = if judged.verdict.is_clear() {

@@ -16,7 +16,6 @@ use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::wait::{ApprovalWait, Wait};
 use progress::ProgressDisplay;
-pub use progress_lines::{describe_soak, format_progress_line};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::client::ServiceClient;

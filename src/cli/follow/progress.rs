@@ -14,7 +14,7 @@ use pitlane_model::time::Time;
 use pitlane_model::wait::{RepairWait, Wait};
 use serde_json::json;
 
-use super::{describe_soak, format_progress_line};
+use super::progress_lines::{describe_soak, format_progress_line};
 use crate::{Printer, screen, show};
 
 /// The layout of the progress bar. The reason for waiting gets its own line, because next to the bar it would be cut

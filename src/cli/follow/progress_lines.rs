@@ -10,7 +10,7 @@ use pitlane_model::wait::{RepairWait, Wait};
 use crate::show::format_log_line_with_time;
 
 /// `None` if the entry tells that person nothing new.
-pub fn format_progress_line(line: &JournalLine) -> Option<Message> {
+pub(crate) fn format_progress_line(line: &JournalLine) -> Option<Message> {
     let event = &line.note.what;
     if is_bookkeeping(event) || is_start_of_planned_step(event) {
         return None;
@@ -20,7 +20,7 @@ pub fn format_progress_line(line: &JournalLine) -> Option<Message> {
 }
 
 /// `None` unless the case is in its soak.
-pub fn describe_soak(case: &Case) -> Option<Message> {
+pub(crate) fn describe_soak(case: &Case) -> Option<Message> {
     let Some(Wait::Repair(RepairWait::Soaking { until })) = &case.wait else { return None };
     let until = until.to_zoned(TimeZone::system()).strftime("%H:%M").to_string();
     Some(message!(
