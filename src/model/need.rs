@@ -41,7 +41,7 @@ pub enum PageCause {
     UnsafeWork,
     /// a guest is down or frozen after its move, or down after the cluster's start
     ///
-    /// it runs; after a start, a day at most
+    /// it runs, or the cluster's start was a day ago
     GuestDown,
     /// a case's node dies with guests on it, and no outage reports that
     ///
@@ -57,19 +57,19 @@ pub enum PageCause {
     WorkStuck,
     /// a move is given up, or leaves its guest crashed
     ///
-    /// `retry`, or the phase ends
+    /// you run `retry`, or the phase ends
     MoveGivenUp,
-    /// a fault precedes planned work, or an emergency's customers are unknown
+    /// a part fails on a node that has planned work, or pitlane cannot tell which customers an emergency drain affects
     ///
-    /// you decide, or the hand-over
+    /// you decide whether it can wait, or the node is handed over
     UnplannedDrain,
     /// a health check fails after `done`, or a fault stops the return
     ///
-    /// the next `done`
+    /// the work is reported as done again
     RepairFailed,
     /// the time limit is exceeded, unless the node has died, or `back_out` needs your choice
     ///
-    /// `done`, `cancel` or `heal`
+    /// you run `done`, `cancel` or `heal`
     TimeLimit,
     /// a node or guest goes down in a rolling update
     ///

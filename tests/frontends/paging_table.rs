@@ -10,7 +10,7 @@ use pitlane_model::need::PageCause;
 use super::generated_pages::assert_page_is_current;
 
 const PAGE: &str = "docs/integrations/notifications.md";
-const HEADER: &str = "| you are paged when | the need ends when |\n|---|---|\n";
+const HEADER: &str = "| you are paged when | the problem ends when |\n|---|---|\n";
 
 #[test]
 fn the_manual_lists_every_cause_of_a_page() {

@@ -1,5 +1,5 @@
 //! Describes the HTTP API of a notification service as data: one request that sends a notice, and optionally one that
-//! closes an incident. `docs/integrations/notifications.md` explains how to write a template; `src/adapters/notify/service.rs` sends the
+//! closes an incident. `docs/reference/templates.md` explains how to write a template; `src/adapters/notify/service.rs` sends the
 //! requests.
 
 use std::collections::BTreeMap;

@@ -1,5 +1,5 @@
 //! Describes a ticket system's API as data: the requests that create, find, read and change a ticket, and where each
-//! value is in the response. `docs/integrations/ticket-systems.md` explains how to write a template; `src/adapters/tickets/http` sends the
+//! value is in the response. `docs/reference/templates.md` explains how to write a template; `src/adapters/tickets/http` sends the
 //! requests.
 //!
 //! Templates are data rather than code because many of these systems cannot be run here to test an adapter, and a
