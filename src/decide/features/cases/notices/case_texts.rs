@@ -150,7 +150,9 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             match stay {
                 0 => "nothing".to_owned(),
                 1 => format!("nothing, unless you want the guest back that stays on another node; {show} names it"),
-                n => format!("nothing, unless you want the {n} guests back that stay on other nodes; {show} names them"),
+                n => {
+                    format!("nothing, unless you want the {n} guests back that stay on other nodes; {show} names them")
+                }
             },
         ),
         JournalEvent::Case(CaseEvent::Waits { wait }) => return notice_for_wait(wait, case),
