@@ -53,9 +53,6 @@ impl Drill {
             if !setup.rules.iter().any(is_drill_alert) {
                 return Ok(Failed(NO_DRILL_RULE.into()));
             }
-            if let Some(problem) = alerting::describe_foreign_cluster_label(&self.config, &prometheus, &setup).await {
-                return Ok(Failed(problem));
-            }
         }
 
         let query = format!(r#"ALERTS{{alertstate="firing",drill="{}"}}"#, self.request.id);
@@ -101,6 +98,13 @@ impl Drill {
             None if self.context.metrics.drill.was_token_refused.load(Ordering::SeqCst) => Failed(WRONG_TOKEN.into()),
             None => Waiting(NOT_DELIVERED.into()),
         })
+    }
+
+    /// The nodes' targets may have a label that the drill's own alert lacks.
+    pub(super) async fn describe_foreign_cluster_label(&self) -> Option<String> {
+        let prometheus = self.connect_prometheus().ok()?.filter(|_| alerting::needs_prometheus_alerts(&self.config))?;
+        let setup = prometheus.read_alerting_setup().await?;
+        alerting::describe_foreign_cluster_label(&self.config, &prometheus, &setup).await
     }
 
     pub(super) async fn find_received_alert(&self) -> Result<Option<ReceivedDrillAlert>, PortError> {

@@ -16,6 +16,10 @@ use crate::service::checks::read_cluster_snapshot;
 
 impl Drill {
     pub(super) async fn preview_policy(&self) -> Result<DrillResult, PortError> {
+        if let Some(problem) = self.describe_foreign_cluster_label().await {
+            return Ok(DrillResult::Failed(problem));
+        }
+
         let node = &self.request.node;
         let rules = &self.config.rules;
         let labels = match self.find_received_alert().await? {

@@ -48,7 +48,7 @@ async fn each_cut_is_named_with_its_remedy() {
     for (cut, link, remedy, is_seen_by_doctor) in [
         ("job", "scrape", "scrape_configs", false),
         ("rules", "rules", "rule_files", true),
-        ("label", "rules", "mapping.clusters", true),
+        ("label", "policy", "mapping.clusters", true),
         ("alerting", "alerting", "no Alertmanager", true),
         ("route", "route", "continue: true", false),
         ("token", "webhook", "token was refused", false),
