@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use pitlane_model::api::job_sheet::JobSheetSettings;
-use pitlane_model::case::{CaseEnding, Phase};
+use pitlane_model::case::{CaseEnding, ClaimSource, DoneClaim, Handover, Phase};
 use pitlane_model::conversation::{ConversationAction, ConversationEntry, ProblemKind, SHEET_USER};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
@@ -14,6 +14,8 @@ use pitlane_model::machines::MachineDetails;
 use pitlane_model::part_place::PartPlace;
 use pitlane_model::proof::SettledProof;
 use pitlane_model::request::RequestKind;
+use pitlane_model::rules::ProofCheck;
+use pitlane_model::wait::{ProofDelay, RepairWait};
 
 use super::tests::fakes::{WebFixture, time_after_noon, web_fixture};
 use super::tests::{body_text, send_request};
@@ -68,6 +70,27 @@ async fn the_sheet_turns_green_after_the_serial_and_only_paper_has_all_of_it() {
     confirm_serial(&fixture);
     let sheet = fetch_sheet().await;
     assert!(sheet.contains("SAFE TO POWER OFF") && sheet.contains("The work is done"), "{sheet}");
+}
+
+#[tokio::test]
+async fn the_technician_may_leave_while_only_the_alert_has_to_end() {
+    let (fixture, code) = fixture_with_job_code();
+    confirm_serial(&fixture);
+    let at = time_after_noon(0);
+    let claim = DoneClaim { by: SHEET_USER.into(), at, note: String::new(), source: ClaimSource::Here };
+    fixture.set_phase(Phase::Proving {
+        since: at,
+        handover: Handover::Died { at },
+        claim,
+        soaking_since: None,
+        cancelled: None,
+    });
+
+    for (delay, title) in [(None, "PLEASE WAIT"), (Some(ProofDelay::AlertEnding), "YOU CAN LEAVE")] {
+        fixture.set_wait(RepairWait::Unproved { check: ProofCheck::AlertsClear, why: String::new(), delay }.into());
+        let sheet = body_text(send_request(&fixture, get_request(&format!("/job/{code}"))).await).await;
+        assert!(sheet.contains(title), "{sheet}");
+    }
 }
 
 #[tokio::test]

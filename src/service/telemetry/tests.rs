@@ -1,3 +1,4 @@
+use pitlane_model::case::time_box::{TimeBox, TimeLimitScope};
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::monitor::reading::MonitorSource;
@@ -5,6 +6,7 @@ use pitlane_model::monitor::status::{NodeHardware, SourceStatus};
 use pitlane_model::observed::HelperView;
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::owed::{Debt, Owed};
+use pitlane_model::rates::ForecastBasis;
 use pitlane_model::seen::Seen;
 use pitlane_model::time::{Period, Time};
 use pitlane_model::wait::{ApprovalWait, RepairWait, Wait};
@@ -36,6 +38,35 @@ fn helper_reading(observed_at: Time) -> Seen<HelperView> {
         HelperView { may_disarm_ha: false, member, version, quorate: true, nodes_max: 1, votes_expected: None },
         observed_at,
     )
+}
+
+#[test]
+fn nothing_is_overdue_while_the_time_limit_is_suspended() {
+    let metrics = ServiceMetrics::new().expect("names differ");
+    metrics.set_leading(true);
+    let mut snapshot = snapshot_with_case(RepairWait::Technician.into());
+    let at = snapshot.turn_at;
+    let within = "4h".parse().expect("a period");
+
+    for (scope, line) in
+        [(TimeLimitScope::Work, "pitlane_owed_overdue 1"), (TimeLimitScope::Suspended, "pitlane_owed_overdue 0")]
+    {
+        let limit = TimeBox {
+            within,
+            since: at,
+            ends: at,
+            way_back: within,
+            abort_by: at,
+            done_by: None,
+            home: None,
+            empty: None,
+            basis: ForecastBasis::Default,
+            scope,
+        };
+        snapshot.display.time_boxes.insert(CaseId(1), limit);
+        metrics.record_turn(Duration::from_millis(20), &snapshot);
+        assert!(metrics.encode_text().contains(line), "{line}");
+    }
 }
 
 #[test]
