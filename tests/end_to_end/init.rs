@@ -183,7 +183,7 @@ async fn a_script_waits_for_one_that_an_interrupted_init_has_left_running() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");
     create_member_root(&root, &site.api.ca_pem);
-    for words in [&["--print"][..], &["--undo", "--print"]] {
+    for (words, last_line) in [(&["--print"][..], "the script has finished"), (&["--undo", "--print"], "all is ")] {
         site.write_file("member/asked", "");
         let earlier_script = fs::File::open(root.join("usr/local/sbin")).expect("ours");
         earlier_script.lock().expect("nobody holds it");
@@ -195,7 +195,7 @@ async fn a_script_waits_for_one_that_an_interrupted_init_has_left_running() {
         assert_eq!(fs::read_to_string(root.join("asked")).expect("there"), "");
 
         earlier_script.unlock().expect("we hold it");
-        assert!(messages.last().is_some_and(|line| line.starts_with("pitlane: all is ")));
+        assert!(messages.last().is_some_and(|line| line.starts_with(&format!("pitlane: {last_line}"))));
         assert!(shell.wait().expect("it ends").success());
     }
 }

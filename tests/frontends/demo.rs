@@ -110,7 +110,7 @@ fn the_demo_goes_from_the_alert_to_the_return_without_an_operator_in_at_most_60_
         "set noout on pve2",
         "Ticket: pve2: fan fault",
         "hall B, rack 14",
-        "- clean the fan",
+        "- Clean the fan",
         "The technician reports the work as done",
         "noout on pve2 is cleared",
         "back in service",

@@ -177,7 +177,7 @@ fn a_node_of_an_unknown_authority_is_pinned_alone_until_that_authority_is_added(
         nodes.certify(2, &company, "pve2.site.test");
 
         let told = run_expecting(4, "pitlane check pve1");
-        assert_contains(&told, "under proxmox.fingerprints");
+        assert_contains(&told, "append its authority to proxmox.ca_file");
         let pin = &told.split_once("its SHA-256 is ").expect(&told).1[..95];
         let pinned = format!("  fingerprints: {{pve2: [{pin:?}]}}\n  ca_file");
         write_file(CONFIG, &read_config().replace("  ca_file", &pinned));

@@ -209,6 +209,8 @@ impl SandboxCluster {
         drop(stdin);
         let out = out.unwrap_or_else(|_| panic!("{at}: this does not end:\n{commands}")).expect("it started");
         let output = String::from_utf8_lossy(&out.stdout).replace('\r', "");
+        // The answers are typed ahead, so the terminal has shown them before their questions.
+        let output = output.replace("[y/N] ", "[y/N] y\n");
         // A read-only command may also exit with 3 (refused) or 4 (not observed yet).
         let done = out.status.success()
             || last_read_only_command(commands).is_some() && matches!(out.status.code(), Some(3 | 4));
