@@ -128,6 +128,7 @@ impl TemplateChecker<'_, '_> {
         given.extend(variable_names.iter().map(|name| (*name, Value::from("x"))));
         if variable_names.contains(&"body") {
             given.insert("checklist", Value::from(vec!["x"]));
+            given.insert("link", Value::from("x"));
         }
         report_render_failure(self.file, key_path, text, &given, render_format);
     }

@@ -78,3 +78,19 @@ async fn outside_text_cannot_end_the_block_around_it() {
         }
     }
 }
+
+#[tokio::test]
+async fn the_job_sheets_link_also_stands_outside_the_block() {
+    let link = "https://pitlane.example.org/job/1-abc";
+    let order =
+        WorkOrder { body: format!("Your job sheet, with what is safe now: {link}\n\nText"), ..sample_work_order() };
+    for name in ["freshservice", "gitlab", "glpi", "jira", "redmine"] {
+        let setup = TICKET_SYSTEMS.into_iter().find(|setup| setup.name == name).expect("a shipped template");
+        let fixture = TicketFixture::start(&setup).await;
+        let tickets = new_ticket_adapter(fixture.new_client());
+        tickets.open_work_order(&step_id("work-order"), CASE, &order).await.expect("opens");
+
+        let body = fixture.stored_tickets().remove(0).body;
+        assert!(body.contains("Open the job sheet") || body.starts_with(link), "{name}: {body}");
+    }
+}

@@ -10,6 +10,13 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_ports::{ArchivePort, TicketPort};
 
+const LINK_LABEL: &str = "Your job sheet, with what is safe now: ";
+
+/// The link that [`JobLinkTickets`] has put into the work order. Templates repeat it where it can be clicked.
+pub(super) fn find_sheet_link(order: &WorkOrder) -> Option<&str> {
+    order.body.strip_prefix(LINK_LABEL)?.lines().next()
+}
+
 /// A ticket port that puts the job sheet's link into each new work order. Without a configured URL for the web pages it
 /// adds nothing.
 pub struct JobLinkTickets {
@@ -24,7 +31,7 @@ impl TicketPort for JobLinkTickets {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
         let link = self.archive.find_case(case).await?.and_then(|stored| self.jobs.sheet_url(&stored));
         let Some(link) = link else { return self.tickets.open_work_order(key, case, order).await };
-        let body = format!("Your job sheet, with what is safe now: {link}\n\n{}", order.body);
+        let body = format!("{LINK_LABEL}{link}\n\n{}", order.body);
         self.tickets.open_work_order(key, case, &WorkOrder { body, ..order.clone() }).await
     }
 

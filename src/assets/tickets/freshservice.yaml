@@ -18,7 +18,8 @@ create:
     path: /api/v2/tickets
     body: |
       {"subject": {{ title }}, "email": {{ values.email }}, "status": 2, "priority": 2, "tags": [{{ id }}],
-       "description": {{ "<pre>" ~ (body | replace("&", "&amp;") | replace("<", "&lt;")) ~ "</pre>" }}}
+       "description": {{ ('<p><a href="' ~ link ~ '">Open the job sheet</a></p>' if link else "")
+         ~ "<pre>" ~ (body | replace("&", "&amp;") | replace("<", "&lt;")) ~ "</pre>" }}}
   number: /ticket/id
 read:
   request: {path: "/api/v2/tickets/{{ ticket }}"}

@@ -26,7 +26,8 @@ create:
     method: POST
     path: /apirest.php/Ticket
     body: |
-      {"input": {"name": {{ title }}, "content": {{ "<pre>" ~ (body | replace("&", "&amp;") | replace("<", "&lt;")) ~ "</pre>" }},
+      {"input": {"name": {{ title }}, "content": {{ ('<p><a href="' ~ link ~ '">Open the job sheet</a></p>' if link else "")
+         ~ "<pre>" ~ (body | replace("&", "&amp;") | replace("<", "&lt;")) ~ "</pre>" }},
                  "entities_id": {{ values.entity }}, "type": 1}}
   number: /id
 read:

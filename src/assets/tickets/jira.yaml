@@ -41,6 +41,8 @@ create:
         "summary": {{ title }},
         "labels": [{{ id }}],
         "description": {"type": "doc", "version": 1, "content": [
+          {% if link %}{"type": "paragraph", "content": [
+            {"type": "text", "text": "Open the job sheet", "marks": [{"type": "link", "attrs": {"href": {{ link }}}}]}]},{% endif %}
           {"type": "codeBlock", "content": [{"type": "text", "text": {{ body }}}]}]}}}
   number: /key
 read:

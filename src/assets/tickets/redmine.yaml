@@ -24,7 +24,7 @@ create:
     path: /issues.json
     body: |
       {"issue": {"project_id": {{ values.project }}, "tracker_id": {{ found }}, "subject": {{ title }},
-                 "description": {{ "<pre>\n" ~ (body | replace("<", "&lt;")) ~ "</pre>" }}}}
+                 "description": {{ (link ~ "\n\n" if link else "") ~ "<pre>\n" ~ (body | replace("<", "&lt;")) ~ "</pre>" }}}}
   number: /issue/id
 read:
   request: {path: "/issues/{{ ticket }}.json"}

@@ -129,7 +129,7 @@ pub struct FindTemplate {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CreateTemplate {
-    /// May use `id`, `case`, `node`, `title`, `body` and `checklist`.
+    /// May use `id`, `case`, `node`, `title`, `body`, `checklist` and the job sheet's `link`, which may be empty.
     pub request: RequestTemplate,
     pub number: JsonPointer,
 }

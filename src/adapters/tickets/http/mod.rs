@@ -203,6 +203,7 @@ impl TicketSystem for HttpTickets {
             ("node", TemplateValue::from(ticket.order.node.as_str())),
             ("title", TemplateValue::from(ticket.title.as_str())),
             ("body", TemplateValue::from(ticket.body.as_str())),
+            ("link", TemplateValue::from(super::linked::find_sheet_link(ticket.order).unwrap_or_default())),
             ("checklist", TemplateValue::from(ticket.order.checklist.clone())),
         ]);
         let create = &self.template.create;
