@@ -9,7 +9,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::time::{Period, Time, age_at, format_timestamp, time_after, time_before};
-use pitlane_model::wait::{ClusterWait, Wait};
+use pitlane_model::wait::{ClusterWait, RepairWait, Wait};
 
 use crate::view::{ConversionResult, DecisionView, Reading};
 
@@ -56,6 +56,8 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
 
     // No end is forecast while the case needs a person, because nobody knows when one will come.
     let stuck = case.wait.as_ref().is_some_and(|wait| wait.is_open_ended());
+    // Nor is it known when an alert ends or a pool is rebuilt.
+    let is_proof_delayed = matches!(case.wait, Some(Wait::Repair(RepairWait::Unproved { delay: Some(_), .. })));
     let with_technician = matches!(&case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. });
     let back = match &case.phase {
         Phase::HandedOver { .. } | Phase::Stranded { .. } | Phase::Proving { .. } => {
@@ -76,7 +78,7 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
         abort_by: time_before(ends, back),
         done_by: with_technician.then_some(done_by),
         home: match &case.phase {
-            _ if stuck => None,
+            _ if stuck || is_proof_delayed => None,
             Phase::GivingBack { .. } => Some(time_after(now, home)),
             Phase::Proving { soaking_since, cancelled, .. } => {
                 let soak = if cancelled.is_some() { soak.min(MAX_SOAK_AFTER_ABORT) } else { soak };
