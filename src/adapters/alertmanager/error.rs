@@ -20,7 +20,9 @@ pub enum PollError {
     Refused { status: StatusCode, text: String },
     #[error("it is unavailable ({0})")]
     Unavailable(StatusCode),
-    #[error("it has no receiver {wanted}, so no alert leads to a drain; write one of {known} as alertmanager.receiver")]
+    #[error(
+        "it has no receiver {wanted}, so no alert leads to a drain; add the shipped route and receiver to alertmanager.yml and reload it, or correct alertmanager.receiver (it has {known})"
+    )]
     NoReceiver { wanted: String, known: String },
     #[error("its answer: {0}")]
     BadResponse(String),

@@ -12,7 +12,7 @@ groups:
         for: 1m
         keep_firing_for: 10m
         labels: {alarm_class: fan, severity: warning}
-        annotations: {summary: "fan {{ or $labels.name $labels.sensor $labels.fan }} of {{ $labels.node }} is in state {{ $value }}"}
+        annotations: {summary: "fan {{ or $labels.name $labels.sensor $labels.fan }} of {{ $labels.node }} is too slow or has stopped"}
 
       - alert: FanFlaps
         # The range keeps it firing, too: it ends at most 40 minutes after the last change.

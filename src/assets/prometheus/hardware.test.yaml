@@ -18,7 +18,7 @@ tests:
         eval_time: 13m
         exp_alerts:
           - exp_labels: {alarm_class: fan, severity: warning, node: pve2, name: FAN3, job: ipmi, instance: "10.9.0.2:9290"}
-            exp_annotations: {summary: "fan FAN3 of pve2 is in state 2"}
+            exp_annotations: {summary: "fan FAN3 of pve2 is too slow or has stopped"}
 
   # A BMC that is slower than the scrape gives no ipmi_up at all.
   - interval: 1m

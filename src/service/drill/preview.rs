@@ -7,9 +7,10 @@ use pitlane_model::alert::drill::to_fan_alert;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::api::drill::DrillResult;
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::rules::{AutomationMode, FaultResponse, Policy};
+use pitlane_model::rules::{AutomationMode, ContainerPolicy, FaultResponse, Policy};
 use pitlane_model::seen::PortError;
 use pitlane_model::text::words::format_count;
+use pitlane_model::wait::{GuestWait, Wait};
 
 use super::Drill;
 use crate::service::checks::read_cluster_snapshot;
@@ -63,12 +64,23 @@ impl Drill {
 fn describe_drain(policy: &Policy, needs_approval: bool, judged: &VerdictWithPlan) -> String {
     let node = &judged.verdict.node;
     if let Some(reason) = judged.verdict.shown_reasons().first() {
-        return format!("wait, because {node} cannot be drained today: {}", judged.verdict.describe_reason(reason));
+        return format!(
+            "wait, because {node} cannot be drained today: {}; pitlane check {node} says what helps",
+            judged.verdict.describe_reason(reason)
+        );
     }
     let Some(plan) = &judged.plan else { return format!("wait, because there is no plan for {node} today") };
 
     let approval = if needs_approval { "after your approval" } else { "without asking" };
     let window = if policy.respond.when.is_some() { ", within its calendar" } else { "" };
     let guests = format_count(plan.moves.len() + plan.ha.len() + plan.stops.len(), "guest");
-    format!("drain {node} ({guests}) {approval}{window}")
+    let restart =
+        judged.verdict.planned_downtime().find(|note| matches!(note, Wait::Guest(GuestWait::ContainerRestarts { .. })));
+    let cause = match restart {
+        Some(restart) if policy.respond.containers == ContainerPolicy::Ask => {
+            format!("; {restart}, and respond.containers is ask")
+        }
+        _ => String::new(),
+    };
+    format!("drain {node} ({guests}) {approval}{window}{cause}")
 }
