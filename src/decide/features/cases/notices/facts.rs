@@ -22,6 +22,9 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
     let awaits_approval =
         matches!(case.wait, Some(Wait::Approval(ApprovalWait::Approval { .. } | ApprovalWait::SecondPerson { .. })));
     let mut lines = vec![format_line("Reason", &describe_reason(case))];
+    if matches!(case.origin, CaseOrigin::Person { .. }) && !case.faults.is_empty() {
+        lines.push(format_line("Faulty", &case.describe_faults()));
+    }
     match case.schedule.date {
         Some(date) => lines.push(format_line("Date", &describe_date(date))),
         None if awaits_approval => {
