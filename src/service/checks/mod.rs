@@ -11,7 +11,7 @@ mod node_readings;
 mod proxmox_api;
 mod reachability;
 mod restore_script;
-mod sensors;
+pub(super) mod sensors;
 mod update_script;
 mod verdicts;
 

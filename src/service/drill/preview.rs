@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use pitlane_decide::{ResolverCluster, map_alert_to_fault, preview_drain_by_policy};
 use pitlane_model::alert::drill::to_fan_alert;
 use pitlane_model::alert::labels::Labels;
+use pitlane_model::api::coverage::SensorCoverage;
 use pitlane_model::api::drill::DrillResult;
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::rules::{AutomationMode, ContainerPolicy, FaultResponse, Policy};
@@ -13,7 +14,9 @@ use pitlane_model::text::words::format_count;
 use pitlane_model::wait::{GuestWait, Wait};
 
 use super::Drill;
+use crate::service::checks::alerting::needs_prometheus_alerts;
 use crate::service::checks::read_cluster_snapshot;
+use crate::service::checks::sensors::query_sensor_coverage;
 
 impl Drill {
     pub(super) async fn preview_policy(&self) -> Result<DrillResult, PortError> {
@@ -40,6 +43,14 @@ impl Drill {
             }
         };
 
+        let coverage = self.find_sensor_gaps(policy).await;
+        let gaps = coverage.describe_gaps().join(". ");
+        if coverage.gaps.iter().any(|gap| !gap.unmapped_targets.is_empty()) {
+            return Ok(DrillResult::Failed(gaps));
+        }
+        // The site's own rules may use metrics that pitlane does not know.
+        let warning = if gaps.is_empty() { gaps } else { format!(". Warning: Prometheus has {gaps}") };
+
         let snapshot = self.leadership.subscribe_snapshot().borrow().clone();
         let mode = rules.effective_mode(policy);
         let response = match policy.respond.action {
@@ -57,7 +68,25 @@ impl Drill {
         let is_paused = snapshot.state.paused.is_some() || snapshot.observed.kill_file;
         let pause = if is_paused { ". No work starts until the pause is ended" } else { "" };
         let delay = policy.confirm.steady_for;
-        Ok(DrillResult::Passed(format!("after {delay}, the policy {} would {response}{pause}", policy.name)))
+        Ok(DrillResult::Passed(format!("after {delay}, the policy {} would {response}{pause}{warning}", policy.name)))
+    }
+
+    /// The drill's alert always names its node. A real one does so only if the exporter's target is labelled.
+    async fn find_sensor_gaps(&self, policy: &Policy) -> SensorCoverage {
+        if !needs_prometheus_alerts(&self.config) {
+            return SensorCoverage::default();
+        }
+
+        // The first link reports a Prometheus that does not answer.
+        let mut coverage = query_sensor_coverage(&self.config, self.context.clock.clone())
+            .await
+            .and_then(Result::ok)
+            .unwrap_or_default();
+        coverage.gaps.retain_mut(|gap| {
+            gap.policies.retain(|name| name == policy.name.as_str());
+            !gap.policies.is_empty() && gap.nodes.contains(&self.request.node)
+        });
+        coverage
     }
 }
 

@@ -12,10 +12,19 @@ use crate::end_to_end::site::{EVENT_TIMEOUT, QUICK_CONFIG, TestSite, free_port, 
 
 const DRILL: [&str; 3] = ["drill", "pve1", "--yes"];
 
+/// Serves one healthy fan at every path, and returns its address.
+async fn start_fan_exporter() -> String {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+    let address = listener.local_addr().expect("bound").to_string();
+    let metrics = axum::Router::new().fallback(async || "ipmi_fan_speed_state{name=\"FAN1\"} 0\n");
+    tokio::spawn(async move { axum::serve(listener, metrics).await });
+    address
+}
+
 async fn start_chain(cut: &str) -> AlarmChain {
     let mut site = TestSite::new(small_cluster(1), 1.0).await;
     let pager = MockPager::start().await;
-    let exporter = format!("127.0.0.1:{}", free_port());
+    let exporter = start_fan_exporter().await;
     site.write_file("revoked", "revoked\n");
     let alerts = site.path(if cut == "token" { "revoked" } else { "alertmanager" }).display().to_string();
     let read = site.path("bob").display().to_string();
@@ -49,6 +58,7 @@ async fn each_cut_is_named_with_its_remedy() {
         ("job", "scrape", "scrape_configs", false),
         ("rules", "rules", "rule_files", true),
         ("label", "policy", "mapping.clusters", true),
+        ("node", "policy", "give them the label node", false),
         ("alerting", "alerting", "no Alertmanager", true),
         ("route", "route", "continue: true", false),
         ("token", "webhook", "token was refused", false),
@@ -88,7 +98,7 @@ async fn a_whole_chain_passes_and_no_case_opens_even_after_a_kill() {
 
     let drill = chain.site.run_cli("alice", &DRILL).await;
     println!("{}", drill.out);
-    assert!(drill.code == 0 && !drill.out.contains("skipped"), "{drill:?}");
+    assert!(drill.code == 0 && !drill.out.contains("skipped") && !drill.out.contains("Warning"), "{drill:?}");
     assert!(!read_missing(&chain.site).await.contains("Prometheus"));
 
     // The policy would confirm a real alert after three seconds.
