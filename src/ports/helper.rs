@@ -23,6 +23,12 @@ pub trait HelperPort: Send + Sync {
     async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError>;
     /// Arms HA, or disarms it in the mode `ignore`. Success only means that the request is queued.
     async fn set_ha_armed(&self, state: OnOff) -> Result<(), PortError>;
+    /// Ends the backup job that runs on the node, through the node's own helper. It works without quorum, and succeeds
+    /// if none runs. A job that was waiting for this one begins next.
+    ///
+    /// # Errors
+    /// [`PortError::NotConfigured`] if the helper is missing there, or too old for this.
+    async fn end_backup(&self, node: &NodeName) -> Result<(), PortError>;
     /// Lists all backups on a storage, on the first of `nodes` that answers. This is slow, so call it rarely.
     ///
     /// # Errors

@@ -214,6 +214,9 @@ pub trait PvePort: Send + Sync {
     /// Asks the node about itself, at its own address if that answers. It works without quorum.
     async fn read_node_activity(&self, node: &NodeName) -> Result<NodeActivity, PortError>;
 
+    /// Reads QEMU's own status of the node's VMs, such as `paused`. A VM that hangs delays the answer by seconds.
+    async fn read_qemu_states(&self, node: &NodeName) -> Result<BTreeMap<GuestId, String>, PortError>;
+
     /// Shuts the node down, through its own address if that answers. It works without quorum.
     async fn shut_down_node(&self, node: &NodeName) -> Result<(), PortError>;
 }

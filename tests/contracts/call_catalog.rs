@@ -233,6 +233,7 @@ fn no_call_destroys_anything() {
     let ceph = ["run ceph mgr fail MGR", "run ceph osd set-group noout HOST", "run ceph osd unset-group noout HOST"];
     assert_eq!(write_calls(ExternalSystem::Ceph), string_set(&ceph));
     let helper = [
+        "run pitlane-hand backup-stop NODE",
         "run pitlane-hand ha arm",
         "run pitlane-hand ha disarm",
         "run pitlane-hand maintenance off NODE",

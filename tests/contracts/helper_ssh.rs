@@ -159,6 +159,29 @@ async fn ha_is_disarmed_and_armed_through_any_member() {
 }
 
 #[tokio::test]
+async fn a_backup_is_ended_only_through_its_own_node() {
+    for (body, is_ended) in [("exit 0", true), ("exit 255", false)] {
+        let dir = temp_dir();
+
+        let result = scripted_helper(dir.path(), body).end_backup(&NodeName::from("pve2")).await;
+
+        assert_eq!(result.is_ok(), is_ended, "{result:?}");
+        assert_eq!(logged_calls(dir.path()), ["192.0.2.2: backup-stop pve2"]);
+    }
+}
+
+#[tokio::test]
+async fn an_old_or_unlisted_helper_has_certainly_ended_no_backup() {
+    for node in ["pve2", "unlisted"] {
+        let dir = temp_dir();
+
+        let result = scripted_helper(dir.path(), "exit 2").end_backup(&NodeName::from(node)).await;
+
+        assert!(matches!(result, Err(PortError::NotConfigured(_))), "{node}: {result:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_disarming_that_may_be_queued_is_not_reported_as_refused() {
     let refuses = "echo 'pitlane-hand: refused: this member has no quorum' >&2; exit 3";
     let breaks_off = format!("case $host in *.1) echo 'Connection reset by peer' >&2; exit 255;; esac; {refuses}");

@@ -2,6 +2,7 @@
 //! response means.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use pitlane::adapters::pve::manager::ha_view_from_status;
 use pitlane::model::ids::{GuestId, NodeName};
@@ -57,6 +58,46 @@ async fn a_node_tells_at_its_own_address_what_runs_on_it() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_slow_node_is_read_in_two_rounds_with_the_tasks_first() {
+    let delay = Duration::from_secs(3);
+    let ScriptedReply::Data(status) = recorded_reply("get-nodes-status") else { unreachable!("a recorded success") };
+    let script = ScriptedCluster::default()
+        .with_reply("GET *", ScriptedReply::Slow(delay, json!([])))
+        .with_reply(NODE_STATUS, ScriptedReply::Slow(delay, status));
+    let script = Arc::new(script);
+    let began = tokio::time::Instant::now();
+
+    scripted_adapter(&script).read_node_activity(&pve3()).await.expect("it answers");
+
+    assert_eq!(began.elapsed().as_secs(), 6);
+    assert!(script.logged_requests()[..2].iter().any(|line| line.ends_with("/tasks")));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_tells_which_of_its_vms_is_paused() {
+    let rows = json!([{"vmid": 110, "status": "running", "qmpstatus": "paused"}, {"vmid": 111, "status": "stopped"}]);
+    let script = Arc::new(stopping_cluster().with_reply("GET /nodes/pve3/qemu?full=1", ScriptedReply::Data(rows)));
+
+    let states = scripted_adapter(&script).read_qemu_states(&pve3()).await.expect("it answers");
+
+    assert_eq!(states.into_iter().collect::<Vec<_>>(), [(GuestId(110), "paused".to_owned())]);
+    assert_eq!(script.logged_requests(), ["pve3: GET /nodes/pve3/qemu"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_shutdown_of_a_paused_vm_is_refused() {
+    let status = json!({"vmid": 110, "status": "running", "qmpstatus": "paused"});
+    let script = stopping_cluster()
+        .with_reply("GET /nodes/pve3/qemu/110/status/current", ScriptedReply::Data(status))
+        .with_reply("POST *", ScriptedReply::Error(500, "VM is paused - cannot shutdown"));
+    let adapter = scripted_adapter(&Arc::new(script));
+
+    let result = adapter.shut_down_guest(GuestId(110), GuestKind::Qemu, &pve3(), &pve3()).await;
+
+    assert!(matches!(&result, Err(PortError::Refused(why)) if why.contains("is paused")), "{result:?}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn containers_are_listed_and_templates_are_not() {
     let script = stopping_cluster()
         .with_reply("GET /nodes/pve3/qemu", recorded_reply("get-nodes-qemu-full"))
@@ -95,12 +136,15 @@ async fn an_unread_list_is_never_a_node_without_guests() {
 
 #[tokio::test(start_paused = true)]
 async fn another_member_forwards_until_the_nodes_own_address_answers_again() {
-    let script = Arc::new(stopping_cluster().with_first_reply(NODE_STATUS, ScriptedReply::NoConnection));
+    let script = stopping_cluster()
+        .with_first_reply(NODE_STATUS, ScriptedReply::NoConnection)
+        .with_first_reply("GET /nodes/pve3/tasks", ScriptedReply::NoConnection);
+    let script = Arc::new(script);
     let adapter = scripted_adapter(&script);
 
     let forwarded = adapter.read_node_activity(&pve3()).await.expect("pve1 forwards");
     assert!(!forwarded.has_answered_directly);
-    assert_eq!(script.logged_requests().iter().filter(|line| line.starts_with("pve3: ")).count(), 1);
+    assert_eq!(script.logged_requests().iter().filter(|line| line.starts_with("pve3: ")).count(), 2);
 
     assert!(adapter.read_node_activity(&pve3()).await.expect("it answers").has_answered_directly);
 }

@@ -206,6 +206,19 @@ impl HelperPort for SshHelper {
         is_alive.then(|| format!("{} (SSH, port {})", member.address, member.port))
     }
 
+    async fn end_backup(&self, node: &NodeName) -> Result<(), PortError> {
+        let Some(member) = self.config.members.iter().find(|member| &member.node == node) else {
+            return Err(PortError::NotConfigured(format!("pitlane-hand is not configured for {node}")));
+        };
+        let words = HelperVerb::EndBackup(validate_name_as_argument(node.as_str())?).to_args();
+
+        match self.run_on_member_capturing_stdout(member, &words, self.config.call_timeout).await {
+            Ok(_) => Ok(()),
+            Err(error @ HelperError::Usage { .. }) => Err(PortError::NotConfigured(error.to_string())),
+            Err(error) => Err(error.into()),
+        }
+    }
+
     async fn list_backups(
         &self,
         storage: &str,

@@ -22,6 +22,8 @@ pub(crate) enum HelperVerb<'a> {
     OkToStop(&'a [String]),
     /// Lists the backups on a storage, as the called node sees it.
     ListBackups(&'a str),
+    /// Ends the backup job of the called node, which must have this name.
+    EndBackup(&'a str),
     /// Reads the node's software state. This and the following verbs belong to `pitlane-work`.
     ReadSoftware,
     Upgrade {
@@ -62,6 +64,7 @@ impl<'a> HelperVerb<'a> {
             Self::CephRead(names) => once("ceph-read").chain(names.iter().map(String::as_str)).collect(),
             Self::OkToStop(ids) => once("ok-to-stop").chain(ids.iter().map(String::as_str)).collect(),
             Self::ListBackups(storage) => vec!["backups", storage],
+            Self::EndBackup(node) => vec!["backup-stop", node],
             Self::ReadSoftware => vec!["work-look"],
             Self::Upgrade { id, hash } => vec!["work-begin", id, "upgrade", hash],
             Self::Script { id, name, hash } => vec!["work-begin", id, "script", name, hash],
@@ -82,7 +85,8 @@ impl<'a> HelperVerb<'a> {
             | Self::FailMgr(_)
             | Self::CephRead(_)
             | Self::OkToStop(_)
-            | Self::ListBackups(_) => false,
+            | Self::ListBackups(_)
+            | Self::EndBackup(_) => false,
             Self::ReadSoftware
             | Self::Upgrade { .. }
             | Self::Script { .. }
@@ -119,6 +123,7 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::CephRead(&names),
             HelperVerb::OkToStop(&ids),
             HelperVerb::ListBackups("STORAGE"),
+            HelperVerb::EndBackup("NODE"),
             HelperVerb::ReadSoftware,
             HelperVerb::Upgrade { id: "ID", hash: "HASH" },
             HelperVerb::Script { id: "ID", name: "NAME", hash: "HASH" },
@@ -131,7 +136,7 @@ impl<'a> HelperVerb<'a> {
             let command = verb.to_args().join(" ");
             let (script, right) = if verb.needs_work_script() {
                 ("pitlane-work", "the forced command of a second key, hand.work_key")
-            } else if matches!(verb, HelperVerb::HaArmed(Off)) {
+            } else if matches!(verb, HelperVerb::HaArmed(Off) | HelperVerb::EndBackup(_)) {
                 ("pitlane-hand", "the forced command, and the file /etc/pve/priv/pitlane-cluster-stop")
             } else {
                 ("pitlane-hand", "the forced command in root's authorized_keys")

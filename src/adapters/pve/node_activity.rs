@@ -18,28 +18,54 @@ const TASKS_MAX: u32 = 500;
 
 pub(super) async fn read_node_activity(client: &PveClient, node: &NodeName) -> Result<NodeActivity, PortError> {
     let name = node.as_str();
-    let status = client.send_call(&calls::node_status(name), &MemberRoute::preferring_node(node)).await?;
+    let route = MemberRoute::preferring_node(node);
+
+    // The tasks come before the guests, so that a task that has ended is never seen without its effect.
+    let filter = TaskFilter { limit: Some(TASKS_MAX), ..TaskFilter::default() };
+    let status_call = calls::node_status(name);
+    let tasks_call = calls::node_tasks(name, &filter);
+    let (status, task_rows) =
+        tokio::try_join!(client.send_call(&status_call, &route), client.send_call(&tasks_call, &route))?;
+
     let lacking = |field: &str| PortError::BadResponse(format!("the status of {node} has no {field}"));
     let uptime_secs =
         status.value.uptime.and_then(|secs| u64::try_from(secs.0).ok()).ok_or_else(|| lacking("uptime"))?;
     let version = status.value.version().ok_or_else(|| lacking("version"))?.to_owned();
 
-    // Stay with the member that has answered, so that a silent address is waited for only once.
-    let route = MemberRoute::default().restricted_to_node(&status.via);
-
-    // The tasks come before the guests, so that a task that has ended is never seen without its effect.
-    let filter = TaskFilter { limit: Some(TASKS_MAX), ..TaskFilter::default() };
-    let rows = client.send_call(&calls::node_tasks(name, &filter), &route).await?.value;
-    let mut tasks: Vec<PveTask> = rows.iter().filter_map(|row| task_from_row(node, row)).collect();
+    let mut tasks: Vec<PveTask> = task_rows.value.iter().filter_map(|row| task_from_row(node, row)).collect();
     // Proxmox orders the finished tasks by their end.
     tasks.sort_by_key(|task| Reverse(task.started));
 
-    let mut guests = BTreeMap::new();
-    for kind in [GuestKind::Qemu, GuestKind::Lxc] {
-        let rows = client.send_call(&calls::node_guest_summaries(name, kind), &route).await?.value;
-        guests.extend(rows.iter().filter_map(|row| guest_unless_template(kind, row)));
-    }
+    // Stay with the member that has answered, so that a silent address is waited for only once.
+    let route = MemberRoute::default().restricted_to_node(&status.via);
+    let (mut guests, containers) = tokio::try_join!(
+        read_guests(client, node, GuestKind::Qemu, &route),
+        read_guests(client, node, GuestKind::Lxc, &route),
+    )?;
+    guests.extend(containers);
+
     Ok(NodeActivity { has_answered_directly: status.via == name, uptime_secs, version, guests, tasks })
+}
+
+pub(super) async fn read_qemu_states(
+    client: &PveClient,
+    node: &NodeName,
+) -> Result<BTreeMap<GuestId, String>, PortError> {
+    let call = calls::node_guests(node.as_str(), GuestKind::Qemu);
+    let rows = client.send_call(&call, &MemberRoute::preferring_node(node)).await?.value;
+
+    let state_of = |row: &GuestRow| guest_id_from_vmid(row.vmid).zip(live_state(GuestKind::Qemu, row).qemu);
+    Ok(rows.iter().filter_map(state_of).collect())
+}
+
+async fn read_guests(
+    client: &PveClient,
+    node: &NodeName,
+    kind: GuestKind,
+    route: &MemberRoute,
+) -> Result<BTreeMap<GuestId, GuestActivity>, PortError> {
+    let rows = client.send_call(&calls::node_guest_summaries(node.as_str(), kind), route).await?.value;
+    Ok(rows.iter().filter_map(|row| guest_unless_template(kind, row)).collect())
 }
 
 fn guest_unless_template(kind: GuestKind, row: &GuestRow) -> Option<(GuestId, GuestActivity)> {

@@ -411,6 +411,10 @@ impl PvePort for ProxmoxAdapter {
         super::node_activity::read_node_activity(&self.client, node).await
     }
 
+    async fn read_qemu_states(&self, node: &NodeName) -> Result<BTreeMap<GuestId, String>, PortError> {
+        super::node_activity::read_qemu_states(&self.client, node).await
+    }
+
     async fn shut_down_node(&self, node: &NodeName) -> Result<(), PortError> {
         self.client.send_call(&calls::shutdown_node(node.as_str()), &MemberRoute::preferring_node(node)).await?;
         Ok(())

@@ -43,7 +43,7 @@ if [ -n "$CLUSTER_STOP" ]; then
     say "role PitlanePower, with Sys.PowerMgmt on /nodes, and $CLUSTER_STOP_MARKER, which lets the helper disarm HA"
     # A role on a deeper path replaces the inherited ones.
     role PitlanePower "$AUDIT,Sys.PowerMgmt"
-    echo "While this file exists, pitlane-hand may disarm HA and set noout on all hosts." >"$CLUSTER_STOP_MARKER"
+    echo "While this file exists, pitlane-hand may end backups, disarm HA and set noout on all hosts." >"$CLUSTER_STOP_MARKER"
     echo granted | answer cluster-stop
 fi
 grant_roles() { # --users|--tokens name

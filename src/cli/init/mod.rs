@@ -59,8 +59,8 @@ const MAINTENANCE_CONFIRMATION_TEXT: &str = "
 With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could
 destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";
 const CLUSTER_STOP_CONFIRMATION_TEXT: &str = "
-With --cluster-stop the token also gets Sys.PowerMgmt on /nodes, and the helper may disarm HA and set noout on all
-hosts. A thief could switch all nodes off with that: docs/reference/permissions.md#stop-the-cluster";
+With --cluster-stop the token also gets Sys.PowerMgmt on /nodes, and the helper may end backups, disarm HA and set noout
+on all hosts. A thief could switch all nodes off with that: docs/reference/permissions.md#stop-the-cluster";
 /// The API token's name; its user is `pitlane@pve`.
 const TOKEN_NAME: &str = "ctl";
 
