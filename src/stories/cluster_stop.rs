@@ -14,6 +14,7 @@
 
 use std::time::Duration;
 
+use pitlane_model::api::cluster_stop::ClusterStopView;
 use pitlane_model::cluster_stop::{ClusterRequest, ClusterStop, StopOptions, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::DeclaredLocation;
@@ -63,7 +64,7 @@ pub(crate) fn apply_cluster_stop_command(world: &mut SimCluster, words: &[&str])
         ["power", "is", "cut", nodes @ ..] => select_nodes(world, nodes).map(|nodes| world.cut_power(&nodes)),
         ["power", "returns", nodes @ ..] => select_nodes(world, nodes).map(|nodes| restore_power(world, &nodes)),
         ["human", "disarms", "ignore"] => world.human_disarms_ha_ignoring_guests().map_err(|why| why.to_string()),
-        _ => return None,
+        _ => return crate::stop_trouble_commands::apply_stop_trouble_command(world, words),
     })
 }
 
@@ -131,6 +132,18 @@ impl StoryRunner {
             && self.stop_progress.phase.replace(phase) != Some(phase)
         {
             self.record_phase_entry(&format!("{PHASE_PREFIX}{phase}"));
+        }
+    }
+
+    /// Shows the simulation's judge what pitlane says of the stop. Call it after each complete turn.
+    pub(crate) fn report_stop_status(&self) {
+        let turn = self.reconciler.subscribe_snapshots().borrow().clone();
+        let stop = turn.state.stop_in_force();
+        let mut world = self.ports.lock_cluster();
+        world.safety.stop_judge.is_stop_in_force = stop.is_some();
+
+        if stop.is_some() && ClusterStopView::new(stop.cloned(), None, &turn, turn.turn_at).safe_to_power_off {
+            world.judge_power_off_clearance();
         }
     }
 

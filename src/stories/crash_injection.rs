@@ -254,6 +254,10 @@ impl PvePort for CrashingPorts {
         self.ports.read_node_activity(node).await
     }
 
+    async fn read_qemu_states(&self, node: &NodeName) -> Result<BTreeMap<GuestId, String>, PortError> {
+        self.ports.read_qemu_states(node).await
+    }
+
     async fn shut_down_node(&self, node: &NodeName) -> Result<(), PortError> {
         self.with_crash_points(self.ports.shut_down_node(node)).await
     }
@@ -292,6 +296,10 @@ impl HelperPort for CrashingPorts {
 
     async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError> {
         self.with_crash_points(self.ports.set_maintenance(node, to)).await
+    }
+
+    async fn end_backup(&self, node: &NodeName) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.end_backup(node)).await
     }
 
     async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {

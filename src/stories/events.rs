@@ -52,7 +52,12 @@ impl StoryRunner {
                 self.remark_concerns();
                 Ok(())
             }
-            ["ask", rest @ ..] => self.submit_request(rest).await,
+            ["ask", rest @ ..] => {
+                if rest.first() == Some(&"pause") {
+                    self.ports.lock_cluster().report_stop_hindrance();
+                }
+                self.submit_request(rest).await
+            }
             ["page", "loads", subject] => self.load_page(subject).await,
             ["page", "sends"] => self.send_next_request_from_page(),
             ["check", node] => self.remark_check_result(node).await,
@@ -91,6 +96,11 @@ impl StoryRunner {
             }
             ["self", "node", node] => {
                 self.rules.own.declared = DeclaredLocation::Node((*node).into());
+                self.restart_process();
+                Ok(())
+            }
+            ["recovery-first", guest] => {
+                self.rules.recovery.first.push(GuestId(parse_number(guest)? as u32));
                 self.restart_process();
                 Ok(())
             }

@@ -256,6 +256,7 @@ impl StoryRunner {
         let pace = match turned {
             Some(Ok(pace)) => {
                 self.record_stop_phase();
+                self.report_stop_status();
                 pace.0
             }
             Some(Err(failed)) => {
@@ -325,6 +326,8 @@ impl StoryRunner {
 
     /// Simulates a restart of the process, which loses everything that was not stored.
     pub fn restart_process(&mut self) {
+        self.ports.lock_cluster().report_stop_hindrance();
+
         // The flag for truncated deliveries is not stored, so a restart loses it.
         self.alerts_missed = Arc::default();
         if self.store.is_in_file() {

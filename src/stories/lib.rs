@@ -41,6 +41,7 @@ mod rounds;
 mod safety_facts;
 pub mod script;
 pub mod setup;
+mod stop_trouble_commands;
 pub mod story_store;
 mod unreported_guests;
 mod update_schedules;

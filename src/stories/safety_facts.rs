@@ -15,6 +15,7 @@ use pitlane_model::time::{Time, time_after};
 use pitlane_sim::world::backups::guest_mac;
 use pitlane_sim::world::permissions::{SimPermissions, SimWork};
 use pitlane_sim::world::sensor::alert_episode;
+use pitlane_sim::world::stop_judge::SimStopTerms;
 use pitlane_sim::world::stop_rules::SimStopOrder;
 
 use crate::harness::StoryRunner;
@@ -102,6 +103,13 @@ impl StoryRunner {
         }
 
         let mut world = self.ports.lock_cluster();
+        let recovery = &self.rules.recovery;
+        world.report_stop_terms(SimStopTerms {
+            within: options.within.map(|within| within.0),
+            first_guests: recovery.first.iter().copied().collect(),
+            declared_storages: recovery.served_by.keys().chain(recovery.served_by_node.keys()).cloned().collect(),
+        });
+
         let own = &self.rules.own;
         let own_guest = world.guests.iter().find(|(id, guest)| {
             own.declared == DeclaredLocation::Guest(**id) || own.macs.contains(&guest_mac(**id, guest.kind))

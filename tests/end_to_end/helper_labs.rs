@@ -26,7 +26,7 @@ impl HelperLabs {
     pub fn start(site: &TestSite, members: &[&'static str], ceph: Option<&Path>) -> Self {
         let bin = site.path("bin");
         fs::create_dir_all(&bin).expect("our own directory");
-        for name in ["ha-manager", "pvecm"] {
+        for name in ["ha-manager", "pvecm", "vzdump"] {
             symlink(sim_tool_path(name), bin.join(name)).expect("our own directory");
         }
         symlink(ceph.map_or_else(|| sim_tool_path("ceph"), Path::to_owned), bin.join("ceph"))

@@ -1,7 +1,7 @@
 //! Simulates the commands on a member's shell, for tests that run the real helper script behind a real sshd.
 //!
-//! `ha-manager`, `pvecm`, `ceph` and `pitlane-work` produce the output and exit codes that the helper reads. The state
-//! files below `/etc/pve` that it reads are also generated here. No other command is supported.
+//! `ha-manager`, `pvecm`, `ceph`, `vzdump` and `pitlane-work` produce the output and exit codes that the helper reads.
+//! The state files below `/etc/pve` that it reads are also generated here. No other command is supported.
 
 use std::collections::BTreeSet;
 
@@ -50,13 +50,17 @@ impl ShellOutput {
 
 /// Runs one command as root on `member`. It counts as an action of pitlane, so an unsafe command panics.
 pub(super) fn run_command(world: &mut SimCluster, member: &NodeName, tool: &str, args: &[&str]) -> ShellOutput {
-    if !world.nodes.get(member).is_some_and(|node| node.is_reachable()) {
+    if world.is_path_to_nodes_lost() || !world.nodes.get(member).is_some_and(|node| node.is_reachable()) {
         return ShellOutput::never_exiting();
     }
     match tool {
         "ha-manager" => run_ha_manager(world, member, args),
         "pvecm" => run_pvecm(world, member, args),
         "ceph" => run_ceph(world, member, &strip_ceph_client_options(args)),
+        "vzdump" if matches!(args, ["-stop" | "--stop"] | ["-stop" | "--stop", "1"]) => {
+            world.end_backup(SimActor::Pitlane, member);
+            ShellOutput::from_stdout("")
+        }
         "pitlane-work" => simulate_pitlane_work_script(world, member, args),
         other => ShellOutput::from_failure(127, format!("{other}: command not found")),
     }

@@ -1,8 +1,10 @@
 //! What one node says about itself, its guests and its tasks, as the simulated Proxmox port reports it.
 
+use std::collections::BTreeMap;
+
 use jiff::SignedDuration;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{GuestActivity, NodeActivity, NodeDetail, PveTask, ShutdownState, TaskEnd};
+use pitlane_model::observed::{GuestActivity, GuestKind, NodeActivity, NodeDetail, PveTask, ShutdownState, TaskEnd};
 use pitlane_model::seen::PortError;
 
 use crate::world::{SimCluster, SimGuest, SimNodeState, SimTask, SimTaskState};
@@ -34,6 +36,9 @@ pub(super) fn read_node_detail(
 pub(super) fn read_node_activity(world: &SimCluster, name: &NodeName) -> Result<NodeActivity, PortError> {
     let node = world.require_reachable_member(name)?;
     world.refuse_without_sys_audit_privilege(&format!("/nodes/{name}"))?;
+    if world.injected_failures.slow_nodes.contains(name) {
+        return Err(PortError::TooSlow(format!("{name} did not answer in time")));
+    }
 
     let describe = |guest: &SimGuest| GuestActivity {
         kind: guest.kind,
@@ -49,6 +54,12 @@ pub(super) fn read_node_activity(world: &SimCluster, name: &NodeName) -> Result<
         guests: guests.map(|(id, guest)| (*id, describe(guest))).collect(),
         tasks: read_recent_tasks(world, name, name)?,
     })
+}
+
+pub(super) fn read_qemu_states(world: &SimCluster, name: &NodeName) -> Result<BTreeMap<GuestId, String>, PortError> {
+    world.require_reachable_member(name)?;
+    let vms = visible_guests_on(world, name).filter(|(_, guest)| guest.kind == GuestKind::Qemu);
+    Ok(vms.map(|(id, guest)| (*id, guest.run.qemu_status().to_owned())).collect())
 }
 
 fn visible_guests_on<'a>(world: &'a SimCluster, name: &NodeName) -> impl Iterator<Item = (&'a GuestId, &'a SimGuest)> {

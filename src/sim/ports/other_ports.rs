@@ -64,7 +64,8 @@ impl HelperPort for SimulatedPorts {
     async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {
         let world = self.lock_cluster();
         let member = world.nodes.get(node)?;
-        member.is_reachable().then(|| format!("{} (SSH, port 22)", member.address))
+        let answers = member.is_reachable() && !world.is_path_to_nodes_lost();
+        answers.then(|| format!("{} (SSH, port 22)", member.address))
     }
 
     async fn list_backups(
@@ -98,6 +99,14 @@ impl HelperPort for SimulatedPorts {
         self.run_action(PortCall::HelperMaintenance, |world| {
             let via = pick_helper_member(world, |n| n == node)?;
             world.helper_set_maintenance(SimActor::Pitlane, &via, node, to)
+        })
+    }
+
+    async fn end_backup(&self, node: &NodeName) -> Result<(), PortError> {
+        self.run_action(PortCall::HelperEndBackup, |world| {
+            world.require_helper_may_end_backup(node)?;
+            world.end_backup(SimActor::Pitlane, node);
+            Ok(())
         })
     }
 

@@ -21,7 +21,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
 use super::guest_detail::{confirm_guest_absent, read_guest_detail};
-use super::node_detail::{read_node_activity, read_node_detail, to_observed_task};
+use super::node_detail::{read_node_activity, read_node_detail, read_qemu_states, to_observed_task};
 use super::{SimulatedPorts, pick_reachable_member};
 use crate::world::{PortCall, SimActor, SimCluster, SimMigrateCall};
 
@@ -378,6 +378,10 @@ impl PvePort for SimulatedPorts {
 
     async fn read_node_activity(&self, node: &NodeName) -> Result<NodeActivity, PortError> {
         self.run_query(PortCall::PveActivity, |world| read_node_activity(world, node))
+    }
+
+    async fn read_qemu_states(&self, node: &NodeName) -> Result<BTreeMap<GuestId, String>, PortError> {
+        self.run_query(PortCall::PveQemuStates, |world| read_qemu_states(world, node))
     }
 
     async fn shut_down_node(&self, node: &NodeName) -> Result<(), PortError> {

@@ -177,6 +177,8 @@ impl SimCluster {
             stream_max: STREAM_BYTES_PER_SEC_MAX,
             migration_faults: BTreeMap::new(),
             slow_shutdowns: BTreeMap::new(),
+            backup_runs: Vec::new(),
+            stopall_times: BTreeMap::new(),
             stale: BTreeMap::new(),
             last_change: now,
         };
@@ -413,6 +415,7 @@ impl SimClusterBuilder {
             standby_replay: BTreeSet::new(),
             stopped_mons: BTreeSet::new(),
             cold_start: None,
+            has_incomplete_pg: false,
         });
         self
     }

@@ -8,7 +8,7 @@ use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::SimCluster;
+use super::{SimCluster, SimRunState};
 
 /// A port call into which a failure can be injected. One poll of Proxmox consists of several reads, which are the
 /// variants listed before `PveMigrate`.
@@ -69,9 +69,26 @@ pub enum PortCall {
     PveNodeShutdown,
     HelperArming,
     PveCeph,
+    PveQemuStates,
+    HelperEndBackup,
 }
 
 impl PortCall {
+    /// Returns whether the call goes to the nodes, but neither to a member's API nor to its helper.
+    fn is_for_ceph_or_restore_script(self) -> bool {
+        matches!(
+            self,
+            Self::CephLook
+                | Self::OkToStop
+                | Self::CephNoout
+                | Self::CephFailMgr
+                | Self::CephDevices
+                | Self::PveCeph
+                | Self::RestoreLook
+                | Self::RestoreCall
+        )
+    }
+
     /// Returns whether the call changes the cluster. Only for such a call does it matter whether the request or the
     /// response was lost.
     pub(crate) fn is_write(self) -> bool {
@@ -97,6 +114,7 @@ impl PortCall {
                 | Self::PveForceStop
                 | Self::PveNodeShutdown
                 | Self::HelperArming
+                | Self::HelperEndBackup
         )
     }
 }
@@ -146,6 +164,23 @@ pub struct FailureInjection {
     /// Each entry is a guest, and a node that lacks the guest's hook script.
     #[serde(default)]
     hooks_missing: BTreeSet<(GuestId, NodeName)>,
+    /// The nodes whose activity cannot be read in time. Single calls to them work.
+    #[serde(default)]
+    pub slow_nodes: BTreeSet<NodeName>,
+    #[serde(default)]
+    pub path: SimNetworkPath,
+    #[serde(default)]
+    pub helper_lacks_backup_stop: bool,
+}
+
+/// How pitlane reaches the nodes.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub enum SimNetworkPath {
+    #[default]
+    Direct,
+    /// Only while this guest runs.
+    Through(GuestId),
+    Lost,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -187,12 +222,35 @@ impl SimCluster {
         })
     }
 
+    pub(crate) fn is_path_to_nodes_lost(&self) -> bool {
+        match self.injected_failures.path {
+            SimNetworkPath::Direct => false,
+            SimNetworkPath::Through(id) => self.guests.get(&id).is_none_or(|guest| guest.run != SimRunState::Running),
+            SimNetworkPath::Lost => true,
+        }
+    }
+
+    /// Returns whether calls fail for a reason that pitlane cannot have caused.
+    pub(super) fn are_calls_failing(&self) -> bool {
+        let failures = &self.injected_failures;
+        matches!(failures.path, SimNetworkPath::Lost)
+            || failures.random_percent > 0
+            || failures.planned.iter().any(|planned| planned.times > 0 && self.now < planned.until)
+    }
+
     pub fn clear_injected_failures(&mut self) {
         self.injected_failures = FailureInjection::default();
     }
 
     /// Returns the failure to inject into this call, if any, and counts it as used. The ports call this once per call.
     pub(crate) fn take_injected_failure(&mut self, call: PortCall) -> Option<InjectedFailure> {
+        if call.is_for_ceph_or_restore_script() && self.is_path_to_nodes_lost() {
+            return Some(InjectedFailure::Unreachable);
+        }
+        if call == PortCall::PveStorages && self.is_storage_list_hanging() {
+            return Some(InjectedFailure::Slow);
+        }
+
         let now = self.now;
         self.injected_failures.planned.retain(|s| s.times > 0 && now < s.until);
         if let Some(planned) = self.injected_failures.planned.iter_mut().find(|s| s.call == call) {

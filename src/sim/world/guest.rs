@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::hardware::SimGuestHardware;
 use super::node::ROWS_EXPIRE_SECS;
 use super::task::{TaskEndAction, TimedTask};
-use super::{SimActor, SimCluster, SimRefusal};
+use super::{GIB, SimActor, SimCluster, SimRefusal};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SimGuest {
@@ -108,10 +108,12 @@ pub enum SimRunState {
     Stopped,
     /// The QEMU process is frozen because a migration failed at its end. Starting the guest resumes it.
     Postmigrate,
-    /// The guest reached a migration's target, but could not be resumed there. Starting the guest resumes it.
+    /// A person has paused the guest, or a migration could not resume it. Starting the guest resumes it.
     Paused,
     /// QEMU has stopped executing the guest after an error. Only a stop ends that.
     InternalError,
+    /// A backup has started QEMU to read the disks of a VM that is off.
+    Prelaunch,
 }
 
 impl SimRunState {
@@ -123,6 +125,7 @@ impl SimRunState {
             Self::Postmigrate => "postmigrate",
             Self::Paused => "paused",
             Self::InternalError => "internal-error",
+            Self::Prelaunch => "prelaunch",
         }
     }
 }
@@ -145,6 +148,11 @@ impl SimGuest {
     /// Returns whether the guest occupies its node: it is running, or frozen in QEMU.
     pub fn is_active(&self) -> bool {
         self.run != SimRunState::Stopped
+    }
+
+    /// Returns whether the guest has a state that a loss of power would destroy.
+    pub(super) fn has_booted(&self) -> bool {
+        self.is_active() && self.run != SimRunState::Prelaunch
     }
 
     pub(crate) fn power_state(&self) -> PowerState {
@@ -191,7 +199,7 @@ impl SimGuest {
 
     fn current_status(&self) -> ListedStatus {
         match self.run {
-            SimRunState::Running | SimRunState::Paused => ListedStatus::Running,
+            SimRunState::Running | SimRunState::Paused | SimRunState::Prelaunch => ListedStatus::Running,
             SimRunState::Stopped => ListedStatus::Stopped,
             SimRunState::Postmigrate => ListedStatus::Postmigrate,
             SimRunState::InternalError => ListedStatus::Unknown,
@@ -299,6 +307,7 @@ impl SimCluster {
 
     /// A person stops a guest in the web interface, which starts a task that ends within a second.
     pub fn human_stops_guest(&mut self, guest: GuestId) {
+        self.safety.stop_judge.record_stop_by_person(guest);
         let Some(g) = self.guests.get(&guest) else { return };
         let node = g.node.clone();
         let kind = if g.kind == GuestKind::Qemu { "qmstop" } else { "vzstop" };
@@ -308,6 +317,26 @@ impl SimCluster {
             Some(guest),
             TimedTask { kind, secs: 1, status: "OK", then: TaskEndAction::Stop },
         );
+    }
+
+    pub fn human_pauses_guest(&mut self, guest: GuestId) {
+        if self.guests.get(&guest).is_some_and(SimGuest::has_booted) {
+            self.set_run_state(guest, SimRunState::Paused);
+        }
+    }
+
+    /// A person creates a small VM on a local disk, and does not start it.
+    pub fn human_creates_vm(&mut self, id: GuestId, node: &NodeName) -> &mut SimGuest {
+        let guest = SimGuest {
+            run: SimRunState::Stopped,
+            started: None,
+            cpus: 1,
+            memory: GIB / 4,
+            memory_used: GIB / 8,
+            local_disks: [(format!("local-lvm:vm-{id}-disk-0"), GIB)].into(),
+            ..SimGuest::new_vm(id, node, self.now)
+        };
+        self.guests.entry(id).or_insert(guest)
     }
 
     /// The guest is powered off from inside, which leaves no task, and converted to a template.

@@ -6,7 +6,7 @@ use pitlane_model::observed::GuestKind;
 use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimRefusal, SimRunState};
 
-const USUAL_SHUTDOWN_SECS: u64 = 6;
+pub(super) const USUAL_SHUTDOWN_SECS: u64 = 6;
 /// The timeout that pitlane sends with a shutdown. It overrides the guest's option `down`.
 const SHUTDOWN_TIMEOUT_SECS: u64 = 180;
 
@@ -28,6 +28,7 @@ impl SimCluster {
         let g = self.find_guest_on(node, guest, None)?.clone();
         self.assert_actor_obeys_kill_switch(actor, "starting a guest");
         self.assert_start_waits_for_ceph(actor, guest);
+        self.judge_start(actor, guest);
         self.record_effect(actor, "start", guest);
 
         // HA regards a frozen guest as started, so it is resumed directly and not through HA.
@@ -56,7 +57,7 @@ impl SimCluster {
     /// 180 s. A slow guest goes off later all the same.
     ///
     /// # Errors
-    /// The node cannot be reached, the guest is not on it, or a privilege is missing.
+    /// The node cannot be reached, the guest is not on it or is paused, or a privilege is missing.
     pub fn shut_down_guest(
         &mut self,
         actor: SimActor,
@@ -68,7 +69,14 @@ impl SimCluster {
         self.require_privilege(actor, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
         let g = self.find_guest_on(node, guest, None)?.clone();
         self.assert_guest_shutdown_is_safe(actor, guest);
+        if matches!(g.run, SimRunState::Paused | SimRunState::Prelaunch) {
+            return Err(SimRefusal::server_error("VM is paused - cannot shutdown"));
+        }
+
         self.record_effect(actor, "shutdown", guest);
+        if g.lock.is_none() {
+            self.record_shutdown_request(guest);
+        }
         if self.ha.takes_requests_for(guest) {
             return Ok(self.request_stop_through_ha(actor, node, guest));
         }
@@ -114,6 +122,7 @@ impl SimCluster {
             return Err(SimRefusal::invalid_param("overrule-shutdown", "Not applicable for HA resources."));
         }
 
+        self.judge_force(actor, guest);
         self.record_effect(actor, "force_stop", guest);
         if self.ha.takes_requests_for(guest) {
             return Ok(self.request_stop_through_ha(actor, node, guest));
@@ -156,7 +165,7 @@ impl SimCluster {
         }
     }
 
-    fn running_shutdown_task_indices(&self, guest: GuestId) -> Vec<usize> {
+    pub(super) fn running_shutdown_task_indices(&self, guest: GuestId) -> Vec<usize> {
         let running = self.tasks.iter().enumerate().filter(|(_, task)| task.is_running() && task.guest == Some(guest));
         running.filter(|(_, task)| task.kind.ends_with("shutdown")).map(|(index, _)| index).collect()
     }

@@ -20,7 +20,7 @@ impl SimCluster {
             return Err(PortError::NotConfigured(format!("the root helper is not installed on {helper_member}")));
         }
         match self.nodes.get(helper_member) {
-            Some(node) if node.is_reachable() => Ok(()),
+            Some(node) if node.is_reachable() && !self.is_path_to_nodes_lost() => Ok(()),
             _ => Err(PortError::Unreachable(format!("{helper_member}: no route to host"))),
         }
     }
@@ -70,6 +70,21 @@ impl SimCluster {
             }
         }
         Ok(self.queue_arming_command(SimActor::Pitlane, helper_member, state)?)
+    }
+
+    /// Checks that the node's helper would accept `backup-stop NODE`.
+    ///
+    /// # Errors
+    /// The script cannot be reached, does not know the verb, or refuses.
+    pub(crate) fn require_helper_may_end_backup(&self, node: &NodeName) -> Result<(), PortError> {
+        self.require_helper_on(node)?;
+        if self.injected_failures.helper_lacks_backup_stop {
+            return Err(PortError::NotConfigured(format!("the helper on {node} is too old to end a backup")));
+        }
+        if !self.helper_may_disarm_ha {
+            return Err(helper_refusal("ending a backup is not allowed".into()));
+        }
+        Ok(())
     }
 
     /// Simulates the helper's `noout on|off HOST`.

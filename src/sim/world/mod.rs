@@ -6,6 +6,7 @@ pub mod alarms;
 pub mod audit;
 pub mod backup_content;
 mod backup_descriptions;
+mod backup_runs;
 pub mod backups;
 pub mod bmc_log;
 mod bmc_power;
@@ -32,6 +33,7 @@ pub mod network;
 pub mod node;
 pub mod node_changes;
 mod node_guards;
+mod node_shutdown;
 mod power_cycle;
 mod quorum_device;
 pub mod refusal;
@@ -43,7 +45,9 @@ pub mod rng;
 pub mod root_shell;
 mod source_checks;
 mod start_checks;
+pub mod stop_judge;
 pub mod stop_rules;
+mod storage_order;
 mod target_rules;
 pub mod task;
 
@@ -74,7 +78,7 @@ pub use bmc_power::SimPowerSwitch;
 pub use build::{GIB, SimClusterBuilder};
 pub use ceph::SimCeph;
 pub use effects::{SimActor, SimEffect};
-pub use failure_injection::{FailureInjection, InjectedFailure, PortCall};
+pub use failure_injection::{FailureInjection, InjectedFailure, PortCall, SimNetworkPath};
 pub use guest::{SimGuest, SimRunState};
 pub use ha::SimHaManager;
 use jiff::SignedDuration;
@@ -201,6 +205,11 @@ pub struct SimCluster {
     /// When each guest goes off that outlasts the timeout of its shutdown task.
     #[serde(default)]
     pub(crate) slow_shutdowns: BTreeMap<GuestId, Time>,
+    #[serde(default)]
+    pub(crate) backup_runs: Vec<backup_runs::SimBackupRun>,
+    /// When each node that is being shut down through the API begins to stop its guests.
+    #[serde(default)]
+    pub(crate) stopall_times: BTreeMap<NodeName, Time>,
     /// The outdated view of the cluster that each disconnected member still has.
     pub(crate) stale: BTreeMap<NodeName, member_view::StaleClusterFiles>,
     /// When the state last changed. Once `QUIET_AFTER` has passed since then, simulated time may skip ahead.
@@ -268,11 +277,14 @@ impl SimCluster {
         self.tick_cold_boots();
         self.tick_tasks();
         self.tick_slow_shutdowns();
+        self.tick_backup_runs();
+        self.tick_node_shutdowns();
         self.tick_restore_jobs();
         self.tick_ha();
         self.tick_ceph();
         self.tick_served_storages();
         self.tick_expected_votes();
+        self.tick_stop_judge();
     }
 }
 

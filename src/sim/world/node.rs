@@ -224,7 +224,7 @@ impl SimCluster {
         self.nodes
             .get(member)
             .filter(|n| n.is_reachable() && n.is_service_running("pveproxy") && n.answers_from <= self.now)
-            .filter(|n| !n.is_api_port_closed(self.now))
+            .filter(|n| !n.is_api_port_closed(self.now) && !self.is_path_to_nodes_lost())
             .ok_or_else(SimRefusal::no_route)
     }
 

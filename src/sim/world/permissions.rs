@@ -35,7 +35,7 @@ impl SimCluster {
             "maintenance_on" => {
                 self.assert_is_approved(kind, |work| *work == SimWork::Update || *work == SimWork::Drain(node.clone()));
             }
-            "noout_on" | "shutdown" | "force_stop" | "disarm_ha" | "node_shutdown"
+            "noout_on" | "shutdown" | "force_stop" | "disarm_ha" | "node_shutdown" | "end_backup"
                 if self.safety.cluster_stop.order.is_some() =>
             {
                 self.assert_mode_allows(kind);

@@ -13,9 +13,6 @@ use super::served_storage::SimStorageProvider;
 use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimNode, SimNodeState, SimRefusal};
 
-/// On a genuine cluster, the API answered for 14 to 19 s after the call, and the node was off after 20 to 30 s.
-const API_CLOSES_AFTER_SECS: u64 = 15;
-const OFF_AFTER_SECS: u64 = 25;
 /// How long after quorum a node begins to start its `onboot` guests.
 const STARTALL_AFTER_SECS: u64 = 15;
 /// The last master could not release its lock, so the next one waits until that expires.
@@ -58,10 +55,8 @@ impl SimCluster {
             return Ok(());
         }
 
-        let delay_secs = self.nodes[name].shutdown_delay_secs;
-        let closes_at = self.secs_from_now(API_CLOSES_AFTER_SECS + delay_secs);
-        self.nodes.entry(name.clone()).and_modify(|node| node.api_closes_at = Some(closes_at));
-        self.begin_node_shutdown(name, OFF_AFTER_SECS + delay_secs);
+        self.record_node_order(name);
+        self.begin_ordered_shutdown(name);
         Ok(())
     }
 
@@ -75,11 +70,12 @@ impl SimCluster {
 
         // Running guests are signalled to stop, which takes them a few seconds.
         let secs = if self.guests_running_on(name).next().is_some() { 20 } else { 5 };
-        self.begin_node_shutdown(name, secs);
+        self.interrupt_backup_runs(name);
+        self.shut_node_down_within(name, secs);
         Ok(())
     }
 
-    fn begin_node_shutdown(&mut self, name: &NodeName, secs: u64) {
+    fn shut_node_down_within(&mut self, name: &NodeName, secs: u64) {
         let off_at = self.secs_from_now(secs);
         self.start_bulk_task(name, "stopall", secs - 1);
 

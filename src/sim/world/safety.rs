@@ -44,6 +44,7 @@ use super::ceph::SimCeph;
 use super::migrate::SimMigrateCall;
 use super::permissions::SimPermissions;
 use super::served_storage::SimStorageProvider;
+use super::stop_judge::SimStopJudge;
 use super::stop_rules::SimStopFacts;
 use super::task::SimTaskWork;
 use super::{SimActor, SimCluster, SimNode, SimNodeState, SimRunState};
@@ -99,6 +100,8 @@ pub struct SafetyMonitor {
     pub recovered_guests: BTreeSet<GuestId>,
     #[serde(default)]
     pub cluster_stop: SimStopFacts,
+    #[serde(skip)]
+    pub stop_judge: SimStopJudge,
     /// The violations so far. They are recorded because an async task may swallow the panic.
     pub violations: Vec<String>,
 }
@@ -122,6 +125,7 @@ impl Default for SafetyMonitor {
             taken_from: BTreeSet::new(),
             recovered_guests: BTreeSet::new(),
             cluster_stop: SimStopFacts::default(),
+            stop_judge: SimStopJudge::default(),
             violations: Vec::new(),
         }
     }

@@ -45,6 +45,12 @@ pub struct SimServedStorage {
     /// The node or guest that really serves the storage.
     pub provider: SimStorageProvider,
     pub down_since: Option<Time>,
+    /// The server is switched off, whoever provides it.
+    #[serde(default)]
+    pub is_off: bool,
+    /// While the storage is down, a node probes it for longer than pitlane waits for the node's list of storages.
+    #[serde(default)]
+    pub hangs_storage_list: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,12 +77,33 @@ impl SimCluster {
     pub fn storage_users(&self, storage: &str) -> Vec<GuestId> {
         let is_known =
             |guest: &SimGuest| guest.started.is_none_or(|at| age_at(self.now, at).as_secs() >= READING_AGE_MAX_SECS);
-        let uses = |id: &GuestId, guest: &SimGuest| {
-            self.guest_storages(guest).iter().any(|name| name == storage)
-                || self.served.cd_images.get(id).is_some_and(|image| image.split(':').next() == Some(storage))
-        };
-        let running = self.guests.iter().filter(|(id, guest)| guest.is_active() && is_known(guest) && uses(id, guest));
+        let running = self
+            .guests
+            .iter()
+            .filter(|(id, guest)| guest.is_active() && is_known(guest) && self.is_on_storage(**id, storage));
         running.map(|(id, _)| *id).collect()
+    }
+
+    /// Returns whether the guest has a disk or a CD image on `storage`.
+    pub(super) fn is_on_storage(&self, id: GuestId, storage: &str) -> bool {
+        self.guest_storages(&self.guests[&id]).iter().any(|name| name == storage)
+            || self.served.cd_images.get(&id).is_some_and(|image| image.split(':').next() == Some(storage))
+    }
+
+    pub(super) fn is_on_ceph(&self, guest: &SimGuest) -> bool {
+        let is_ceph = |storage: &String| match self.served.storages.get(storage) {
+            Some(served) => served.kind == "rbd",
+            None => storage == "ceph-vm",
+        };
+        self.ceph.is_some() && self.guest_storages(guest).iter().any(is_ceph)
+    }
+
+    pub(super) fn is_storage_server(&self, id: GuestId) -> bool {
+        self.served.storages.values().any(|storage| storage.provider == SimStorageProvider::Guest(id))
+    }
+
+    pub(super) fn is_storage_list_hanging(&self) -> bool {
+        self.served.storages.values().any(|storage| storage.hangs_storage_list && storage.down_since.is_some())
     }
 
     /// Forbids stopping `provider` while running guests use a storage that it serves. `action_text` names the action
@@ -107,6 +134,7 @@ impl SimCluster {
     pub(super) fn tick_served_storages(&mut self) {
         for (name, storage) in &mut self.served.storages {
             let is_up = match &storage.provider {
+                _ if storage.is_off => false,
                 SimStorageProvider::Other => true,
                 SimStorageProvider::Node(node) => self.nodes.get(node).is_some_and(|node| node.is_powered()),
                 SimStorageProvider::Guest(id) => {
@@ -116,8 +144,9 @@ impl SimCluster {
             if is_up && storage.down_since.take().is_none() {
                 continue;
             }
-            let inactive =
+            let has_expired =
                 !is_up && age_at(self.now, *storage.down_since.get_or_insert(self.now)).as_secs() >= ROWS_EXPIRE_SECS;
+            let inactive = has_expired || storage.is_off;
             self.nodes
                 .values_mut()
                 .filter_map(|node| node.storages.get_mut(name))

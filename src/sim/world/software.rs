@@ -106,6 +106,11 @@ impl Default for SimOperatingSystem {
 }
 
 impl SimOperatingSystem {
+    /// Returns whether a job is installing packages.
+    pub fn is_installing(&self) -> bool {
+        matches!(self.running, Some((_, HelperJob::Upgrade { .. } | HelperJob::InPlace { .. }, _)))
+    }
+
     pub fn offer_package(&mut self, package: &str, version: &str) {
         self.offered.installs.insert(package.to_owned(), version.to_owned());
     }
@@ -229,6 +234,10 @@ impl SimCluster {
     /// The node is down, or has no helper.
     pub fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {
         self.require_helper_on(node)?;
+        if self.nodes[node].api_closes_at.is_some_and(|at| at <= self.now) {
+            return Err(PortError::Unreachable(format!("{node}: connection refused")));
+        }
+
         let system = &self.nodes[node].system;
         Ok(NodeSoftware {
             node: Some(node.to_string()),

@@ -127,11 +127,7 @@ impl SimCluster {
         }
 
         self.ceph.as_ref().filter(|ceph| ceph.is_starting_cold())?;
-        let is_on_ceph = |storage: &String| match self.served.storages.get(storage) {
-            Some(served) => served.kind == "rbd",
-            None => storage == "ceph-vm",
-        };
-        self.guest_storages(guest).iter().any(is_on_ceph).then(|| "start failed: got timeout".to_owned())
+        self.is_on_ceph(guest).then(|| "start failed: got timeout".to_owned())
     }
 
     /// Refuses the start if the guest's CD image is on local storage and `node_name` is not the guest's initial node.

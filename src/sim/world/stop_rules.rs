@@ -1,8 +1,8 @@
 //! The safety rules for a stop and a start of the whole cluster. The simulation panics when pitlane:
 //!
-//! - disarms HA, forces a guest off or switches a node off without an order that covers it;
-//! - switches a node off while a guest other than its own runs anywhere, unless the order has a deadline;
-//! - starts a guest while a PG is inactive;
+//! - disarms HA, ends a backup, forces a guest off or switches a node off without an order that covers it;
+//! - switches a node off while a guest runs anywhere that does not go with its node, unless the order has a deadline;
+//! - starts a guest on Ceph while a PG is inactive;
 //! - arms HA that a person has disarmed, or while a node is absent that no order has named;
 //! - switches a node off as if HA were out of the way, and a node is then fenced.
 //!
@@ -14,6 +14,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::on_off::OnOff;
 use serde::{Deserialize, Serialize};
 
+use super::served_storage::SimStorageProvider;
 use super::{SimActor, SimCluster};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,7 +83,8 @@ impl SimCluster {
             format!("{node} is switched off, and no order asks for it")
         });
 
-        let running = self.guests_known_to_run_except(order.own_guest);
+        let mut running = self.guests_known_to_run_except(order.own_guest);
+        running.retain(|id| !self.may_go_down_with_node(*id));
         self.panic_if_safety_violated(!running.is_empty() && !order.has_deadline, || {
             format!("{node} is switched off while guests run: {running:?}")
         });
@@ -91,6 +93,21 @@ impl SimCluster {
         if self.ha.disarming.is_some() || is_ha_unused {
             self.safety.cluster_stop.unguarded_nodes.insert(node.clone());
         }
+    }
+
+    /// Whether the guest is in `recovery.first`, and has no storage that goes with another node or guest.
+    fn may_go_down_with_node(&self, id: GuestId) -> bool {
+        let mut inside =
+            self.served.storages.iter().filter(|(_, storage)| storage.provider != SimStorageProvider::Other);
+        self.safety.stop_judge.terms.first_guests.contains(&id)
+            && !self.is_on_ceph(&self.guests[&id])
+            && !inside.any(|(name, _)| self.is_on_storage(id, name))
+    }
+
+    pub(super) fn assert_end_of_backup_is_ordered(&mut self, actor: SimActor, node: &NodeName) {
+        self.assert_actor_obeys_kill_switch(actor, "ending a backup");
+        let is_unordered = actor == SimActor::Pitlane && !self.safety.cluster_stop.has_deadline();
+        self.panic_if_safety_violated(is_unordered, || format!("the backup on {node} is ended without a deadline"));
     }
 
     fn guests_known_to_run_except(&self, own_guest: Option<GuestId>) -> Vec<GuestId> {
@@ -117,11 +134,14 @@ impl SimCluster {
 
     pub(super) fn assert_start_waits_for_ceph(&mut self, actor: SimActor, guest: GuestId) {
         let Some(ceph) = &self.ceph else { return };
-        if actor != SimActor::Pitlane || !self.safety.cluster_stop.was_start_ordered {
+        if actor != SimActor::Pitlane
+            || !self.safety.cluster_stop.was_start_ordered
+            || !self.is_on_ceph(&self.guests[&guest])
+        {
             return;
         }
 
-        let is_down = !ceph.has_quorum() || ceph.has_pg_below_min_size(self.now);
+        let is_down = self.is_ceph_down();
         let is_inactive = ceph.is_starting_cold() || (is_down && self.has_pitlane_had_time_to_notice(ceph.changed));
         self.panic_if_safety_violated(is_inactive, || format!("guest {guest} is started while PGs are inactive"));
     }
@@ -146,6 +166,11 @@ impl SimCluster {
     }
 
     pub(super) fn assert_fencing_is_not_pitlanes_doing(&mut self, node: &NodeName) {
+        // A node outside corosync cannot learn that HA is disarmed, whatever pitlane does.
+        if self.nodes.get(node).is_some_and(|member| member.cut.is_some()) {
+            return;
+        }
+
         let switched_off = self.safety.cluster_stop.unguarded_nodes.clone();
         self.panic_if_safety_violated(!switched_off.is_empty(), || {
             format!("{node} is fenced after pitlane switched nodes off: {switched_off:?}")

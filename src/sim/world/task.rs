@@ -289,14 +289,6 @@ impl SimCluster {
         }
     }
 
-    /// Starts a backup that locks the guest for `secs` seconds.
-    pub fn human_starts_backup(&mut self, guest: GuestId, secs: u64) {
-        let Some(node) = self.guests.get(&guest).map(|g| g.node.clone()) else { return };
-        self.set_lock(guest, Some("backup"));
-        let backup = TimedTask { kind: "vzdump", secs, status: "OK", then: TaskEndAction::Unlock };
-        self.start_timed_task(SimActor::Human, &node, Some(guest), backup);
-    }
-
     /// Returns whether a task is running on any node that is up.
     pub fn has_running_task(&self) -> bool {
         self.tasks

@@ -144,6 +144,9 @@ impl StoryObservations {
     }
 
     fn record_final_cluster(&mut self, world: &SimCluster) {
+        for (_, failure) in &world.safety.stop_judge.failures {
+            self.record_with_text(world.now, FactKind::Harm, &Value::Null, failure.clone());
+        }
         for (name, node) in &world.nodes {
             let power = if node.is_powered() { "on" } else { "off" };
             self.record(world.now, FactKind::Node, &json!({"node": name, "power": power}));

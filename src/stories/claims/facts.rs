@@ -31,6 +31,8 @@ pub(super) enum FactKind {
     Round,
     Request,
     Held,
+    /// A rule that the stop of the cluster has broken.
+    Harm,
     Disk,
     /// An old volume, as the last `recovery home` event listed it.
     Volume,

@@ -8,7 +8,7 @@ use super::facts::{FactFields, FactKind, FactPattern, StoryFact, flatten_fields}
 const ACTIONS: &str = "cancel_task check close_work_order comment fail_mgr installation locate_off locate_on \
     maintenance_off maintenance_on migrate node_shutdown noout_off noout_on open_work_order power_off power_on reboot \
     refresh reopen_work_order restore_cancel restore_job script shutdown silence_off silence_on silence_renewed start \
-    upgrade arm_ha disarm_ha force_stop";
+    upgrade arm_ha disarm_ha force_stop end_backup";
 
 // The model's tests ensure that these files have an example of every variant.
 static WAITS: LazyLock<Vec<FactFields>> = LazyLock::new(|| read_examples("waits.txt"));

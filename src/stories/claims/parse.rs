@@ -47,6 +47,7 @@ fn parse_final_state(words: &[&str]) -> Option<(FactPattern, Option<usize>)> {
         ["round", number, "is", state] => exists(FactKind::Round, &[("number", number), ("state", state)]),
         ["request", number, reply] => exists(FactKind::Request, &[("number", number), ("reply", reply)]),
         ["held", flag, "on", node] => exists(FactKind::Held, &[("flag", flag), ("node", node)]),
+        ["no", "guest", "was", "harmed"] => Some((FactPattern::new(FactKind::Harm, &[]), Some(0))),
         ["nothing", "held"] => Some((FactPattern::new(FactKind::Held, &[]), Some(0))),
         ["guests", "as", "before"] => Some((FactPattern::new(FactKind::Guest, &[("changed", "true")]), Some(0))),
         ["cases", count] => Some((FactPattern::new(FactKind::Case, &[]), Some(count.parse().ok()?))),

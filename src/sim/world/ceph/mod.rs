@@ -72,6 +72,9 @@ pub struct SimCeph {
     /// Set from the moment when all nodes are off until the PGs have peered.
     #[serde(default)]
     pub(crate) cold_start: Option<cold_start::SimCephColdStart>,
+    /// One PG stays inactive, whichever OSDs run.
+    #[serde(default)]
+    pub(crate) has_incomplete_pg: bool,
 }
 
 /// The Ceph version that all daemons run, unless a test upgrades them.
@@ -165,6 +168,23 @@ impl SimCeph {
 }
 
 impl SimCluster {
+    /// Makes one PG inactive, or repairs it.
+    ///
+    /// # Errors
+    /// The cluster has no Ceph.
+    pub fn set_pg_incomplete(&mut self, is_incomplete: bool) -> Result<(), &'static str> {
+        let ceph = self.ceph.as_mut().ok_or("there is no Ceph")?;
+        ceph.has_incomplete_pg = is_incomplete;
+        ceph.changed = self.now;
+        self.mark_changed();
+        Ok(())
+    }
+
+    /// Returns whether the cluster has a Ceph that cannot serve all of its data.
+    pub(super) fn is_ceph_down(&self) -> bool {
+        self.ceph.as_ref().is_some_and(|ceph| !ceph.has_quorum() || ceph.has_pg_below_min_size(self.now))
+    }
+
     pub(super) fn tick_ceph(&mut self) {
         let Some(mut ceph) = self.ceph.take() else { return };
         let before = (ceph.active_mgr.clone(), ceph.quorum_was.clone());

@@ -138,7 +138,9 @@ impl SimCeph {
         let mut states: BTreeMap<&str, u64> = BTreeMap::new();
         for placed in &self.pools {
             for pg in &placed.pgs {
-                let state = self.pg_state(pg, placed.pool.min_size as usize, now);
+                let is_incomplete = self.has_incomplete_pg && states.is_empty();
+                let state =
+                    if is_incomplete { "incomplete" } else { self.pg_state(pg, placed.pool.min_size as usize, now) };
                 *states.entry(state).or_default() += 1;
             }
         }

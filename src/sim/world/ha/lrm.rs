@@ -149,7 +149,11 @@ impl SimCluster {
             if let Some(service) = self.ha.services.get_mut(&guest) {
                 service.node = at;
             }
-        } else if wanted && g.run == SimRunState::Stopped && g.lock.is_none() {
+        } else if wanted
+            && g.run == SimRunState::Stopped
+            && g.lock.is_none()
+            && !self.stopall_times.contains_key(node_name)
+        {
             self.attempt_ha_guest_start(guest);
         }
     }

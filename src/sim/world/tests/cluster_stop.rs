@@ -224,3 +224,46 @@ fn the_audit_finds_ha_that_pitlane_has_left_disarmed() {
     switch_ha(&mut world, OnOff::Off);
     assert_eq!(audit_final_state(&world, &AuditExpectations::default()), ["HA is left disarmed"]);
 }
+
+#[test]
+fn a_backup_runs_a_stopped_vm_in_prelaunch_until_it_is_ended() {
+    let mut world = cluster_under_order(DEADLINE, false);
+    let node = node_name("pve1");
+    world.human_creates_vm(GuestId(102), &node);
+    world.start_backup_job(&[GuestId(101), GuestId(102)], 60);
+    world.advance_secs(70);
+    assert_eq!(world.guests[&GuestId(102)].run.qemu_status(), "prelaunch");
+
+    world.end_backup(SimActor::Pitlane, &node);
+    assert!(!is_running(&world, 102));
+    assert!(world.guests.values().all(|guest| guest.lock.is_none()));
+}
+
+#[test]
+fn a_node_ends_its_backup_and_answers_until_its_guest_is_off() {
+    let mut world = cluster_under_order(DEADLINE, false);
+    disarm_completely(&mut world);
+    world.guests.get_mut(&GuestId(101)).expect("a guest").shutdown_takes_secs = Some(100);
+    world.human_starts_backup(GuestId(101), 900);
+
+    switch_node_off(&mut world, "pve1");
+    assert_eq!(advance_and_count_secs_until(&mut world, 200, |world| !is_running(world, 101)), 103);
+    assert!(world.require_reachable_member(&node_name("pve1")).is_ok());
+}
+
+#[test]
+fn the_judge_records_an_early_clearance_an_unasked_force_and_a_lost_storage() {
+    use super::super::stop_judge::SimStopRule::{ForceComesLast, SafeMeansIdle, StorageOutlastsGuests};
+
+    let mut world = cluster_under_order(DEADLINE, true);
+    disarm_completely(&mut world);
+    world.advance_secs(20);
+    world.judge_power_off_clearance();
+    force_guest_off(&mut world, 103);
+    switch_node_off(&mut world, "pve2");
+    switch_node_off(&mut world, "pve3");
+    world.advance_secs(60);
+
+    let broken: Vec<_> = world.safety.stop_judge.failures.iter().map(|(rule, _)| *rule).collect();
+    assert_eq!(broken, [SafeMeansIdle, ForceComesLast, StorageOutlastsGuests]);
+}
