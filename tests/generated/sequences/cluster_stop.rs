@@ -1,19 +1,22 @@
 //! Ends some sequences with a stop and a start of the whole cluster, each of which meets troubles. They follow the other
 //! events, so those play the same with and without them.
 
+use std::collections::BTreeMap;
+
 use pitlane_model::cluster_stop::{ClusterStop, StartRank, StopPhase};
 use pitlane_model::ids::GuestId;
 use pitlane_model::time::Time;
 use pitlane_model::wait::{ClusterWait, StopWait, Wait};
 
 use super::run::SequenceRun;
+use super::stop_troubles::{SPARE_VM, begin_start_troubles, begin_stop_troubles, is_drawn};
 use super::{SequenceProperty, people, troubles};
 use crate::number_from_env;
 use crate::random::RandomStream;
 
 const FEATURE: &str = "cluster stop";
 const PERCENT_OF_SEEDS: u8 = 25;
-const CALLS: [&str; 13] = [
+const CALLS: [&str; 15] = [
     "PveFirst",
     "PveHa",
     "PveGuest",
@@ -27,11 +30,17 @@ const CALLS: [&str; 13] = [
     "HelperArming",
     "CephLook",
     "CephNoout",
+    "PveQemuStates",
+    "HelperEndBackup",
 ];
 const GAPS_SECS: [u64; 5] = [0, 5, 15, 40, 90];
 /// How long people wait for the stop before they take it back.
 const STOP_MINUTES_MAX: u64 = 12;
 const START_MINUTES_MAX: u64 = 40;
+/// The start waits five minutes for nodes and storages. The rest is for the delays of the start orders.
+const READY_MINUTES_MAX: u64 = 10;
+/// Nodes and Ceph are back after this time, if they come back at all.
+const COLD_START_MINUTES: u64 = 4;
 
 /// Returns the stream of the stop, if the seed has one.
 pub(super) fn draw_cluster_stop(seed_rng: &RandomStream) -> Option<RandomStream> {
@@ -47,13 +56,27 @@ pub(super) async fn stop_and_start_cluster(run: &mut SequenceRun<'_>) -> Result<
     run.queue_line("cluster-stop allowed")?;
     draw_start_orders(run)?;
 
-    let options = run.pick_word(&["", " power-off", " power-off", " within 8m", " within 3m"]);
+    let options = run.pick_word(&["", " power-off", " within 8m", " within 8m", " within 3m"]);
+    let mut endings = begin_stop_troubles(run, &powered, options).await?;
     for person in people::approvers(run) {
         run.play_line(&format!("ask cluster stop{options} as {person}")).await?;
+    }
+    if find_stop_in_force(run).is_some() && is_drawn(run, "lost path", 12) {
+        let gap = run.rng.pick_one(&GAPS_SECS);
+        run.run_for(gap).await?;
+        run.play_line("path is lost").await?;
+        endings.push("path is back".to_owned());
     }
     play_troubles(run).await?;
     if run.rng.roll_percent(75) {
         wait_for_stop(run).await?;
+    }
+
+    endings.iter().try_for_each(|line| run.queue_line(line))?;
+    let is_stopped = find_stop_in_force(run).is_some_and(|stop| stop.phase == StopPhase::Stopped);
+    if is_stopped && is_drawn(run, "start by hand", 20) {
+        start_by_hand(run, &powered).await?;
+        return start_cluster(run, &powered).await;
     }
 
     // A refused stop leaves the cluster at work, and then nobody cuts its power.
@@ -93,9 +116,6 @@ async fn wait_for_stop(run: &mut SequenceRun<'_>) -> Result<(), String> {
     for minute in 1..=STOP_MINUTES_MAX {
         run.run_for(60).await?;
         let Some(stop) = find_stop_in_force(run) else { break };
-        if stop.phase == StopPhase::Stopped && stop.wait.is_none() {
-            check_that_no_guest_runs(run);
-        }
         if !stop.is_going_down() {
             break;
         }
@@ -106,12 +126,19 @@ async fn wait_for_stop(run: &mut SequenceRun<'_>) -> Result<(), String> {
     Ok(())
 }
 
-fn check_that_no_guest_runs(run: &mut SequenceRun) {
-    let running: Vec<GuestId> =
-        run.world().guests.iter().filter(|(_, guest)| guest.is_active()).map(|(id, _)| *id).collect();
-    run.findings.record_check(SequenceProperty::StoppedClusterIsIdle, running.is_empty(), || {
-        format!("the cluster counts as stopped, but guests run: {running:?}")
-    });
+/// Afterwards the person shuts one guest down, which a later order to start must leave off.
+async fn start_by_hand(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<(), String> {
+    run.end_troubles(|_| true).await?;
+    run.play_line(&format!("power returns {}", powered.join(" "))).await?;
+    run.run_for(COLD_START_MINUTES * 60).await?;
+    run.play_line("human starts everything by hand").await?;
+
+    let was_watching = is_pitlane_running(run);
+    run.run_for(120).await?;
+    if was_watching {
+        run.queue_line(&format!("human stops {SPARE_VM}"))?;
+    }
+    run.run_for(20).await
 }
 
 /// The last node stays off, so that it is late for the start.
@@ -126,10 +153,16 @@ async fn cut_and_restore_power(run: &mut SequenceRun<'_>, powered: &[String]) ->
 
 async fn start_cluster(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<(), String> {
     let all_return = format!("power returns {}", powered.join(" "));
+    let was_in_force = find_stop_in_force(run).is_some();
+    let endings = if was_in_force { begin_start_troubles(run)? } else { Vec::new() };
+    let loses_node = powered.len() > 2 && is_drawn(run, "node stays off", 20);
+    let working = &powered[..powered.len() - usize::from(loses_node)];
+    let working_return = format!("power returns {}", working.join(" "));
+
     run.play_line("ask cluster start").await?;
     let late_by = run.rng.pick_one(&[0, 0, 180]);
     run.run_for(late_by).await?;
-    run.play_line(&all_return).await?;
+    run.play_line(&working_return).await?;
 
     play_troubles(run).await?;
     if find_stop_in_force(run).is_some() && run.rng.roll_percent(10) {
@@ -137,19 +170,16 @@ async fn start_cluster(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<
     }
     run.end_troubles(|_| true).await?;
 
-    for _ in 0..START_MINUTES_MAX {
-        // A node that was still shutting down needs its button pressed again.
-        run.queue_line(&all_return)?;
-        run.run_for(60).await?;
-        let turn = run.turn_snapshot();
-        if turn.turn_at == Time::MIN || !turn.is_loop_alive(run.teller.now()) {
-            continue;
-        }
+    if was_in_force {
+        check_that_ready_guests_run(run, &working_return).await?;
+    }
+    endings.iter().try_for_each(|line| run.queue_line(line))?;
+    run.queue_line("path is back")?;
 
-        let Some(stop) = find_stop_in_force(run) else { break };
-        // The order expires if pitlane is down for too long.
-        if !matches!(stop.phase, StopPhase::Starting { .. }) {
-            run.queue_line("ask cluster start")?;
+    for _ in 0..START_MINUTES_MAX {
+        follow_start_for_a_minute(run, &all_return).await?;
+        if is_pitlane_running(run) && find_stop_in_force(run).is_none() {
+            break;
         }
     }
 
@@ -159,6 +189,50 @@ async fn start_cluster(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<
         format!("the cluster's start waits for {}: {wait:?}", wait.as_ref().map_or("nothing", |wait| wait.name()))
     });
     Ok(())
+}
+
+/// Nobody helps meanwhile, and the nodes and storages that have stayed off remain so.
+async fn check_that_ready_guests_run(run: &mut SequenceRun<'_>, power_line: &str) -> Result<(), String> {
+    let mut ready_since: BTreeMap<GuestId, u64> = BTreeMap::new();
+    for minute in 1..=START_MINUTES_MAX {
+        follow_start_for_a_minute(run, power_line).await?;
+        if !is_pitlane_running(run) {
+            ready_since.clear();
+            continue;
+        }
+
+        let off = run.world().guests_awaiting_restart();
+        let ready = off.iter().copied().filter(|id| run.world().is_ready_to_start(*id));
+        ready_since = ready.map(|id| (id, ready_since.get(&id).copied().unwrap_or(minute))).collect();
+
+        let is_overdue = ready_since.values().any(|since| minute - since >= READY_MINUTES_MAX);
+        let is_settled = off.is_empty() || (ready_since.is_empty() && minute >= COLD_START_MINUTES);
+        if is_overdue || is_settled {
+            run.findings.record_check(SequenceProperty::ReadyGuestRunsAgain, !is_overdue, || {
+                format!("guests stay off although their nodes and storages are back: {:?}", ready_since.keys())
+            });
+            break;
+        }
+    }
+    Ok(())
+}
+
+async fn follow_start_for_a_minute(run: &mut SequenceRun<'_>, power_line: &str) -> Result<(), String> {
+    // A node that was still shutting down needs its button pressed again.
+    run.queue_line(power_line)?;
+    run.run_for(60).await?;
+
+    // The order expires if pitlane is down for too long.
+    let lacks_order = find_stop_in_force(run).is_some_and(|stop| !matches!(stop.phase, StopPhase::Starting { .. }));
+    if lacks_order && is_pitlane_running(run) {
+        run.queue_line("ask cluster start")?;
+    }
+    Ok(())
+}
+
+fn is_pitlane_running(run: &SequenceRun) -> bool {
+    let turn = run.turn_snapshot();
+    turn.turn_at != Time::MIN && turn.is_loop_alive(run.teller.now())
 }
 
 /// Whether a guest may run twice, or the guest that serves a storage does not start. Only a person can fix these.

@@ -21,14 +21,16 @@ mod people;
 mod plan;
 mod progress;
 mod run;
+mod stop_troubles;
 mod troubles;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use pitlane_sim::world::stop_judge::{SimStopJudge, SimStopRule};
 use pitlane_stories::check_in_parallel;
 
 use crate::number_from_env;
@@ -72,8 +74,9 @@ enum SequenceProperty {
     MovedGuestRuns,
     OnlyCopyIsKept,
     Progress,
-    /// Only the sequences that end with a stop of the cluster exercise this.
-    StoppedClusterIsIdle,
+    /// Only the sequences that end with a stop of the cluster exercise this and the next.
+    Stop(SimStopRule),
+    ReadyGuestRunsAgain,
     /// Few sequences restore a guest, so only a long run must exercise these.
     Restore(RestoreProperty),
 }
@@ -107,6 +110,7 @@ impl SequenceProperty {
 #[derive(Default)]
 struct SequenceFindings {
     checked: BTreeMap<SequenceProperty, u64>,
+    broken: BTreeSet<SequenceProperty>,
     pairs: Vec<pairs::ActivityPair>,
     simulated: Duration,
     script: String,
@@ -119,7 +123,21 @@ impl SequenceFindings {
     fn record_check(&mut self, property: SequenceProperty, holds: bool, otherwise: impl FnOnce() -> String) {
         *self.checked.entry(property).or_default() += 1;
         if !holds {
-            self.violation.get_or_insert_with(|| format!("{property:?}: {}", otherwise()));
+            self.record_failure(property, otherwise);
+        }
+    }
+
+    fn record_failure(&mut self, property: SequenceProperty, describe: impl FnOnce() -> String) {
+        self.broken.insert(property);
+        self.violation.get_or_insert_with(|| format!("{property:?}: {}", describe()));
+    }
+
+    fn add_stop_judgements(&mut self, judge: &SimStopJudge) {
+        for (rule, count) in &judge.judgement_counts {
+            self.checked.insert(SequenceProperty::Stop(*rule), *count);
+        }
+        for (rule, failure) in &judge.failures {
+            self.record_failure(SequenceProperty::Stop(*rule), || failure.clone());
         }
     }
 
@@ -143,6 +161,7 @@ impl SequenceFindings {
 #[derive(Default)]
 struct SequenceTotals {
     checked: BTreeMap<SequenceProperty, u64>,
+    failing_seed_counts: BTreeMap<SequenceProperty, u64>,
     pairs: pairs::PairTable,
     simulated: Duration,
     failing_seeds_by_kind: BTreeMap<String, Vec<u64>>,
@@ -152,6 +171,9 @@ impl SequenceTotals {
     fn add_findings(&mut self, seed: u64, findings: &SequenceFindings) {
         for (property, times) in &findings.checked {
             *self.checked.entry(*property).or_default() += times;
+        }
+        for property in &findings.broken {
+            *self.failing_seed_counts.entry(*property).or_default() += 1;
         }
         findings.pairs.iter().for_each(|pair| self.pairs.count_pair(*pair));
         self.simulated += findings.simulated;
@@ -183,6 +205,7 @@ fn troubles_that_meet_do_no_harm() {
     let totals = totals.into_inner().expect("no thread panics while it counts");
     let years = totals.simulated.as_secs_f64() / SECS_PER_YEAR;
     println!("{} sequences, {years:.4} simulated years\n{}checks: {:?}", seeds.len(), totals.pairs, totals.checked);
+    println!("failing seeds: {:?}", totals.failing_seed_counts);
     print_failures(&totals.failing_seeds_by_kind);
     assert!(failures.is_empty(), "{} of {} sequences fail, see above", failures.len(), seeds.len());
     if seeds.len() as u64 >= CI_SEED_COUNT {

@@ -69,6 +69,7 @@ pub(super) fn run_sequence(plan: &SequencePlan) -> SequenceFindings {
     let panic_text = |panic: Box<dyn std::any::Any + Send>| panic.downcast::<String>().map(|text| *text);
     let played = played.unwrap_or_else(|panic| Err(panic_text(panic).unwrap_or_else(|_| "a panic".to_owned())));
     run.findings.violation = run.findings.violation.take().or(played.err());
+    run.findings.add_stop_judgements(&run.teller.ports.lock_cluster().safety.stop_judge);
     if run.findings.violation.is_some() {
         run.findings.history = runtime.block_on(run.teller.render_history()).unwrap_or_else(|why| why);
     }
