@@ -96,6 +96,12 @@ impl HelperVersion {
     /// Version 4 only adds the verbs of a cluster stop, and `init --cluster-stop` installs those.
     const NEEDED_BY_EVERY_SITE: u64 = 3;
     const NEEDED_FOR_CEPH: u64 = 5;
+    const NEEDED_TO_END_BACKUPS: u64 = 5;
+
+    /// Whether a cluster stop with a deadline can end a running backup.
+    pub fn can_end_backups(self) -> bool {
+        self.installed >= Self::NEEDED_TO_END_BACKUPS
+    }
 
     /// Whether the installed helper may lack commands that this pitlane uses. A newer helper supports all of them.
     pub fn is_outdated(self) -> bool {
