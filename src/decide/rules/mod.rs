@@ -20,6 +20,7 @@ pub(crate) mod node_jobs;
 pub(crate) mod node_off;
 pub(crate) mod nodes_out;
 pub(crate) mod noout_limit;
+pub(crate) mod owed_flag;
 pub(crate) mod own_guest;
 pub(crate) mod part_health;
 pub(crate) mod part_matching;

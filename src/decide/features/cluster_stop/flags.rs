@@ -6,21 +6,21 @@ use std::time::Duration;
 use pitlane_model::cluster_stop::{CallAttempt, StopAction};
 use pitlane_model::ids::HostName;
 use pitlane_model::journal::{HoldEvent, StopEvent};
-use pitlane_model::observed::{CephView, HaDisarmament};
+use pitlane_model::observed::{CephView, HaDisarmament, HaView};
 use pitlane_model::on_off::OnOff;
-use pitlane_model::time::time_after;
+use pitlane_model::time::Time;
 use pitlane_model::wait::{CephWait, FlagWait, StopWait, Wait};
 
 use super::DISK_START_TIME;
 use super::context::StopContext;
+use crate::rules::owed_flag::{FlagCalls, LandingEvidence, find_foreign_noout};
+use crate::view::Reading;
 
 /// HA's manager reads its commands every 10 s, and its queue cannot be observed.
 const HA_SETTLE_TIME: Duration = Duration::from_secs(30);
 const CEPH_SETTLE_TIME: Duration = Duration::from_secs(5);
 /// Ceph takes about a second for each flag, and sets them one after the other. A turn must not eat up a deadline.
 const NOOUTS_PER_TURN_MAX: usize = 8;
-/// How long a call can take that began at its last moment.
-const CALL_TIME_MAX: Duration = Duration::from_secs(20);
 
 pub(super) fn keep_ha_disarmed(context: &mut StopContext) -> Result<(), Wait> {
     if !context.stop.scope.disarms_ha {
@@ -73,19 +73,11 @@ pub(super) fn arm_ha(context: &mut StopContext) -> Result<(), Wait> {
     }
 
     // A request to disarm that is still on its way would land behind the one to arm.
-    let disarming = context.stop.last_attempt(&StopAction::DisarmHa).filter(|attempt| attempt.may_have_worked());
-    let lands_by = disarming.map(|attempt| time_after(attempt.at, longest_call_time(context)));
-    if disarming.is_some_and(|attempt| !attempt.was_accepted()) && lands_by > Some(context.view.now) {
+    if may_still_land(context, &StopAction::DisarmHa) {
         return Err(StopWait::HaStillDisarmed.into());
     }
 
-    // The queue is worked off in order, and whenever the manager writes its status.
-    let is_arming_last_in_queue = context
-        .stop
-        .last_attempt(&StopAction::ArmHa)
-        .is_some_and(|arming| arming.was_accepted() && disarming.is_none_or(|disarming| disarming.at < arming.at));
-    let is_queue_empty = lands_by.is_none() || ha.crm_at > lands_by;
-    if ha.armed && (is_arming_last_in_queue || is_queue_empty) {
+    if is_ha_armed_for_good(context, ha) {
         context.stop.owes_arming_ha = false;
         return Ok(());
     }
@@ -94,6 +86,32 @@ pub(super) fn arm_ha(context: &mut StopContext) -> Result<(), Wait> {
         context.record_event(StopEvent::HaArmAsked);
     }
     Err(StopWait::HaStillDisarmed.into())
+}
+
+/// Whether HA is armed, and no request of pitlane's can disarm it any more.
+fn is_ha_armed_for_good(context: &StopContext, ha: &HaView) -> bool {
+    if !ha.armed || may_still_land(context, &StopAction::DisarmHa) {
+        return false;
+    }
+    let Some(disarming) = find_effective_calls(context, &StopAction::DisarmHa) else { return true };
+
+    // The queue is worked off in order, and whenever the manager writes its status.
+    let is_arming_last_in_queue = find_time_of_acceptance(context, &StopAction::ArmHa) > Some(disarming.last_at);
+    let is_queue_empty = ha.crm_at > Some(disarming.latest_landing(context.view));
+    is_arming_last_in_queue || is_queue_empty
+}
+
+/// Whether fresh readings show every owed flag as undone, and no call of pitlane's can set one again.
+pub(super) fn are_flags_undone(context: &StopContext) -> bool {
+    let view = context.view;
+    let is_ha_undone = !context.stop.owes_arming_ha
+        || view.ha_status().is_known_and("it stays owed", |ha| is_ha_armed_for_good(context, ha));
+    let is_noout_undone = |host: &HostName| {
+        view.ceph_status().is_known_and("it stays owed", |ceph| !ceph.has_noout(host))
+            && !may_still_land(context, &noout_action(host, OnOff::On))
+    };
+
+    is_ha_undone && context.stop.owed_noout.iter().all(is_noout_undone)
 }
 
 /// The hosts that need `noout` and lack it. Ceph may go on healing from a host whose OSDs are all down.
@@ -111,19 +129,36 @@ pub(super) fn keep_noout_set(context: &mut StopContext) -> Result<(), Wait> {
 
     let lacking = hosts_lacking_noout(ceph);
     for host in lacking.iter().take(NOOUTS_PER_TURN_MAX) {
-        context.stop.owed_noout.insert(host.clone());
-        if context.plan_call_if_due(noout_action(host, OnOff::On), CEPH_SETTLE_TIME) {
-            context.record_event(HoldEvent::NooutAsked { host: host.clone() });
-        }
+        set_noout_of_host(context, host);
     }
     lacking.into_iter().next().map_or(Ok(()), |host| Err(FlagWait::NooutPending { host }.into()))
 }
 
+fn set_noout_of_host(context: &mut StopContext, host: &HostName) {
+    let setting = noout_action(host, OnOff::On);
+    // The flag of an earlier stop may have been cleared by the start that this stop has overtaken.
+    let was_set_by_this_stop = find_time_of_acceptance(context, &setting) >= Some(context.stop.order.at);
+    let calls_before = context.calls.len();
+
+    context.stop.owed_noout.insert(host.clone());
+    if context.plan_call_if_due(setting, CEPH_SETTLE_TIME) {
+        context.record_event(HoldEvent::NooutAsked { host: host.clone() });
+    } else if was_set_by_this_stop && context.calls.len() > calls_before {
+        context.record_event(HoldEvent::NooutClearedByOthers { host: host.clone() });
+    }
+}
+
 fn drop_debts_of_foreign_noout(context: &mut StopContext, ceph: &CephView) {
     for host in context.stop.owed_noout.clone() {
-        if ceph.has_noout(&host) && !may_have_worked(context, &noout_action(&host, OnOff::On)) {
+        if !ceph.has_noout(&host) {
+            continue;
+        }
+        let setting = find_effective_calls(context, &noout_action(&host, OnOff::On));
+        let cleared_at = find_time_of_acceptance(context, &noout_action(&host, OnOff::Off));
+
+        if let Some(event) = find_foreign_noout(&host, setting, cleared_at, context.view) {
             context.stop.owed_noout.remove(&host);
-            context.record_event(HoldEvent::NooutSetByOthers { host });
+            context.record_event(event);
         }
     }
 }
@@ -145,9 +180,7 @@ pub(super) fn clear_noout(context: &mut StopContext) -> Result<(), Wait> {
 
 fn clear_noout_of_host(context: &mut StopContext, host: HostName, ceph: &CephView) -> Result<(), Wait> {
     if !ceph.has_noout(&host) {
-        let setting = noout_action(&host, OnOff::On);
-        let has_ended = context.stop.last_attempt(&setting).is_some_and(CallAttempt::was_accepted);
-        if !has_ended && context.was_tried_within(&setting, longest_call_time(context)) {
+        if may_still_land(context, &noout_action(&host, OnOff::On)) {
             return Err(FlagWait::NooutStillSet { host }.into());
         }
         context.stop.owed_noout.remove(&host);
@@ -175,9 +208,27 @@ fn may_have_worked(context: &StopContext, action: &StopAction) -> bool {
     context.stop.last_attempt(action).is_some_and(CallAttempt::may_have_worked)
 }
 
-/// How long after its turn a call can take effect, for example if the process that made it has died.
-fn longest_call_time(context: &StopContext) -> Duration {
-    context.view.rules.limits.step_for.0 + CALL_TIME_MAX
+fn may_still_land(context: &StopContext, action: &StopAction) -> bool {
+    find_effective_calls(context, action).is_some_and(|calls| calls.may_land_after(context.view.now, context.view))
+}
+
+/// `None` if no attempt can have had an effect.
+fn find_effective_calls(context: &StopContext, action: &StopAction) -> Option<FlagCalls> {
+    let last = context.stop.last_attempt(action).filter(|attempt| attempt.may_have_worked())?;
+
+    let evidence = if !last.was_accepted() {
+        LandingEvidence::Missing
+    } else if last.may_earlier_one_have_worked {
+        LandingEvidence::OfOneCall
+    } else {
+        LandingEvidence::OfEveryCall
+    };
+    Some(FlagCalls { last_at: last.at, evidence })
+}
+
+/// The time of the last attempt, if that was accepted.
+fn find_time_of_acceptance(context: &StopContext, action: &StopAction) -> Option<Time> {
+    context.stop.last_attempt(action).filter(|attempt| attempt.was_accepted()).map(|attempt| attempt.at)
 }
 
 fn noout_action(host: &HostName, to: OnOff) -> StopAction {

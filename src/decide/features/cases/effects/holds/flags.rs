@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::ids::HostName;
-use pitlane_model::journal::{DrainEvent, HoldEvent, JournalEvent};
+use pitlane_model::journal::{DrainEvent, HoldEvent};
 use pitlane_model::observed::HaView;
 use pitlane_model::observed::maintenance_api::MaintenanceCallObstacle;
 use pitlane_model::on_off::OnOff;
@@ -25,6 +25,7 @@ use crate::rules::drain_plan::needs_ha_maintenance;
 use crate::rules::ha::DEAD_AFTER_SECS;
 use crate::rules::maintenance_route::{check_no_request_is_under_way, is_request_queued, maintenance_step};
 use crate::rules::nodes_out::check_nodes_out_budget;
+use crate::rules::owed_flag::{FlagCalls, LandingEvidence, find_foreign_noout};
 use crate::view::Reading;
 
 /// How long to wait for the effect of an HA command. HA's manager writes its status every 10 s.
@@ -418,20 +419,14 @@ fn may_flag_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &Ste
     debt.seen || debt.unsure || last.is_some_and(|attempt| !attempt.outcome.is_without_effect())
 }
 
-/// The journal event to record if somebody else has set the host's noout. That is certain if none of pitlane's attempts
-/// to set it had an effect, or if Ceph has confirmed that pitlane cleared it.
-///
-/// The same reasoning does not work for HA maintenance. HA takes commands through a queue, so an old request may stay
-/// visible for a while.
-fn foreign_noout_event(context: &CaseContext, debt: &Debt, host: &HostName) -> Option<JournalEvent> {
-    if !may_flag_be_set_by_pitlane(context, debt, &SET_NOOUT) {
-        return Some(HoldEvent::NooutSetByOthers { host: host.clone() }.into());
-    }
-    let cleared = debt.seen
-        && context.completed_outcome(&CLEAR_NOOUT).is_some()
-        && context.was_tried_in_phase(&CLEAR_NOOUT)
-        && was_flag_cleared_by_pitlane(context, StepKey::Noout);
-    cleared.then(|| JournalEvent::Hold(HoldEvent::NooutSetAgain { host: host.clone() }))
+/// The journal event to record if somebody else has set the host's noout.
+fn foreign_noout_event(context: &CaseContext, debt: &Debt, host: &HostName) -> Option<HoldEvent> {
+    let setting =
+        may_flag_be_set_by_pitlane(context, debt, &SET_NOOUT).then(|| calls_of_step(context, debt, &SET_NOOUT));
+    let is_cleared = context.completed_outcome(&CLEAR_NOOUT).is_some() && context.was_tried_in_phase(&CLEAR_NOOUT);
+    let cleared_at = if is_cleared { context.last_attempt(&CLEAR_NOOUT).map(|attempt| attempt.at) } else { None };
+
+    find_foreign_noout(host, setting, cleared_at, context.view)
 }
 
 /// Whether a recent step may still take effect although no effect has been observed. For example, the command of a
@@ -442,11 +437,20 @@ pub(super) fn may_step_still_take_effect(context: &CaseContext, debt: &Debt, key
 
 /// Like [`may_step_still_take_effect`], for an observation that was made before this turn.
 pub(super) fn may_step_take_effect_after(context: &CaseContext, debt: &Debt, key: &StepKey, observed_at: Time) -> bool {
-    let tried_at = context.last_attempt(key).map_or(debt.since, |attempt| attempt.at.max(debt.since));
-    // The time of the attempt is unreliable if the process has crashed or the clock has changed since. Then assume the
-    // latest possible time, which is when continuous observation began. The command of such an attempt may take effect
-    // even after the flag was seen set and cleared.
-    let ours = context.view.is_cluster_watched_continuously_since(tried_at);
-    let tried_at = if ours { tried_at } else { context.view.seen.watching_since };
-    !(ours && debt.seen) && age_at(observed_at, tried_at) <= context.view.rules.limits.step_for.0
+    calls_of_step(context, debt, key).may_land_after(observed_at, context.view)
+}
+
+fn calls_of_step(context: &CaseContext, debt: &Debt, key: &StepKey) -> FlagCalls {
+    let last = context.last_attempt(key);
+    let is_only_attempt = !debt.unsure && last.is_some_and(|attempt| attempt.tries == 1);
+
+    // The step's success alone is not enough, because HA only queues a request.
+    let evidence = if !debt.seen {
+        LandingEvidence::Missing
+    } else if is_only_attempt && context.completed_outcome(key).is_some() {
+        LandingEvidence::OfEveryCall
+    } else {
+        LandingEvidence::OfOneCall
+    };
+    FlagCalls { last_at: last.map_or(debt.since, |attempt| attempt.at.max(debt.since)), evidence }
 }
