@@ -1,11 +1,11 @@
 //! A guest that another task has locked, or that a recovery is still working on, is left alone.
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::Guest;
-use pitlane_model::wait::{DrainWait, GuestWait, Wait};
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::RuleScope;
 use super::intent::{ActionKind, Intent};
+use crate::rules::guest_locks::guest_locked_wait;
 use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
@@ -26,7 +26,7 @@ fn ensure_unlocked(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     for (id, _) in &intent.guests {
         let guest = view.listed_guest(*id)?;
         if let Some(lock) = &guest.lock {
-            return Err(guest_locked_wait(*id, guest, lock));
+            return Err(guest_locked_wait(*id, guest, lock, view));
         }
         ensure_no_recovery_holds_guest(*id, intent.kind, view)?;
     }
@@ -51,11 +51,4 @@ fn ensure_no_recovery_holds_guest(id: GuestId, kind: ActionKind, view: &Decision
     }
     let remedy = format!("finish it first: pitlane recovery {}", outage.node);
     Err(MigrationObstacle::new("its recovery is unfinished", remedy).into_wait(id))
-}
-
-/// The wait for a guest that is locked without a running task, which a person has to investigate.
-pub(crate) fn guest_locked_wait(id: GuestId, guest: &Guest, lock: &str) -> Wait {
-    let kind = Some(guest.kind);
-    let node = Some(guest.node.clone());
-    GuestWait::GuestLocked { guest: id, lock: lock.to_owned(), kind, node }.into()
 }

@@ -30,7 +30,6 @@ use std::ops::Deref;
 
 pub(crate) use approval::ensure_move_is_in_plan;
 pub(crate) use intent::{ActionKind, Intent, ScriptPurpose};
-pub(crate) use locks::guest_locked_wait;
 pub(crate) use mode::{ensure_orders_act, ensure_policy_acts};
 pub(crate) use old_disks::{are_old_disks_given_up, describe_risk_to_old_disks};
 use pitlane_model::case::Case;

@@ -11,6 +11,7 @@ pub(crate) mod disk_service;
 pub(crate) mod disks;
 pub(crate) mod drain_plan;
 pub(crate) mod emptiness;
+pub(crate) mod guest_locks;
 pub(crate) mod ha;
 mod ha_targets;
 pub(crate) mod maintenance_route;

@@ -26,6 +26,9 @@ pub enum GuestWait {
         lock: String,
         kind: Option<GuestKind>,
         node: Option<NodeName>,
+        /// The node's tasks were read, and none of them would unlock the guest.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        has_no_task: bool,
     },
     /// No running task will unlock the guest. `since` is when the guest's last task ended.
     LockLeftBehind {
@@ -128,7 +131,9 @@ impl Reason for GuestWait {
     fn remedy(&self, case: CaseArgument) -> Message {
         match self {
             Self::Unmovable { guest, help, .. } => unmovable_guest_remedy(*guest, help.as_deref(), case),
-            Self::GuestLocked { guest, lock, kind, node } => guest_lock_remedy(*guest, lock, *kind, node.as_ref()),
+            Self::GuestLocked { guest, lock, kind, node, has_no_task } => {
+                guest_lock_remedy(*guest, lock, *kind, node.as_ref(), *has_no_task)
+            }
             Self::LockLeftBehind { guest, kind, node, .. } => message!(
                 "when nobody works on it: [$ {} unlock {guest}], as root on {node}; then pitlane continues",
                 kind.cli_command()
@@ -259,17 +264,28 @@ fn format_retry_command(case: CaseArgument, guest: GuestId) -> Message {
     message!("[pitlane retry {case} {guest}]")
 }
 
-/// The remedy for a locked guest. It suggests unlocking only for a migration's lock, because the lock of every
-/// other task is released when it ends.
-fn guest_lock_remedy(guest: GuestId, lock: &str, kind: Option<GuestKind>, node: Option<&NodeName>) -> Message {
+/// The remedy for a locked guest. A migration's task may run on another node, so `has_no_task` does not settle its lock.
+fn guest_lock_remedy(
+    guest: GuestId,
+    lock: &str,
+    kind: Option<GuestKind>,
+    node: Option<&NodeName>,
+    has_no_task: bool,
+) -> Message {
     if lock == "suspended" {
         return message!("it is hibernated: resume guest {guest} in Proxmox; then pitlane continues");
     }
-    if lock != "migrate" {
+    if lock != "migrate" && !has_no_task {
         return message!("wait until it is done");
     }
+
     let place = node.map_or_else(|| message!("its node"), Message::from);
     let program = kind.unwrap_or(GuestKind::Qemu).cli_command();
+    if lock != "migrate" {
+        return message!(
+            "no task runs that would unlock it. When nobody works on it: [$ {program} unlock {guest}], as root on {place}"
+        );
+    }
     message!(
         "only when neither {place} nor another node runs a migration of guest {guest} (task lists): [$ {program} unlock \
          {guest}], as root on {place}; then pitlane continues"

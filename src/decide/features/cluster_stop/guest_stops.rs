@@ -226,6 +226,7 @@ pub(super) fn lock_wait(
             lock: lock.to_owned(),
             kind: Some(guest.kind),
             node: Some(node.clone()),
+            has_no_task: true,
         }
         .into(),
     }

@@ -1,21 +1,14 @@
 //! Checks that nobody else is working on the node's guests: no lock, no backup, and no migration that pitlane did not
 //! start.
 
-use std::time::Duration;
-
 use pitlane_model::ids::{CaseId, GuestId};
-use pitlane_model::observed::{Guest, NodeDetail};
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{GuestWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
+use crate::rules::guest_locks::wait_reason_for_locked_guest;
 use crate::rules::migratability::HIBERNATED;
-
-/// Guests and tasks are read one after the other, so a listed lock may belong to a task that has ended within this
-/// time.
-const TASK_JUST_ENDED: Duration = Duration::from_secs(60);
 
 pub(super) fn check_locks(context: &CheckContext) -> VerdictCheck {
     match context.view.seen.pve.nodes.get(context.node) {
@@ -64,26 +57,4 @@ fn find_moving_case(context: &CheckContext, guest: GuestId) -> Option<CaseId> {
         _ => false,
     });
     mover.map(|case| case.id)
-}
-
-/// The wait for a locked guest. It distinguishes a lock that a running task holds from one that a dead task left
-/// behind. A running task that names no guest may hold the lock too, because a backup task for many guests names none.
-pub(crate) fn wait_reason_for_locked_guest(
-    now: Time,
-    id: GuestId,
-    guest: &Guest,
-    lock: &str,
-    detail: &NodeDetail,
-) -> Wait {
-    let lock = lock.to_owned();
-    let kind = guest.kind;
-    let node = guest.node.clone();
-    let about = |of: Option<GuestId>| of.is_none() || of == Some(id);
-    let works_on_guest = detail.tasks.iter().any(|task| task.is_running() && about(task.guest));
-    let ended = detail.tasks.iter().filter(|task| task.guest == Some(id));
-    let since = ended.filter_map(|task| task.ended.as_ref().map(|end| end.at)).max();
-    if works_on_guest || since.is_some_and(|since| is_within_last(now, since, TASK_JUST_ENDED)) {
-        return GuestWait::GuestLocked { guest: id, lock, kind: Some(kind), node: Some(node) }.into();
-    }
-    GuestWait::LockLeftBehind { guest: id, lock, kind, node, since }.into()
 }

@@ -32,10 +32,11 @@ use super::moves::move_retries::{
 };
 use crate::features::case_context::CaseContext;
 use crate::features::preflight::ensure_ha_services_run;
-use crate::gate::{ensure_move_is_in_plan, guest_locked_wait};
+use crate::gate::ensure_move_is_in_plan;
 use crate::rules::consent::needs_consent_to_move;
 use crate::rules::drain_plan::{PriorPlan, TargetScope, replan_drain};
 use crate::rules::emptiness::active_guests_on;
+use crate::rules::guest_locks::guest_locked_wait;
 use crate::rules::migratability::{Migratability, MigrationTargets, migratability_in_case};
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
 use crate::rules::targets::find_faulty_targets;
@@ -341,7 +342,7 @@ fn evacuate_guest(
 
             resume_if_frozen(context, id, guest)?;
             if let Some(lock) = &guest.lock {
-                return Err(guest_locked_wait(id, guest, lock));
+                return Err(guest_locked_wait(id, guest, lock, context.view));
             }
             if may_start_move(context, id, how.is_restart())? {
                 start_migration(context, progress, id, guest, how)?;

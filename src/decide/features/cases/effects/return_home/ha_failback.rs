@@ -31,7 +31,7 @@ use crate::features::cases::effects::guest_health::resume_if_frozen;
 use crate::features::cases::effects::moves::guest::{
     give_up_return, is_unlocked, leave_guest_on_node, set_guest_location,
 };
-use crate::features::preflight::wait_reason_for_locked_guest;
+use crate::rules::guest_locks::wait_reason_for_locked_guest;
 use crate::rules::ha::{
     commands_to_clear_ha_error, find_partners_holding_guest, ha_lets_guest_stay, is_failback_disabled, is_moved_by_ha,
     is_waiting_for_recovery_node, would_ha_return_guest_to,

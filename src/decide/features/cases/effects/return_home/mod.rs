@@ -43,7 +43,8 @@ use super::moves::missing_guests::{reset_missing_count, track_missing_guest};
 use super::moves::move_retries::{MoveResult, assess_move_and_record_failure, failed_moves, may_start_move};
 use super::moves::reused_ids::give_up_replaced_guests;
 use crate::features::case_context::CaseContext;
-use crate::gate::{find_shortage_for_return, guest_locked_wait};
+use crate::gate::find_shortage_for_return;
+use crate::rules::guest_locks::guest_locked_wait;
 use crate::rules::migratability::failback_method;
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
 use crate::view::whole_seconds;
@@ -255,7 +256,7 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
     resume_if_frozen(context, id, guest)?;
     // The guest is locked although nothing moves it, so a person has to investigate.
     if let Some(lock) = &guest.lock {
-        return Err(guest_locked_wait(id, guest, lock));
+        return Err(guest_locked_wait(id, guest, lock, context.view));
     }
     let detail = context.view.guest_detail(id)?;
     ensure_guest_is_not_hung(context, id, guest)?;
@@ -392,7 +393,7 @@ fn return_non_ha_guest(
     }
 
     if let Some(lock) = &guest.lock {
-        return Err(guest_locked_wait(id, guest, lock));
+        return Err(guest_locked_wait(id, guest, lock, context.view));
     }
     if let Some(why) = why_requests_keep_failing(context, id) {
         give_up_return(context, id, debt, &guest.node, &why);
