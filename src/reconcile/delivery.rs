@@ -29,6 +29,7 @@ const IMMEDIATE_FAILURE: Duration = Duration::from_secs(1);
 /// How often the outbox is checked when nothing wakes the delivery task. If a wake-up signal is lost, a notice is
 /// delayed by at most this time.
 const POLL_EVERY: Duration = Duration::from_secs(30);
+const LAST_DELIVERY_WITHIN: Duration = Duration::from_secs(3);
 
 /// Delivers the notices of one cluster.
 pub struct NoticeDelivery {
@@ -177,17 +178,31 @@ impl NoticeDelivery {
         recorded
     }
 
-    /// Delivers notices until `stop`. A running delivery is then cancelled, and the next process repeats it.
+    /// Delivers notices until `stop`, and then for a moment more, because a command may end just after its last notice. A
+    /// delivery that takes longer is cancelled, and the next process repeats it.
     pub async fn run_delivery_loop(&self, wake: Arc<Notify>, stop: CancellationToken) {
+        let last_moment = async {
+            stop.cancelled().await;
+            tokio::time::sleep(LAST_DELIVERY_WITHIN).await;
+        };
+        tokio::select! {
+            () = last_moment => {}
+            () = self.deliver_until_stopped(&wake, &stop) => {}
+        }
+    }
+
+    async fn deliver_until_stopped(&self, wake: &Notify, stop: &CancellationToken) {
         loop {
-            tokio::select! {
-                () = stop.cancelled() => return,
-                ended = self.deliver_due_notices() => if let Err(error) = ended {
-                    warn!("the outbox could not be read: {error}");
-                }
+            let is_last_pass = stop.is_cancelled();
+            if let Err(error) = self.deliver_due_notices().await {
+                warn!("the outbox could not be read: {error}");
             }
+            if is_last_pass {
+                return;
+            }
+
             tokio::select! {
-                () = stop.cancelled() => return,
+                () = stop.cancelled() => {}
                 () = wake.notified() => {}
                 () = tokio::time::sleep(self.time_until_next_attempt().await) => {}
             }

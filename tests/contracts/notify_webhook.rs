@@ -220,6 +220,23 @@ async fn deliver_three_notices(failure: (&'static str, PortError), fails_for_sec
 }
 
 #[tokio::test]
+async fn a_command_delivers_its_last_notice_before_it_ends() {
+    let clock = Arc::new(SettableClock(Mutex::new(test_noon())));
+    let store = Arc::new(SqlStore::in_memory(clock.clone()));
+    let channel = Arc::new(ChoosyChannel::default());
+    let channels = [("oncall".into(), channel.clone() as Arc<dyn Notifier>)].into();
+    let delivery = NoticeDelivery::new(store.clone(), channels, clock.clone(), Arc::new(|_: &ChannelName, _| ()));
+    let decision = TurnDecision { notices: vec![page_notice("last")], ..TurnDecision::default() };
+    store.commit_decision(&decision, clock.now()).await.expect("commits");
+
+    let stop = tokio_util::sync::CancellationToken::new();
+    stop.cancel();
+    delivery.run_delivery_loop(Arc::default(), stop).await;
+
+    assert_eq!(*channel.arrived.lock().expect("nobody panics with it"), ["last"]);
+}
+
+#[tokio::test]
 async fn notices_arrive_in_order_after_their_channel_was_away() {
     for error in [PortError::Unreachable("down".into()), PortError::Refused("wrong password".into())] {
         for away_secs in [45, 90, 170, 650] {
