@@ -1303,7 +1303,7 @@ components:
             phase: {type: object, additionalProperties: true, properties: {name: {enum: [stopping, powering-off, stopped, interrupted, starting, started]}}}
             wait: {anyOf: [{$ref: "#/components/schemas/Wait"}, {type: "null"}]}
         first_order: {type: [object, "null"], description: An order that has no second person yet}
-        safe_to_power_off: {type: boolean, description: "The stop is complete, and the last poll found no running guest but pitlane's own"}
+        safe_to_power_off: {type: boolean, description: "Every node was seen idle or shutting down, and the last poll found no running guest but pitlane's own"}
         by_hand: {type: array, items: {type: string}, description: The shell commands and comments that start the cluster without pitlane}
         turn_at: {$ref: "#/components/schemas/Time"}
     StopPreview:

@@ -18,8 +18,8 @@ mod view;
 use std::time::Duration;
 
 use features::cases::plan_guest_reads;
-use features::cluster_stop::plan_stop_reads;
 pub use features::cluster_stop::preview_cluster_stop;
+use features::cluster_stop::{plan_installation_reads, plan_stop_reads};
 use features::preflight::find_open_window;
 pub use features::preflight::{
     REQUIRED_PRIVILEGES, guests_that_might_make_room, preview_drain_by_policy, verdict_and_plan_for_node,
@@ -45,7 +45,11 @@ pub use view::{ResolveStep, ResolverCluster, fault_confirmation, map_alert_to_fa
 /// What the next turn has to read.
 pub fn plan_reads(state: &StoredState) -> ReadPlan {
     if let Some(whole_cluster) = plan_stop_reads(state) {
-        return ReadPlan { whole_cluster: Some(whole_cluster), ..ReadPlan::default() };
+        return ReadPlan {
+            whole_cluster: Some(whole_cluster),
+            software: plan_installation_reads(state),
+            ..ReadPlan::default()
+        };
     }
 
     let mut reads = turn::plan_reads(state);

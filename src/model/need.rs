@@ -39,6 +39,10 @@ pub enum PageCause {
     ///
     /// the cause is gone
     UnsafeWork,
+    /// a stop of the cluster with a deadline is refused
+    ///
+    /// a stop begins, or an hour has passed
+    StopRefused,
     /// a guest is down or frozen after its move, or down after the cluster's start
     ///
     /// it runs, or the cluster's start was a day ago
@@ -51,7 +55,7 @@ pub enum PageCause {
     ///
     /// you answer
     Question,
-    /// a drain, a return, planned work, a node's update or the cluster's start is stuck, a step fails eight times, or `noout` stays for an hour
+    /// a drain, a return, planned work, a node's update or the cluster's stop or start is stuck, a step fails eight times, or `noout` stays for an hour
     ///
     /// the cause is gone
     WorkStuck,

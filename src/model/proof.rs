@@ -87,6 +87,66 @@ impl From<DrainedProof> for StoredDrained {
     }
 }
 
+/// What a stop of the whole cluster has learned of one node. Silence adds nothing to it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeEvidence {
+    pub last_answer: NodeAnswer,
+    /// The order to shut down has reached it.
+    pub was_told: bool,
+    /// It is silent, and another member reports it as offline.
+    pub has_left: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeAnswer {
+    /// It was off when the stop was ordered. Releases that stored no evidence took every silent node for that.
+    #[default]
+    Absent,
+    Unread,
+    /// It installs an update, which goes on after its API and its membership have ended.
+    Installing,
+    /// It runs guests or tasks.
+    Busy,
+    /// It runs only guests that are meant to go down with it.
+    LastGuests,
+    Idle,
+}
+
+impl NodeAnswer {
+    pub fn may_be_at_work(self) -> bool {
+        matches!(self, Self::Unread | Self::Installing | Self::Busy)
+    }
+}
+
+/// Proof that the power may be cut: every node was seen idle, or has finished its own shutdown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PowerOffProof(());
+
+impl PowerOffProof {
+    /// With `must_be_off`, an idle node also has to have been shut down.
+    ///
+    /// # Errors
+    /// The nodes for which the evidence is not enough.
+    pub fn from_evidence<'a>(
+        nodes: impl IntoIterator<Item = (&'a NodeName, NodeEvidence)>,
+        must_be_off: bool,
+    ) -> Result<Self, Vec<NodeName>> {
+        let is_enough = |evidence: &NodeEvidence| match evidence.last_answer {
+            NodeAnswer::Absent => true,
+            NodeAnswer::Idle => !must_be_off || evidence.was_told || evidence.has_left,
+            NodeAnswer::LastGuests => !must_be_off || evidence.was_told,
+            // A node that shuts down leaves the cluster only after its guests are off.
+            NodeAnswer::Unread | NodeAnswer::Busy => evidence.was_told && evidence.has_left,
+            NodeAnswer::Installing => false,
+        };
+
+        let unconfirmed = nodes.into_iter().filter(|(_, evidence)| !is_enough(evidence));
+        let unconfirmed: Vec<NodeName> = unconfirmed.map(|(node, _)| node.clone()).collect();
+        if unconfirmed.is_empty() { Ok(Self(())) } else { Err(unconfirmed) }
+    }
+}
+
 /// Proof that nothing is owed. A case cannot be closed without it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(try_from = "StoredSettled", into = "StoredSettled")]

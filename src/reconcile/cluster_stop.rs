@@ -49,22 +49,30 @@ pub(super) async fn read_whole_cluster(
 
     let mut nodes: BTreeSet<&NodeName> =
         state.stop_in_force().iter().flat_map(|stop| stop.scope.nodes.keys()).collect();
-    nodes.extend(cluster.iter().flat_map(|cluster| cluster.nodes.keys().filter(|node| cluster.is_online(node))));
+    if let Some(cluster) = cluster {
+        // A member that corosync has lost may still run guests.
+        nodes.extend(cluster.nodes.keys().filter(|node| reads.for_plan || cluster.is_online(node)));
+    }
 
-    let nobody = BTreeSet::new();
     let mut activities = Vec::new();
+    let mut qemu_states = Vec::new();
     let mut storages = Vec::new();
     for node in nodes {
         activities.push(reader.read_of_node(node, ports.pve.read_node_activity(node)));
+        if reads.for_plan {
+            qemu_states.push(reader.read_of_node(node, ports.pve.read_qemu_states(node)));
+        }
         if reads.for_start {
-            storages.push(reader.read_of_node(node, ports.pve.read_inactive_storages(node, &nobody)));
+            storages.push(reader.read_storages_unless_they_hang(node, &previous.whole_cluster));
         }
     }
 
     let configuration = reader.read_configuration(cluster.filter(|_| reads.for_plan), &previous.whole_cluster);
-    let (activities, storages, configuration) = tokio::join!(join_all(activities), join_all(storages), configuration);
+    let (activities, qemu_states, storages, configuration) =
+        tokio::join!(join_all(activities), join_all(qemu_states), join_all(storages), configuration);
     WholeClusterReadings {
         nodes: activities.into_iter().collect(),
+        qemu_states: qemu_states.into_iter().collect(),
         inactive_storages: storages.into_iter().collect(),
         ..configuration
     }
@@ -90,6 +98,19 @@ impl Reader<'_> {
         read: impl Future<Output = Result<T, PortError>>,
     ) -> (NodeName, Seen<T>) {
         (node.clone(), self.read(node.as_str(), read).await)
+    }
+
+    /// The list probes each dead share for up to 10 s. Asking in every turn would occupy all workers of the node's API.
+    async fn read_storages_unless_they_hang(
+        &self,
+        node: &NodeName,
+        previous: &WholeClusterReadings,
+    ) -> (NodeName, Seen<BTreeSet<String>>) {
+        let has_answered = matches!(previous.nodes.get(node), Some(Seen::Known { .. }));
+        match previous.inactive_storages.get(node) {
+            Some(late @ Seen::Unknown { why: PortError::TooSlow(_) }) if has_answered => (node.clone(), late.clone()),
+            _ => self.read_of_node(node, self.ports.pve.read_inactive_storages(node, &BTreeSet::new())).await,
+        }
     }
 
     async fn read_configuration(
@@ -202,6 +223,7 @@ async fn perform_stop_action(ports: &Ports, action: &StopAction) -> Result<(), P
         StopAction::DisarmHa => helper()?.set_ha_armed(OnOff::Off).await,
         StopAction::ArmHa => helper()?.set_ha_armed(OnOff::On).await,
         StopAction::Noout { host, to } => require_ceph(ports)?.set_noout(host, *to, &BTreeSet::new()).await,
+        StopAction::EndBackup { node } => helper()?.end_backup(node).await,
         StopAction::Shutdown { guest, kind, on } => ports.pve.shut_down_guest(*guest, *kind, on, on).await,
         StopAction::ForceStop { guest, kind, on } => ports.pve.force_guest_off(*guest, *kind, on).await,
         StopAction::Start { guest, kind, on } => ports.pve.start_guest(*guest, *kind, on, on).await,

@@ -21,6 +21,8 @@ use crate::{LoopTask, Printer, next_steps};
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The clearance to power off follows the stop's end by at most a turn.
 const CLEARANCE_WITHIN: Duration = Duration::from_secs(30);
+/// The stop ends by itself at its deadline, unless it is paused or its service hangs.
+const DEADLINE_OVERRUN_MAX: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StopGoal {
@@ -33,6 +35,8 @@ pub(super) struct StopFollower<'a> {
     goal: StopGoal,
     printer: Printer,
     last_seen: Option<ClusterStopView>,
+    /// When the command fails, so that its caller can fall back on something else.
+    gives_up_at: Option<Instant>,
     /// Since when the phase has been `Stopped`.
     stopped_since: Option<Instant>,
     printed_headline: Message,
@@ -48,6 +52,7 @@ impl<'a> StopFollower<'a> {
             goal,
             printer,
             last_seen: None,
+            gives_up_at: None,
             stopped_since: None,
             printed_headline: Message::new(),
             printed_waits: BTreeSet::new(),
@@ -56,10 +61,16 @@ impl<'a> StopFollower<'a> {
         }
     }
 
+    pub(super) fn with_deadline(self, deadline: Option<Instant>) -> Self {
+        Self { gives_up_at: deadline.map(|at| at + DEADLINE_OVERRUN_MAX), ..self }
+    }
+
     pub(super) async fn follow(mut self) -> CliResult {
         let client = self.client;
+        let time_left = self.gives_up_at.map_or(Duration::MAX, |at| at.saturating_duration_since(Instant::now()));
         let interruption = tokio::select! {
             result = self.poll_until_end() => Ok(result),
+            () = tokio::time::sleep(time_left) => Ok(Err(self.describe_missed_deadline())),
             exit = wait_for_ending_signal(client) => Err(exit),
         };
         let result = interruption.unwrap_or_else(|exit| Err(CliError::new(exit, self.describe_interruption())));
@@ -210,6 +221,12 @@ impl<'a> StopFollower<'a> {
         }
         self.printer.print_event("The cluster is started. Nothing is left to undo.", || json!({"event": "started"}));
         Ok(CliExit::Done)
+    }
+
+    fn describe_missed_deadline(&self) -> CliError {
+        let wait = self.last_seen.as_ref().and_then(|view| view.stop.as_ref()?.wait.as_ref());
+        let why = wait.map(|wait| message!(", and {wait}")).unwrap_or_default();
+        CliError::new(CliExit::Refused, message!("the cluster is not safe to power off: the deadline has passed{why}"))
     }
 
     fn describe_interruption(&self) -> Message {

@@ -4,7 +4,7 @@ mod follower;
 mod plan_text;
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use clap_complete::ArgValueCandidates;
@@ -37,11 +37,11 @@ pub enum ClusterCommand {
     ///
     /// It shows the plan, asks, waits for running backups and migrations, and follows to the end. It disarms HA, sets
     /// noout, and stops the guests in their reverse start order. It needs no service. Exits with 3 if something stands in
-    /// the way, and with 5 if a second person has to order the same.
+    /// the way or a node may still run, and with 5 if a second person has to order the same.
     Stop(StopArgs),
     /// Start the guests that ran before the stop, clear noout, and arm HA.
     ///
-    /// It waits without a time limit for the nodes, Ceph and the storages, and names what is missing. It also takes a stop
+    /// Each guest waits without a time limit for its node and its storages, and the command names them. It also takes a stop
     /// back, in any phase. Exits with 0 if there is nothing to start, and with 1 if guests are left off.
     Start(StartArgs),
 }
@@ -107,6 +107,7 @@ pub(crate) async fn run_cluster_command(
 
 async fn run_stop(client: &ServiceClient, args: &StopArgs, printer: Printer) -> CliResult {
     let options = StopOptions { power_off: args.power_off, within: args.within };
+    let deadline = args.within.map(|within| Instant::now() + within.0);
     let view = fetch_view(client).await?;
     let is_going_down = |view: &ClusterStopView| view.stop_in_force().is_some_and(|stop| stop.is_going_down());
     if args.dry_run {
@@ -118,7 +119,7 @@ async fn run_stop(client: &ServiceClient, args: &StopArgs, printer: Printer) -> 
 
     let adds_power_off = options.powers_off() && !view.stop_in_force().is_some_and(|stop| stop.powers_off);
     if view.safe_to_power_off && !adds_power_off {
-        // Without quorum a new order would be refused, although all that it asks for is done.
+        // With the nodes off, a new order would be refused, although all that it asks for is done.
         return StopFollower::new(client, StopGoal::Stopped, printer).follow().await;
     }
 
@@ -147,7 +148,7 @@ async fn run_stop(client: &ServiceClient, args: &StopArgs, printer: Printer) -> 
         }
         printer.print_hint(text.capitalized());
     }
-    StopFollower::new(client, StopGoal::Stopped, printer).follow().await
+    StopFollower::new(client, StopGoal::Stopped, printer).with_deadline(deadline).follow().await
 }
 
 async fn show_dry_run(client: &ServiceClient, options: StopOptions, printer: Printer) -> CliResult {

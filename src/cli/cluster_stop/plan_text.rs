@@ -11,6 +11,8 @@ pub(super) fn format_stop_plan(plan: &StopPlan) -> Message {
     out.extend(list_steps(plan).iter().enumerate().map(|(index, step)| message!("  {}. {step}.\n", index + 1)));
 
     out.extend(plan.scope.own_guest.map(|guest| message!("pitlane's own guest {guest} goes down with its node.\n")));
+    let kept = plan.scope.owed_guests().filter(|(id, _)| plan.scope.is_kept_running(*id, plan.options.powers_off()));
+    out.extend(kept.map(|(guest, _)| message!("Guest {guest} of recovery.first goes down with its node.\n")));
     if let Some(within) = plan.options.within {
         out.push(message!("The nodes are off within {within}. A guest that is too slow is stopped by force.\n"));
     }
@@ -30,7 +32,7 @@ fn list_steps(plan: &StopPlan) -> Vec<Message> {
         steps.push(message!("Set noout on {}", format_list(&plan.noout)));
     }
 
-    for (rank, guests) in plan.scope.owed_guests_by_rank().iter().rev() {
+    for (rank, guests) in plan.scope.guests_by_stop_rank(plan.options.powers_off()).iter().rev() {
         steps.push(message!("Shut down {} ({rank})", name_guests(guests)));
     }
 

@@ -29,7 +29,7 @@ pub(super) async fn add_unattended_stop_finding(
 
 async fn fetch_preview_with_deadline(global: &GlobalArgs, backend: &dyn LocalBackend) -> Result<StopPreview, CliError> {
     let client = ServiceClient::with_fallback(global, backend, look_and_plan()).await?;
-    // The deadline's length changes only the warnings.
+    // The site's deadline is unknown, and this one is never too short.
     let preview = fetch_preview(&client, StopOptions { power_off: true, within: Some(DEADLINE_MAX) }).await;
     client.close().await;
     preview
@@ -43,7 +43,10 @@ fn describe_problem(preview: &StopPreview) -> Option<Message> {
         StopPreview::Plan(plan) if plan.needs_second_person => {
             Some(message!("would not begin, because a policy needs a second person"))
         }
-        StopPreview::Plan(plan) if plan.obstacles.is_empty() => None,
+        StopPreview::Plan(plan) if plan.obstacles.is_empty() && plan.warnings.is_empty() => None,
+        StopPreview::Plan(plan) if plan.obstacles.is_empty() => {
+            Some(message!("has warnings: {}", plan.warnings.iter().cloned().join_messages(". Also: ")))
+        }
         StopPreview::Plan(plan) => Some(message!(
             "would not be clean today: {}",
             plan.obstacles.iter().map(with_remedy).join_messages(". Also: ")

@@ -136,6 +136,7 @@ fn ensure_stop_covers_action(intent: &Intent, view: &DecisionView) -> Result<(),
             let force_at = stop.scope.guests.get(guest).and_then(|guest| guest.force_at);
             stop.deadline.is_some() && force_at.is_some_and(|at| at <= view.now)
         }
+        StopAction::EndBackup { .. } => stop.deadline.is_some(),
         StopAction::NodeOff { .. } => stop.powers_off,
         StopAction::DisarmHa => stop.scope.disarms_ha,
         StopAction::ArmHa | StopAction::Noout { .. } | StopAction::Start { .. } => false,

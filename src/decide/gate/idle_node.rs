@@ -1,12 +1,13 @@
-//! A node is switched off only in the boot that the stop has seen, and while it runs no guest but pitlane's. Only the end
-//! of a deadline overrides the guests: the node's own shutdown is better for them than the loss of power.
+//! A node is switched off only in the boot that the stop has seen, and while it runs no guest but those that go down with
+//! it. Only a deadline overrides the guests, if they are left to the node or the time is up: the node's own shutdown is
+//! better for them than the loss of power.
 
 use pitlane_model::cluster_stop::StopAction;
 use pitlane_model::wait::{ApprovalWait, StopWait, Wait};
 
 use super::RuleScope;
 use super::intent::{ActionDetail, ActionKind, Intent};
-use crate::rules::cluster_stop::{has_rebooted, running_guests_except_own};
+use crate::rules::cluster_stop::{guests_to_shut_down, has_rebooted};
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -26,11 +27,17 @@ fn ensure_node_is_idle(intent: &Intent, view: &DecisionView) -> Result<(), Wait>
         // Not reached: every `NodeOff` action has this detail.
         return Err(ApprovalWait::NotApproved.into());
     };
-    if has_rebooted(node, stop, view)? {
+    let is_left_to_itself = stop.scope.nodes.get(node).is_some_and(|node| node.is_left_to_itself);
+    let may_run_guests = stop.deadline.is_some_and(|deadline| is_left_to_itself || view.now >= deadline.nodes_told_by);
+
+    if has_rebooted(node, stop, view) == Ok(true) {
         return Err(StopWait::NodeRebooted { node: node.clone() }.into());
     }
+    // If unknown, such a node is told all the same. The stop ends at its deadline, so no later boot gets the order.
+    if may_run_guests {
+        return Ok(());
+    }
 
-    let guests = running_guests_except_own(view.node_activity(node)?, stop);
-    let is_late = stop.deadline.is_some_and(|deadline| view.now >= deadline.nodes_told_by);
-    if guests.is_empty() || is_late { Ok(()) } else { Err(StopWait::GuestsShuttingDown { guests }.into()) }
+    let guests = guests_to_shut_down(view.node_activity(node)?, stop);
+    if guests.is_empty() { Ok(()) } else { Err(StopWait::GuestsShuttingDown { guests }.into()) }
 }

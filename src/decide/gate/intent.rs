@@ -145,6 +145,7 @@ impl<'a> Intent<'a> {
             StopAction::DisarmHa => Self::new(DisarmHa),
             StopAction::Noout { to: OnOff::On, .. } => Self::new(Hold),
             StopAction::ArmHa | StopAction::Noout { to: OnOff::Off, .. } => Self::new(Release),
+            StopAction::EndBackup { .. } => Self::new(ClusterShutdown),
             StopAction::Shutdown { guest, on, .. } => Self::for_guest(ClusterShutdown, *guest, on),
             StopAction::ForceStop { guest, on, .. } => Self::for_guest(ForceStop, *guest, on),
             StopAction::Start { guest, on, .. } => Self::for_guest(UndoStop, *guest, on),

@@ -9,7 +9,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{GuestWait, StopWait, Wait};
 
-use crate::view::DecisionView;
+use crate::view::{DecisionView, Reading};
 
 /// An uptime is read up to 15 s before the turn that uses it. No reboot loses so little.
 const UPTIME_TOLERANCE: Duration = Duration::from_secs(30);
@@ -23,8 +23,8 @@ pub(crate) fn has_rebooted(node: &NodeName, stop: &ClusterStop, view: &DecisionV
     Ok(uptime.saturating_add(UPTIME_TOLERANCE) < uptime_without_reboot)
 }
 
-pub(crate) fn running_guests_except_own(activity: &NodeActivity, stop: &ClusterStop) -> Vec<GuestId> {
-    activity.running_guests().map(|(id, _)| id).filter(|id| stop.scope.own_guest != Some(*id)).collect()
+pub(crate) fn guests_to_shut_down(activity: &NodeActivity, stop: &ClusterStop) -> Vec<GuestId> {
+    activity.running_guests().map(|(id, _)| id).filter(|id| !stop.is_kept_running(*id)).collect()
 }
 
 /// The copy of a restore test is shut down like any guest, but not started again.
@@ -33,7 +33,7 @@ pub(crate) fn is_test_copy(id: GuestId, view: &DecisionView) -> bool {
 }
 
 /// A task that a power-off would break off, or that leaves a guest running.
-pub(crate) fn find_running_work(node: &NodeName, activity: &NodeActivity) -> Option<Wait> {
+pub(crate) fn find_running_work(node: &NodeName, activity: &NodeActivity, view: &DecisionView) -> Option<Wait> {
     if activity.is_running_backup() {
         return Some(GuestWait::BackupRunning { node: node.clone() }.into());
     }
@@ -42,7 +42,14 @@ pub(crate) fn find_running_work(node: &NodeName, activity: &NodeActivity) -> Opt
         let guest = task.guest.and_then(|id| activity.guests.get(&id));
         guest.is_some_and(|guest| guest.lock.is_some()) && !task.is_console()
     };
-    let starts_guest = |task: &PveTask| matches!(task.kind.as_str(), "qmstart" | "vzstart" | "startall");
+    let starts_guest = |task: &PveTask| match task.kind.as_str() {
+        "qmstart" | "vzstart" => true,
+        // Without quorum it only waits, and the node's shutdown ends it.
+        "startall" => !view
+            .cluster_even_without_quorum()
+            .is_known_and("it is waited for", |cluster| !cluster.quorate || !cluster.is_online(node)),
+        _ => false,
+    };
     let mut running = activity.tasks.iter().filter(|task| task.is_running());
     let task = running.find(|task| task.is_migration() || holds_lock(task) || starts_guest(task))?;
     Some(StopWait::TaskRunning { node: node.clone(), task: task.describe() }.into())

@@ -3,13 +3,16 @@
 
 use pitlane_model::cluster_stop::{ClusterRequest, StopPhase};
 use pitlane_model::message::message;
+use pitlane_model::record::Record;
 use pitlane_model::request::{OperatorRequest, RequestKind};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Period;
 
 use super::cluster_turn::DecidedTurn;
 use super::requests::{apply_pause_request, record_reply};
-use crate::features::cluster_stop::{StopRecords, advance_cluster_stop, awaits_readings};
+use crate::features::cluster_stop::{
+    StopRecords, advance_cluster_stop, awaits_readings, page_if_refused_with_deadline,
+};
 use crate::features::notices::save_needs;
 use crate::gate::ClearedActions;
 use crate::rules::shared_budgets::wanted_budget_slots;
@@ -43,6 +46,10 @@ pub(crate) fn decide_stop_turn(scope: StopTurnScope, view: &DecisionView) -> Dec
         advance_cluster_stop(stop, (scope == StopTurnScope::Work).then_some(&mut actions), view, &mut decision);
         is_resting = matches!(stop.phase, StopPhase::Stopped | StopPhase::Interrupted { .. });
         save_needs(view, &mut decision);
+    } else {
+        // The needs of other work stay as they are, because this turn has not looked at them.
+        let raised = std::mem::take(&mut decision.needs);
+        decision.records.extend(raised.iter().map(Record::to_write));
     }
     records.save_changes(view, &mut decision);
     actions.record_in(&mut decision);
@@ -61,7 +68,9 @@ fn answer_request(
 ) {
     let result = match &request.ask {
         _ if let Some(why) = refusal_message_if_expired(request, view.seen) => Err(why),
-        RequestKind::Cluster(ClusterRequest::Stop(options)) => records.order_stop(request, *options, view, decision),
+        RequestKind::Cluster(ClusterRequest::Stop(options)) => records
+            .order_stop(request, *options, view, decision)
+            .inspect_err(|why| page_if_refused_with_deadline(*options, why, view, decision)),
         RequestKind::Cluster(ClusterRequest::Start { without }) => {
             records.order_start(request, without, view, decision)
         }

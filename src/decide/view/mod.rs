@@ -132,7 +132,12 @@ impl<'a> DecisionView<'a> {
     /// Returns the cluster as the first queried member reports it. That member must have quorum, because otherwise it
     /// answers with old data.
     pub(crate) fn cluster(&self) -> Result<&'a ClusterSnapshot, Wait> {
-        snapshot_if_quorate(self.fresh_value_or_wait(ReadingSource::Cluster, &self.seen.pve.first)?)
+        snapshot_if_quorate(self.cluster_even_without_quorum()?)
+    }
+
+    /// Without quorum, only the list of members is current. Only a stop of the whole cluster acts on that.
+    pub(crate) fn cluster_even_without_quorum(&self) -> Result<&'a ClusterSnapshot, Wait> {
+        self.fresh_value_or_wait(ReadingSource::Cluster, &self.seen.pve.first)
     }
 
     /// Returns a second member's snapshot, or `None` if fewer than two members other than `excluded_node` are online.

@@ -15,7 +15,7 @@ pub struct ClusterStopView {
     pub stop: Option<ClusterStop>,
     /// An order that has no second person yet.
     pub first_order: Option<StopOrder>,
-    /// The stop is complete, and the latest turn found no running guest but pitlane's own.
+    /// Every node has given its evidence, and the latest turn found no running guest but pitlane's own.
     pub safe_to_power_off: bool,
     /// How to start the cluster without pitlane.
     pub by_hand: Vec<String>,
@@ -26,7 +26,9 @@ pub struct ClusterStopView {
 impl ClusterStopView {
     /// The records may be newer than `turn`, because a request is answered before its turn ends.
     pub fn new(stop: Option<ClusterStop>, first_order: Option<StopOrder>, turn: &TurnSnapshot, now: Time) -> Self {
-        let is_idle = |stop: &ClusterStop| stop.phase == StopPhase::Stopped && stop.wait.is_none();
+        let is_idle = |stop: &ClusterStop| {
+            stop.phase == StopPhase::Stopped && stop.wait.is_none() && stop.prove_power_off().is_ok()
+        };
         let is_watched = turn.led_by.is_none() && turn.failing.is_none() && turn.is_loop_alive(now);
         let was_found_idle = is_watched && turn.state.cluster_stop.as_ref().is_some_and(is_idle);
 

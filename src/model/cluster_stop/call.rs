@@ -28,6 +28,10 @@ pub enum StopAction {
         host: HostName,
         to: OnOff,
     },
+    /// Ends the backup job that runs on the node, as its own shutdown would.
+    EndBackup {
+        node: NodeName,
+    },
     Shutdown {
         guest: GuestId,
         kind: GuestKind,
@@ -58,6 +62,7 @@ impl StopAction {
             Self::ArmHa => "arm_ha",
             Self::Noout { to: OnOff::On, .. } => "noout_on",
             Self::Noout { to: OnOff::Off, .. } => "noout_off",
+            Self::EndBackup { .. } => "end_backup",
             Self::Shutdown { .. } => "shutdown",
             Self::ForceStop { .. } => "force_stop",
             Self::Start { .. } => "start",
@@ -74,7 +79,7 @@ impl StopAction {
             Self::Shutdown { guest, .. } | Self::ForceStop { guest, .. } | Self::Start { guest, .. } => {
                 format!("{name}/{guest}")
             }
-            Self::NodeOff { node } => format!("{name}/{node}"),
+            Self::EndBackup { node } | Self::NodeOff { node } => format!("{name}/{node}"),
         }
     }
 
@@ -85,6 +90,7 @@ impl StopAction {
             Self::ArmHa => "arm HA".to_owned(),
             Self::Noout { host, to: OnOff::On } => format!("set noout on {host}"),
             Self::Noout { host, to: OnOff::Off } => format!("clear noout on {host}"),
+            Self::EndBackup { node } => format!("end the backup on {node}"),
             Self::Shutdown { guest, .. } => format!("shut down guest {guest}"),
             Self::ForceStop { guest, .. } => format!("stop guest {guest}"),
             Self::Start { guest, .. } => format!("start guest {guest}"),

@@ -12,10 +12,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use call::{CallAttempt, StopAction, StopCall, StopCallReport};
 pub use order::{ClusterRequest, DEADLINE_MAX, DEADLINE_MIN, NODE_OFF_TIME, StopDeadline, StopOptions, StopOrder};
 pub use plan::StopPlan;
-pub use scope::{SHUTDOWN_TIME_DEFAULT, StartDebt, StartRank, StopGuest, StopNode, StopScope};
+pub use scope::{NeededUntil, SHUTDOWN_TIME_DEFAULT, StartDebt, StartRank, StopGuest, StopNode, StopScope, TimeShare};
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{GuestId, HostName, NodeName};
+use crate::proof::PowerOffProof;
 use crate::record::Record;
 use crate::time::Time;
 use crate::wait::Wait;
@@ -54,6 +55,7 @@ pub enum StopPhase {
         /// HA could not be disarmed. It would fence the nodes that go first, so none waits for another.
         is_all_at_once: bool,
     },
+    /// pitlane takes nothing further down. If the power must not be cut, the wait says why.
     Stopped,
     /// The stop did not end, and goes on only with a new order.
     Interrupted {
@@ -77,6 +79,18 @@ impl ClusterStop {
     /// Whether guests or nodes are being taken down.
     pub fn is_going_down(&self) -> bool {
         matches!(self.phase, StopPhase::Stopping { .. } | StopPhase::PoweringOff { .. })
+    }
+
+    /// # Errors
+    /// The nodes that may still be at work.
+    pub fn prove_power_off(&self) -> Result<PowerOffProof, Vec<NodeName>> {
+        let evidence = self.scope.nodes.iter().map(|(name, node)| (name, node.evidence));
+        PowerOffProof::from_evidence(evidence, self.powers_off)
+    }
+
+    /// Whether the guest is left running, for its node to shut it down.
+    pub fn is_kept_running(&self, id: GuestId) -> bool {
+        self.scope.is_kept_running(id, self.powers_off)
     }
 
     pub fn last_attempt(&self, action: &StopAction) -> Option<&CallAttempt> {

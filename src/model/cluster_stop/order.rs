@@ -92,7 +92,7 @@ impl Record for StopOrder {
 pub struct StopDeadline {
     /// Guests are shut down even if HA is still armed, or `noout` is not set.
     pub flags_set_by: Time,
-    /// Every guest that still runs is stopped by force.
+    /// Every guest that still runs is stopped by force, or left to its node if it was never asked.
     pub guests_off_by: Time,
     /// Every node is told to shut down, whatever runs on it.
     pub nodes_told_by: Time,

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::{GuestId, NodeName};
 use crate::observed::GuestKind;
+use crate::proof::{NodeAnswer, NodeEvidence};
 use crate::time::{Period, Time};
 
 /// How long a guest without the option `down` may take to shut down. It is what Proxmox allows at a node's shutdown.
@@ -14,7 +15,7 @@ pub const SHUTDOWN_TIME_DEFAULT: Period = Period::secs(180);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StopScope {
-    /// The members that were online. The start waits for these.
+    /// The members that were online or answered, and all of them if there was no quorum. The start waits for these.
     pub nodes: BTreeMap<NodeName, StopNode>,
     /// All their guests, also the stopped ones, except templates and `own_guest`.
     pub guests: BTreeMap<GuestId, StopGuest>,
@@ -36,6 +37,14 @@ pub struct StopNode {
     /// When its API last answered after it was told to shut down.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub still_answered_at: Option<Time>,
+    #[serde(default)]
+    pub evidence: NodeEvidence,
+    /// Since when it cannot be read, although others can.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub silent_since: Option<Time>,
+    /// pitlane cannot shut all its guests down, so the node's own shutdown has to. Set only if the stop has a deadline.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_left_to_itself: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,12 +60,43 @@ pub struct StopGuest {
     pub shutdown_time: Period,
     /// The storages without which it does not start.
     pub storages: BTreeSet<String>,
-    /// When it is stopped by force. Set only if the stop has a deadline.
+    /// It is known to have nothing on Ceph.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_free_of_ceph: bool,
+    /// The storages of which it is the server.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub serves: BTreeSet<String>,
+    /// Set if `recovery.first` names it, so that pitlane may need it to reach the nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub needed_until: Option<NeededUntil>,
+    /// Its rank's part of the time. Like the next two fields, it is set only if the stop has a deadline.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub share: Option<TimeShare>,
+    /// Since when it is known to have been asked to shut down.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub asked_at: Option<Time>,
+    /// When it is stopped by force.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub force_at: Option<Time>,
     /// HA was not disarmed in time, so it may have noted the guest as stopped, and would keep it so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_stopped_through_ha: bool,
+}
+
+/// How long a guest that pitlane may need can be left running.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NeededUntil {
+    /// Its storage ends before its node does.
+    OtherGuestsAreOff,
+    ItsNodeGoesOff,
+}
+
+/// The time in which the next rank waits for a guest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimeShare {
+    pub from: Time,
+    pub until: Time,
 }
 
 /// Whether pitlane has to start a guest.
@@ -81,6 +121,8 @@ pub enum StartDebt {
 pub enum StartRank {
     /// It serves a storage or the quorum device.
     Server,
+    /// `recovery.first` names it. This rank counts only on the way down.
+    Needed,
     /// The guest's start order in Proxmox.
     Order(u32),
     Unordered,
@@ -88,7 +130,15 @@ pub enum StartRank {
 
 impl StopNode {
     pub fn new(uptime_secs: u64, read_at: Time) -> Self {
-        Self { uptime_secs, read_at, is_needed_by_others: false, still_answered_at: None }
+        Self {
+            uptime_secs,
+            read_at,
+            is_needed_by_others: false,
+            still_answered_at: None,
+            evidence: NodeEvidence { last_answer: NodeAnswer::Unread, was_told: false, has_left: false },
+            silent_since: None,
+            is_left_to_itself: false,
+        }
     }
 }
 
@@ -104,9 +154,30 @@ impl StopGuest {
             start_delay: Period::secs(0),
             shutdown_time: SHUTDOWN_TIME_DEFAULT,
             storages: BTreeSet::new(),
+            is_free_of_ceph: false,
+            serves: BTreeSet::new(),
+            needed_until: None,
+            share: None,
+            asked_at: None,
             force_at: None,
             was_stopped_through_ha: false,
         }
+    }
+
+    /// The highest goes down first.
+    pub fn stop_rank(&self) -> StartRank {
+        if self.needed_until.is_some() { self.rank.min(StartRank::Needed) } else { self.rank }
+    }
+
+    pub fn is_client_of(&self, server: &Self) -> bool {
+        !self.storages.is_disjoint(&server.serves)
+    }
+
+    /// For a guest that has to be asked anew.
+    pub fn forget_shutdown(&mut self) {
+        self.share = None;
+        self.asked_at = None;
+        self.force_at = None;
     }
 }
 
@@ -115,22 +186,39 @@ impl StopScope {
         self.guests.iter().filter(|(_, guest)| guest.debt == StartDebt::Owed).map(|(id, guest)| (*id, guest))
     }
 
-    pub fn owed_guests_by_rank(&self) -> BTreeMap<StartRank, Vec<GuestId>> {
+    /// Whether the guest is left running, for its node to shut it down.
+    pub fn is_kept_running(&self, id: GuestId, powers_off: bool) -> bool {
+        let needed_until = self.guests.get(&id).and_then(|guest| guest.needed_until);
+        self.own_guest == Some(id) || (powers_off && needed_until == Some(NeededUntil::ItsNodeGoesOff))
+    }
+
+    /// The guests that pitlane itself shuts down.
+    pub fn guests_by_stop_rank(&self, powers_off: bool) -> BTreeMap<StartRank, Vec<GuestId>> {
         let mut ranks: BTreeMap<StartRank, Vec<GuestId>> = BTreeMap::new();
-        for (id, guest) in self.owed_guests() {
-            ranks.entry(guest.rank).or_default().push(id);
+        for (id, guest) in self.owed_guests().filter(|(id, _)| !self.is_kept_running(*id, powers_off)) {
+            ranks.entry(guest.stop_rank()).or_default().push(id);
         }
         ranks
     }
 
-    /// The groups of nodes that are switched off one after the other. pitlane's own node is the last of the last group.
-    pub fn node_groups(&self) -> Vec<Vec<NodeName>> {
-        let others = self.nodes.keys().filter(|name| Some(*name) != self.own_node.as_ref()).cloned();
-        let (mut last, first): (Vec<NodeName>, Vec<NodeName>) =
-            others.partition(|name| self.nodes[name].is_needed_by_others);
-        last.extend(self.own_node.clone());
+    /// The nodes after whose shutdown pitlane may be unable to tell any other.
+    pub fn last_nodes(&self) -> BTreeSet<NodeName> {
+        let needed = self.owed_guests().filter(|(_, guest)| guest.needed_until == Some(NeededUntil::ItsNodeGoesOff));
+        needed.map(|(_, guest)| guest.node.clone()).chain(self.own_node.clone()).collect()
+    }
 
-        [first, last].into_iter().filter(|group| !group.is_empty()).collect()
+    /// The groups of nodes that are switched off one after the other. The last one ends with [`Self::last_nodes`].
+    pub fn node_groups(&self) -> Vec<Vec<NodeName>> {
+        let last_nodes = self.last_nodes();
+        let (very_last, others): (Vec<NodeName>, Vec<NodeName>) =
+            self.nodes.keys().cloned().partition(|name| last_nodes.contains(name));
+        let (with_guests, idle): (Vec<NodeName>, Vec<NodeName>) =
+            others.into_iter().partition(|name| self.nodes[name].is_left_to_itself);
+        let (mut last, unneeded): (Vec<NodeName>, Vec<NodeName>) =
+            idle.into_iter().partition(|name| self.nodes[name].is_needed_by_others);
+        last.extend(very_last);
+
+        [with_guests, unneeded, last].into_iter().filter(|group| !group.is_empty()).collect()
     }
 }
 
@@ -138,6 +226,7 @@ impl fmt::Display for StartRank {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server => f.write_str("servers of a storage or of the quorum device"),
+            Self::Needed => f.write_str("named in recovery.first"),
             Self::Order(order) => write!(f, "start order {order}"),
             Self::Unordered => f.write_str("no start order"),
         }

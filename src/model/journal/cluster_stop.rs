@@ -16,12 +16,15 @@ pub enum StopEvent {
     ClusterStopWarning { warning: String },
     HaDisarmAsked,
     HaDisarmedByOthers,
+    BackupAskedToEnd { node: NodeName },
     GuestsAskedToShutDown { rank: StartRank, guests: Vec<GuestId> },
     GuestForcedOff { guest: GuestId },
     AllGuestsDown,
     NodesAskedToShutDown { nodes: Vec<NodeName> },
     AllNodesOff,
     ClusterStopInterrupted { rebooted_node: Option<NodeName> },
+    NodeJoinedStop { node: NodeName },
+    ClusterStopUndone,
     ClusterStartOrdered { by: Person, without: Vec<NodeName> },
     GuestsAskedToStart { rank: StartRank, guests: Vec<GuestId> },
     GuestLeftOff { guest: GuestId, why: String },
@@ -39,6 +42,9 @@ impl ToMessage for StopEvent {
             Self::ClusterStopWarning { warning } => message!("Warning: {warning:stored}."),
             Self::HaDisarmAsked => message!("HA is asked to disarm, so that it neither fences nodes nor moves guests."),
             Self::HaDisarmedByOthers => message!("Somebody else has disarmed HA; pitlane will not arm it."),
+            Self::BackupAskedToEnd { node } => {
+                message!("Ending the backup on {node}, because there is no time for it.")
+            }
             Self::GuestsAskedToShutDown { rank, guests } => message!("Shutting down {} ({rank}).", name_guests(guests)),
             Self::GuestForcedOff { guest } => message!("Guest {guest} is stopped by force, because its time is over."),
             Self::AllGuestsDown => message!("All guests are down, confirmed by two polls."),
@@ -50,6 +56,8 @@ impl ToMessage for StopEvent {
             Self::ClusterStopInterrupted { rebooted_node: None } => {
                 message!("The stop does not go on, because pitlane was paused or off for too long.")
             }
+            Self::NodeJoinedStop { node } => message!("{node} has booted, and is stopped with the others."),
+            Self::ClusterStopUndone => message!("The stop has ended, because its guests run and its flags are gone."),
             Self::ClusterStartOrdered { by, without } if without.is_empty() => message!("{by} starts the cluster."),
             Self::ClusterStartOrdered { by, without } => {
                 message!("{by} starts the cluster without {}.", format_list(without))

@@ -16,6 +16,8 @@ use crate::turn_snapshot::TurnSnapshot;
 /// Nobody withdraws a reminder once the status page is taken out of the configuration, or says that a guest is meant to
 /// stay off.
 const REMINDER_AGE_MAX: Duration = Duration::from_secs(24 * 3600);
+/// After this time, the power is back or the battery is empty.
+const REFUSED_STOP_AGE_MAX: Duration = Duration::from_secs(3600);
 
 impl TurnSnapshot {
     /// The needs for which operators were paged, and that have not ended.
@@ -58,6 +60,10 @@ impl PagedNeed {
             PageCause::UpdateDisturbed => is_update_disturbed(state, observed),
             PageCause::TestCopyStuck => {
                 state.test_ledger.copies.iter().any(|copy| is_node(&copy.job.node) && copy.is_reported_stuck)
+            }
+            PageCause::StopRefused => {
+                let has_begun = state.cluster_stop.as_ref().is_some_and(|stop| stop.order.at > self.since);
+                !has_begun && age_at(observed.at, self.since) < REFUSED_STOP_AGE_MAX
             }
             PageCause::StatusPage => age_at(observed.at, self.since) < REMINDER_AGE_MAX,
             PageCause::GuestDown if self.case.is_none() => {

@@ -14,6 +14,9 @@ pub struct WholeClusterReadings {
     pub nodes: BTreeMap<NodeName, Seen<NodeActivity>>,
     /// The storages that each node cannot use. Read for a start.
     pub inactive_storages: BTreeMap<NodeName, Seen<BTreeSet<String>>>,
+    /// QEMU's own state of each VM, such as `paused`. Read for a plan.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub qemu_states: BTreeMap<NodeName, Seen<BTreeMap<GuestId, String>>>,
     /// Read for a plan, like the next two fields. They may name customers, so they are left out of bug reports.
     #[serde(skip)]
     pub setups: BTreeMap<GuestId, Seen<GuestSetup>>,
@@ -47,6 +50,12 @@ pub struct GuestActivity {
     pub power: PowerState,
     pub lock: Option<String>,
     pub uptime_secs: u64,
+}
+
+impl GuestActivity {
+    pub fn has_backup_lock(&self) -> bool {
+        self.lock.as_deref() == Some("backup")
+    }
 }
 
 impl NodeActivity {

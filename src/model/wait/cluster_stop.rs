@@ -54,13 +54,18 @@ pub enum StopWait {
         node: NodeName,
         why: String,
     },
+    /// Proxmox refuses to shut down a VM that is paused or asleep.
+    GuestCannotShutDown {
+        guest: GuestId,
+        node: NodeName,
+    },
     /// A task other than a backup, which may leave a guest running or is broken off by a power-off.
     TaskRunning {
         node: NodeName,
         task: String,
     },
     ConfirmingIdleNodes,
-    /// They were started after the cluster was stopped.
+    /// They were started after the cluster was stopped, or have outlasted its deadline.
     GuestsRunAgain {
         guests: Vec<GuestId>,
     },
@@ -68,6 +73,10 @@ pub enum StopWait {
         nodes: Vec<NodeName>,
     },
     NodesStayOn {
+        nodes: Vec<NodeName>,
+    },
+    /// They fell silent before they were seen idle and told to go off.
+    NodesUnconfirmed {
         nodes: Vec<NodeName>,
     },
     NodeRebooted {
@@ -123,11 +132,17 @@ impl ToMessage for StopWait {
             Self::NodesSilent { nodes } => message!("there is no answer from {}", format_list(nodes)),
             Self::GuestsShuttingDown { guests } => message!("the shutdown of {} is under way", name_guests(guests)),
             Self::GuestDoesNotShutDown { guest, why, .. } => message!("guest {guest} does not shut down: {why}"),
+            Self::GuestCannotShutDown { guest, .. } => {
+                message!("guest {guest} is paused or asleep, so it cannot shut down")
+            }
             Self::TaskRunning { node, task } => message!("a task runs on {node} ({task})"),
             Self::ConfirmingIdleNodes => message!("no guest runs; a second reading has to confirm that"),
-            Self::GuestsRunAgain { guests } => message!("somebody has started {}", name_guests(guests)),
+            Self::GuestsRunAgain { guests } => message!("{} must be shut down first", name_guests(guests)),
             Self::NodesShuttingDown { nodes } => message!("the shutdown of {} is under way", format_list(nodes)),
             Self::NodesStayOn { nodes } => message!("{} did not go off", format_list(nodes)),
+            Self::NodesUnconfirmed { nodes } => {
+                message!("{} may still run, because pitlane has not seen the shutdown", format_list(nodes))
+            }
             Self::NodeRebooted { node } => message!("{node} has booted since the stop began"),
             Self::NodesMissing { nodes } => message!("the cluster lacks {}", format_list(nodes)),
             Self::PgsInactive { states } => message!("some of Ceph's placement groups are not active ({states})"),
@@ -165,11 +180,16 @@ impl Reason for StopWait {
                 "shut it down from inside, or pull its plug on {node}: [$ {} stop {guest} --overrule-shutdown 1]",
                 kind.cli_command()
             ),
+            Self::GuestCannotShutDown { guest, node } => {
+                message!("on {node}, wake it with [$ qm resume {guest}], or stop it")
+            }
             Self::TaskRunning { .. } => message!("wait until it is done"),
             Self::GuestsRunAgain { .. } | Self::NodeRebooted { .. } => {
                 message!("repeat [pitlane cluster stop] before you cut the power")
             }
-            Self::NodesStayOn { .. } => message!("look at the console; [$ poweroff] is safe, because no guest runs"),
+            Self::NodesStayOn { .. } | Self::NodesUnconfirmed { .. } => {
+                message!("look at the console, and run [$ poweroff] there before you cut the power")
+            }
             Self::NodesMissing { .. } => {
                 message!("switch every node on; for one that stays dead: [pitlane cluster start --without NODE]")
             }
@@ -210,6 +230,8 @@ impl Reason for StopWait {
             | Self::NodesOnlyForwarded { .. }
             | Self::NodesSilent { .. }
             | Self::GuestDoesNotShutDown { .. }
+            | Self::GuestCannotShutDown { .. }
+            | Self::NodesUnconfirmed { .. }
             | Self::GuestsRunAgain { .. }
             | Self::NodesStayOn { .. }
             | Self::NodeRebooted { .. }
@@ -220,7 +242,9 @@ impl Reason for StopWait {
 
     fn key_suffix(&self) -> Option<String> {
         match self {
-            Self::GuestDoesNotShutDown { guest, .. } => Some(guest.to_string()),
+            Self::GuestDoesNotShutDown { guest, .. } | Self::GuestCannotShutDown { guest, .. } => {
+                Some(guest.to_string())
+            }
             Self::NodesSilent { nodes } | Self::NodesMissing { nodes } => Some(format_list(nodes)),
             Self::StorageMissing { storage, .. } => Some(storage.clone()),
             Self::CallFails { action, .. } => Some(action.clone()),

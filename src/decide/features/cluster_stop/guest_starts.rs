@@ -10,8 +10,10 @@ use pitlane_model::observed::{GuestActivity, NodeActivity, PowerState, PveTask};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{GuestWait, StopWait, Wait};
 
-use super::DISK_START_TIME;
 use super::context::StopContext;
+use super::start_obstacles::{
+    ensure_storages_are_active, is_obstacle_worth_waiting_for, is_start_recent, may_storage_yet_come,
+};
 use crate::rules::ha::commands_to_clear_ha_error;
 use crate::view::Reading;
 
@@ -32,27 +34,68 @@ struct OwedGuest<'a> {
     node_activity: &'a NodeActivity,
 }
 
-/// `Ok` means that no guest is left to start before HA is armed. `ceph` says why guests must not use Ceph yet.
-pub(super) fn start_guests(context: &mut StopContext, ceph: Result<(), Wait>) -> Result<(), Wait> {
+/// An owed guest that lacks something, and no longer holds up the later ranks.
+pub(super) struct WaitingGuest {
+    pub id: GuestId,
+    pub is_off: bool,
+    pub wait: Wait,
+}
+
+/// `Ok` means that no guest is left to start before HA is armed, except those returned. `ceph` says why guests must not
+/// use Ceph yet.
+pub(super) fn start_guests(
+    context: &mut StopContext,
+    missing_nodes: &[NodeName],
+    ceph: &Result<(), Wait>,
+) -> Result<Vec<WaitingGuest>, Wait> {
     owe_guests_of_rebooted_nodes(context);
+    let cluster = context.view.cluster()?;
 
     let owed: Vec<GuestId> = context.stop.scope.owed_guests().map(|(id, _)| id).collect();
-    let mut pending = Vec::new();
+    let mut waiting = Vec::new();
+    let mut pending: BTreeMap<StartRank, Vec<OwedGuest>> = BTreeMap::new();
     for id in owed {
+        if cluster.guests.get(&id).is_some_and(|row| missing_nodes.contains(&row.node)) {
+            let wait = StopWait::NodesMissing { nodes: missing_nodes.to_vec() }.into();
+            waiting.push(WaitingGuest { id, is_off: true, wait });
+            continue;
+        }
+
         let Some(guest) = locate_or_give_up(context, id)? else { continue };
         if is_back_for_good(context, &guest)? {
             set_debt(context, id, StartDebt::Paid { at: context.view.now });
         } else if !(guest.stored.was_stopped_through_ha && is_ha_yet_to_be_armed(context)?) {
-            pending.push(guest);
+            pending.entry(guest.stored.rank).or_default().push(guest);
         }
     }
 
-    let Some(rank) = pending.iter().map(|guest| guest.stored.rank).min() else { return Ok(()) };
-    pending.retain(|guest| guest.stored.rank == rank);
-    if pending.iter().any(|guest| guest.state.power == PowerState::Stopped) {
-        ceph?;
+    for (rank, guests) in pending {
+        waiting.extend(start_rank(context, rank, &guests, ceph)?);
     }
-    start_rank(context, rank, &pending)
+    Ok(waiting)
+}
+
+/// Notes the guests that somebody else has started, so that one that is later shut down on purpose stays off. Returns
+/// whether none is left to start.
+pub(super) fn pay_guests_started_by_others(context: &mut StopContext) -> bool {
+    owe_guests_of_rebooted_nodes(context);
+    let Some(cluster) = context.view.cluster().if_known("the guests stay owed") else { return false };
+
+    let owed: Vec<GuestId> = context.stop.scope.owed_guests().map(|(id, _)| id).collect();
+    let mut are_all_back = true;
+    for id in owed {
+        let Some(row) = cluster.guests.get(&id) else { continue };
+        let guest = locate_on(context, id, &row.node).if_known("it stays owed");
+        match guest.filter(|guest| is_back_for_good(context, guest) == Ok(true)) {
+            Some(guest) if has_started_since_stop(context, &guest) => {
+                set_debt(context, id, StartDebt::Paid { at: context.view.now });
+            }
+            // It has never stopped, so a shutdown may yet be on its way.
+            Some(_) => {}
+            None => are_all_back = false,
+        }
+    }
+    are_all_back
 }
 
 /// Power that has just returned often fails once more.
@@ -63,8 +106,11 @@ fn owe_guests_of_rebooted_nodes(context: &mut StopContext) {
         let has_booted_since = view
             .node_activity(&guest.node)
             .is_known_and("the start waits for the node", |node| node.uptime_secs < age_at(view.now, at).as_secs());
+        let has_lost_its_node = view.cluster().is_known_and("a later turn sees it", |cluster| {
+            cluster.guests.get(id).is_some_and(|row| !cluster.is_online(&row.node))
+        });
 
-        if has_booted_since {
+        if has_booted_since || has_lost_its_node {
             guest.debt = StartDebt::Owed;
             context
                 .stop
@@ -96,15 +142,27 @@ fn locate_or_give_up<'a>(context: &mut StopContext<'_, 'a>, id: GuestId) -> Resu
         return Ok(None);
     }
 
-    let node_activity = view.node_activity(&row.node)?;
+    locate_on(context, id, &row.node).map(Some)
+}
+
+fn locate_on<'a>(context: &StopContext<'_, 'a>, id: GuestId, node: &NodeName) -> Result<OwedGuest<'a>, Wait> {
+    let node_activity = context.view.node_activity(node)?;
     let state = node_activity.guests.get(&id).ok_or(StopWait::GuestsStarting { guests: vec![id] })?;
-    let stored = StopGuest { kind: state.kind, node: row.node.clone(), ..context.stop.scope.guests[&id].clone() };
-    Ok(Some(OwedGuest { id, stored, state, node_activity }))
+    let stored = StopGuest { kind: state.kind, node: node.clone(), ..context.stop.scope.guests[&id].clone() };
+    Ok(OwedGuest { id, stored, state, node_activity })
+}
+
+fn has_started_since_stop(context: &StopContext, guest: &OwedGuest) -> bool {
+    Duration::from_secs(guest.state.uptime_secs) < age_at(context.view.now, context.stop.order.at)
+}
+
+fn is_in_backup(guest: &OwedGuest) -> bool {
+    guest.state.has_backup_lock() && guest.node_activity.is_running_backup()
 }
 
 /// Whether the guest runs, has had its start delay, and nothing is about to stop it.
 fn is_back_for_good(context: &StopContext, guest: &OwedGuest) -> Result<bool, Wait> {
-    let OwedGuest { id, stored, state, node_activity } = guest;
+    let OwedGuest { id, stored, state, .. } = guest;
     if state.power != PowerState::Running || state.uptime_secs < stored.start_delay.0.as_secs() {
         return Ok(false);
     }
@@ -113,9 +171,7 @@ fn is_back_for_good(context: &StopContext, guest: &OwedGuest) -> Result<bool, Wa
     }
 
     // The backup of a stopped VM runs it paused, and stops it afterwards.
-    let has_started_since_stop =
-        Duration::from_secs(state.uptime_secs) < age_at(context.view.now, context.stop.order.at);
-    if state.lock.as_deref() == Some("backup") && node_activity.is_running_backup() && has_started_since_stop {
+    if is_in_backup(guest) && has_started_since_stop(context, guest) {
         return Ok(false);
     }
 
@@ -146,24 +202,59 @@ fn is_ha_yet_to_be_armed(context: &StopContext) -> Result<bool, Wait> {
     Ok(context.stop.owes_arming_ha && !context.view.ha_status()?.armed)
 }
 
-fn start_rank(context: &mut StopContext, rank: StartRank, guests: &[OwedGuest]) -> Result<(), Wait> {
-    let off: Vec<&OwedGuest> = guests.iter().filter(|guest| guest.state.power == PowerState::Stopped).collect();
+/// `Ok` lets the next rank begin, and has the guests of this one that go on waiting.
+fn start_rank(
+    context: &mut StopContext,
+    rank: StartRank,
+    guests: &[OwedGuest],
+    ceph: &Result<(), Wait>,
+) -> Result<Vec<WaitingGuest>, Wait> {
+    let mut waiting = Vec::new();
+    let mut first_obstacle = None;
+    let mut ready = Vec::new();
+    for guest in guests {
+        let Err(wait) = ensure_guest_can_start(context, guest, ceph) else {
+            ready.push(guest);
+            continue;
+        };
+        if is_obstacle_worth_waiting_for(context, &guest.stored, &wait) {
+            first_obstacle.get_or_insert(wait);
+        } else {
+            waiting.push(WaitingGuest { id: guest.id, is_off: guest.state.power == PowerState::Stopped, wait });
+        }
+    }
+
+    let failing: Vec<WaitingGuest> = ready.iter().filter_map(|guest| find_lasting_failure(context, guest)).collect();
+    ask_guests_to_start(context, rank, &ready);
+    if let Some(obstacle) = first_obstacle {
+        return Err(obstacle);
+    }
+    if failing.len() < ready.len() {
+        return Err(describe_progress(context, &ready).into());
+    }
+
+    waiting.extend(failing);
+    Ok(waiting)
+}
+
+fn ask_guests_to_start(context: &mut StopContext, rank: StartRank, guests: &[&OwedGuest]) {
+    let off = guests.iter().copied().filter(|guest| guest.state.power == PowerState::Stopped);
     let (under_way, idle): (Vec<&OwedGuest>, Vec<&OwedGuest>) =
-        off.into_iter().partition(|guest| is_start_under_way(context, guest));
+        off.partition(|guest| is_start_under_way(context, guest));
     let mut starts_by_node: BTreeMap<&NodeName, usize> = BTreeMap::new();
     for guest in under_way {
         *starts_by_node.entry(&guest.stored.node).or_default() += 1;
     }
 
-    let mut first_obstacle = None;
     let mut newly_asked = Vec::new();
     for guest in idle {
         let starts = starts_by_node.entry(&guest.stored.node).or_default();
+        let has_used_up_tries =
+            context.accepted_count(&start_action(guest)) >= context.view.rules.limits.migration_tries_max;
+
         if let Some(why) = why_ha_has_given_up(context, guest) {
             give_up(context, guest.id, why);
-        } else if let Err(obstacle) = ensure_guest_can_start(context, guest) {
-            first_obstacle.get_or_insert(obstacle);
-        } else if context.accepted_count(&start_action(guest)) >= context.view.rules.limits.migration_tries_max {
+        } else if has_used_up_tries && !may_storage_yet_come(context, &guest.stored) {
             give_up(context, guest.id, describe_failed_start(guest));
         } else if *starts < STARTS_PER_NODE_MAX {
             *starts += 1;
@@ -174,11 +265,24 @@ fn start_rank(context: &mut StopContext, rank: StartRank, guests: &[OwedGuest]) 
     if !newly_asked.is_empty() {
         context.record_event(StopEvent::GuestsAskedToStart { rank, guests: newly_asked });
     }
-    Err(first_obstacle.unwrap_or_else(|| describe_progress(context, guests).into()))
+}
+
+/// Such a guest is tried again, but the later ranks do not wait for that.
+fn find_lasting_failure(context: &StopContext, guest: &OwedGuest) -> Option<WaitingGuest> {
+    let action = start_action(guest);
+    let attempt = context.stop.last_attempt(&action).filter(|_| guest.state.power == PowerState::Stopped)?;
+
+    let error = match attempt.failure() {
+        Some(error) if !is_start_recent(context) => error.to_string(),
+        None if attempt.accepted_count > context.view.rules.limits.migration_tries_max => describe_failed_start(guest),
+        Some(_) | None => return None,
+    };
+    let wait = StopWait::CallFails { action: action.describe(), error }.into();
+    Some(WaitingGuest { id: guest.id, is_off: true, wait })
 }
 
 /// A stop that is taken back cannot call off the shutdowns that it has asked for.
-fn describe_progress(context: &StopContext, guests: &[OwedGuest]) -> StopWait {
+fn describe_progress(context: &StopContext, guests: &[&OwedGuest]) -> StopWait {
     let running = guests.iter().filter(|guest| guest.state.power == PowerState::Running);
     let going_down: Vec<GuestId> =
         running.filter(|guest| may_still_obey_shutdown(context, guest)).map(|guest| guest.id).collect();
@@ -200,38 +304,18 @@ fn is_start_under_way(context: &StopContext, guest: &OwedGuest) -> bool {
     was_just_accepted || guest.node_activity.latest_start_of(guest.id).is_some_and(PveTask::is_running)
 }
 
-fn ensure_guest_can_start(context: &StopContext, guest: &OwedGuest) -> Result<(), Wait> {
-    let node = &guest.stored.node;
-    if guest.state.lock.as_deref() == Some("backup") && guest.node_activity.is_running_backup() {
-        return Err(GuestWait::BackupRunning { node: node.clone() }.into());
+fn ensure_guest_can_start(context: &StopContext, guest: &OwedGuest, ceph: &Result<(), Wait>) -> Result<(), Wait> {
+    if is_in_backup(guest) {
+        return Err(GuestWait::BackupRunning { node: guest.stored.node.clone() }.into());
+    }
+    if guest.state.power != PowerState::Stopped {
+        return Ok(());
     }
 
-    let inactive = match context.view.inactive_storages(node) {
-        Ok(inactive) => inactive,
-        // If unknown, a storage's server is tried all the same: the list may hang because that storage is down.
-        Err(unread) if guest.stored.rank == StartRank::Server && !unread.needs_detailed_read() => return Ok(()),
-        Err(unread) => return Err(unread),
-    };
-    let is_worth_waiting_for = |storage: &&String| {
-        guest.node_activity.uptime_secs < DISK_START_TIME.as_secs() || !is_active_on_any_node(context, storage)
-    };
-    match guest.stored.storages.intersection(inactive).find(is_worth_waiting_for) {
-        Some(storage) => {
-            Err(StopWait::StorageMissing { storage: storage.clone(), node: node.clone(), guest: guest.id }.into())
-        }
-        None => Ok(()),
+    if !guest.stored.is_free_of_ceph {
+        ceph.clone()?;
     }
-}
-
-/// If so, it has no server that is yet to come. The fault is one node's, and must not keep the whole cluster down.
-fn is_active_on_any_node(context: &StopContext, storage: &str) -> bool {
-    let view = context.view;
-    let Some(cluster) = view.cluster().if_known("the storage is waited for") else { return false };
-
-    let mut configured = cluster.nodes.iter().filter(|(_, row)| row.storages.contains_key(storage));
-    configured.any(|(node, _)| {
-        view.inactive_storages(node).is_known_and("the storage is waited for", |inactive| !inactive.contains(storage))
-    })
+    ensure_storages_are_active(context, guest.id, &guest.stored)
 }
 
 fn why_ha_has_given_up(context: &StopContext, guest: &OwedGuest) -> Option<String> {

@@ -4,6 +4,8 @@
 //! Each turn derives the next calls from what the nodes themselves report, so it can begin in any state.
 
 mod context;
+mod deadline;
+mod evidence;
 mod flags;
 mod guest_starts;
 mod guest_stops;
@@ -12,11 +14,15 @@ mod plan;
 mod power_off;
 mod requests;
 mod start;
+mod start_obstacles;
 mod stop;
+mod stopped;
 
 use std::time::Duration;
 
 use context::StopContext;
+pub(crate) use evidence::plan_installation_reads;
+pub(crate) use notices::page_if_refused_with_deadline;
 use pitlane_model::cluster_stop::{ClusterRequest, ClusterStop, StopPhase};
 use pitlane_model::observation::WholeClusterReads;
 use pitlane_model::request::RequestKind;
@@ -55,7 +61,8 @@ pub(crate) fn advance_cluster_stop(
     let mut context = StopContext::new(stop, view, decision);
     let Some(actions) = actions else {
         if context.stop.phase == StopPhase::Stopped {
-            let result = stop::ensure_cluster_stays_idle(&context);
+            evidence::note_node_evidence(&mut context);
+            let result = stopped::ensure_cluster_stays_idle(&context);
             context.finish_turn(result);
         }
         return;
@@ -74,11 +81,13 @@ fn advance_phase(context: &mut StopContext) -> Result<(), Wait> {
         return Err(pause_wait(&by, context.view.seen));
     }
     stop::end_stop_if_outdated(context);
+    evidence::note_node_evidence(context);
+    stopped::end_stop_if_undone(context);
 
     match context.stop.phase.clone() {
         StopPhase::Stopping { idle_since } => stop::advance_stop(context, idle_since),
-        StopPhase::PoweringOff { is_all_at_once } => power_off::switch_nodes_off(context, is_all_at_once),
-        StopPhase::Stopped => stop::ensure_cluster_stays_idle(context),
+        StopPhase::PoweringOff { is_all_at_once } => stop::advance_power_off(context, is_all_at_once),
+        StopPhase::Stopped => stopped::ensure_cluster_stays_idle(context),
         StopPhase::Starting { without, .. } => start::advance_start(context, &without),
         StopPhase::Interrupted { .. } | StopPhase::Started => Ok(()),
     }

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{ClusterStop, StopPhase};
+use pitlane_model::cluster_stop::{ClusterStop, StartDebt, StopOptions, StopPhase};
+use pitlane_model::message::Message;
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::{NoticeKind, PageCause};
 use pitlane_model::state::TurnDecision;
@@ -10,7 +11,9 @@ use pitlane_model::text::words::{format_count, format_guest_ids};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{StopWait, Wait};
 
+use super::start_obstacles::is_cluster_still_booting;
 use crate::features::notices::{NoticeDraft, NoticeText, add_notice, format_line, notice_text};
+use crate::rules::cluster_stop::has_rebooted;
 use crate::view::{DecisionView, Reading};
 
 /// Servers take minutes to boot, and HA two more to choose its manager.
@@ -20,6 +23,7 @@ const LINES_MAX: usize = 30;
 
 pub(super) fn add_stop_notices(stop: &ClusterStop, view: &DecisionView, decision: &mut TurnDecision) {
     let text = match &stop.phase {
+        _ if let Some(page) = page_if_deadline_is_missed(stop, view) => Some(page),
         // The channels may run in guests, so this is sent as soon as the flags that it names are set.
         StopPhase::Stopping { .. } if are_guests_going_down(stop) => Some(announce_stop(stop)),
         StopPhase::Stopping { .. } => None,
@@ -33,6 +37,43 @@ pub(super) fn add_stop_notices(stop: &ClusterStop, view: &DecisionView, decision
         let over = stop.phase == StopPhase::Started && text.kind == Tell;
         add_notice(NoticeDraft { over, ..NoticeDraft::new(text, view) }, false, view, decision);
     }
+}
+
+/// Nobody reads the answer to a UPS. It repeats its order, so one page stands for all refusals while its need lasts.
+pub(crate) fn page_if_refused_with_deadline(
+    options: StopOptions,
+    why: &Message,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    let mut needs = view.state.needs.iter().filter(|need| need.cause == PageCause::StopRefused);
+    if options.within.is_none() || needs.any(|need| need.lasts(view.state, view.seen)) {
+        return;
+    }
+
+    let text = notice_text(
+        Page(PageCause::StopRefused),
+        &format!("cluster-stop/{}/refused", view.now),
+        "An urgent stop of the cluster was refused".to_owned(),
+        "shuts nothing down.",
+        "if the power has failed, remove the cause, or run poweroff on each node".to_owned(),
+    );
+    let text = NoticeText { facts: vec![format_line("Why", &why.to_string())], ..text };
+    add_notice(NoticeDraft::new(text, view), false, view, decision);
+}
+
+/// A stop with a deadline is paused, or has ended while nodes may still run.
+fn page_if_deadline_is_missed(stop: &ClusterStop, view: &DecisionView) -> Option<NoticeText> {
+    let wait = stop.wait.as_ref().filter(|_| stop.deadline.is_some())?;
+    let is_paused = stop.is_going_down() && view.name_of_pausing_person_or_file().is_some();
+    let has_failed = stop.phase == StopPhase::Stopped
+        && matches!(wait, Wait::Stop(StopWait::NodesUnconfirmed { .. } | StopWait::NodesStayOn { .. }));
+
+    (is_paused || has_failed).then(|| {
+        let title = format!("The cluster is not safe to power off: {wait}");
+        let does = "shuts nothing further down.";
+        stop_notice(Page(PageCause::WorkStuck), stop, "unsafe", title, does, wait.remedy().to_string())
+    })
 }
 
 fn are_guests_going_down(stop: &ClusterStop) -> bool {
@@ -70,15 +111,25 @@ fn announce_stop(stop: &ClusterStop) -> NoticeText {
     NoticeText { facts, ..text }
 }
 
-/// The nodes have been back for a while, or never went off after an interruption, and nobody starts the cluster.
+/// Nodes or guests have been back for a while, or never went off, and nobody starts the cluster.
 fn page_if_forgotten(stop: &ClusterStop, view: &DecisionView) -> Option<NoticeText> {
     let cluster = view.cluster().if_known("without quorum, the cluster is stopped indeed")?;
     let uptimes = cluster.nodes.values().filter(|row| row.online).filter_map(|row| row.uptime_secs());
-    let is_back = matches!(stop.wait, Some(Wait::Stop(StopWait::NodeRebooted { .. })));
-    let is_interrupted = matches!(stop.phase, StopPhase::Interrupted { .. });
+    let starts_by_others = stop.scope.guests.values().filter_map(|guest| match guest.debt {
+        StartDebt::Paid { at } => Some(at),
+        StartDebt::None | StartDebt::Owed | StartDebt::GivenUp { .. } => None,
+    });
 
-    let unchanged_for = age_at(view.now, stop.phase_since).min(Duration::from_secs(uptimes.min()?));
-    ((is_back || is_interrupted) && unchanged_for >= START_OVERDUE_AFTER).then(|| {
+    let since = match (&stop.phase, &stop.wait) {
+        (StopPhase::Interrupted { .. }, _) | (_, Some(Wait::Stop(StopWait::NodeRebooted { .. }))) => stop.phase_since,
+        (_, Some(Wait::Stop(StopWait::GuestsRunAgain { .. }))) => {
+            starts_by_others.min().or(stop.deadline.map(|_| stop.phase_since))?
+        }
+        _ => return None,
+    };
+
+    let unchanged_for = age_at(view.now, since).min(Duration::from_secs(uptimes.min()?));
+    (unchanged_for >= START_OVERDUE_AFTER).then(|| {
         stop_notice(
             Page(PageCause::WorkStuck),
             stop,
@@ -92,7 +143,7 @@ fn page_if_forgotten(stop: &ClusterStop, view: &DecisionView) -> Option<NoticeTe
 
 fn page_if_stuck(stop: &ClusterStop, view: &DecisionView) -> Option<NoticeText> {
     let wait = stop.wait.as_ref().filter(|wait| wait.has_advice())?;
-    (age_at(view.now, stop.phase_since) >= START_OVERDUE_AFTER).then(|| {
+    (age_at(view.now, stop.phase_since) >= START_OVERDUE_AFTER || has_node_failed_to_boot(stop, view)).then(|| {
         let title = format!("The cluster's start waits: {wait}");
         stop_notice(
             Page(PageCause::WorkStuck),
@@ -103,6 +154,17 @@ fn page_if_stuck(stop: &ClusterStop, view: &DecisionView) -> Option<NoticeText> 
             wait.remedy().to_string(),
         )
     })
+}
+
+/// Whether a cold start has done all that it can without a node, so that only a person gets it further.
+fn has_node_failed_to_boot(stop: &ClusterStop, view: &DecisionView) -> bool {
+    let Some(Wait::Stop(StopWait::NodesMissing { nodes })) = &stop.wait else { return false };
+    let are_offline = view
+        .cluster()
+        .is_known_and("the page comes later", |cluster| !nodes.iter().any(|node| cluster.is_online(node)));
+    let is_cold_start = stop.scope.nodes.keys().any(|node| has_rebooted(node, stop, view) == Ok(true));
+
+    are_offline && is_cold_start && !is_cluster_still_booting(view)
 }
 
 /// The guests of a missing node are the subject of its outage, which pages by itself.

@@ -1,122 +1,195 @@
-//! Switches the nodes off: first those that no other needs, then the monitors and storage servers, and pitlane's own last.
+//! Switches the nodes off: first those that have to shut their own guests down, then those that no other needs, then the
+//! monitors and storage servers, and last those that pitlane needs.
 
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{CallAttempt, NODE_OFF_TIME, StopAction, StopPhase};
+use pitlane_model::cluster_stop::{NODE_OFF_TIME, SHUTDOWN_TIME_DEFAULT, StopAction, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
+use pitlane_model::proof::{NodeAnswer, PowerOffProof};
 use pitlane_model::step::StepOutcome;
 use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::{StopWait, Wait};
 
 use super::context::StopContext;
-use super::guest_stops::shut_guests_down;
-use crate::rules::cluster_stop::running_guests_except_own;
+use super::evidence::{ensure_no_node_installs, unseen_nodes};
 
 /// A node's API answers for up to 20 s of its shutdown. One that answers after this time is told again.
 pub(super) const STOPS_ANSWERING_WITHIN: Duration = Duration::from_secs(60);
 /// What a node does after its API has gone, such as unmounting its file systems, cannot be seen.
 const OFF_AFTER_LAST_ANSWER: Duration = Duration::from_secs(30);
-/// After this many orders, a node that stays on no longer holds up the others.
+/// After this many orders, an idle node that stays on no longer holds up the others.
 const ORDERS_MAX: u32 = 3;
-/// How long a node that was never told may be silent before it counts as switched off by hand.
-const SILENT_MEANS_OFF_AFTER: Duration = Duration::from_secs(120);
+/// How long a stop without a deadline waits for a silent node, before it ends and names that node.
+const SILENT_NODES_WAIT: Duration = Duration::from_secs(180);
 
 pub(super) fn switch_nodes_off(context: &mut StopContext, is_all_at_once: bool) -> Result<(), Wait> {
-    let is_late = context.is_past(|deadline| deadline.nodes_told_by);
-    let answering = context.answering_nodes();
-    if answering.iter().any(|(_, activity)| !running_guests_except_own(activity, context.stop).is_empty()) {
-        let result = shut_guests_down(context);
-        if !is_late {
-            return result;
-        }
+    if !is_late(context) {
+        ensure_no_node_installs(context)?;
     }
 
-    let answering: Vec<NodeName> = answering.into_iter().map(|(node, _)| node).collect();
-    note_nodes_that_still_answer(context, &answering);
-
-    for group in context.stop.scope.node_groups() {
-        tell_group_to_shut_down(context, &group, &answering, is_late);
-        if !is_late && !is_all_at_once && !group.iter().all(|node| is_out_of_the_way(context, node, &answering)) {
-            break;
+    match prove_all_are_off(context) {
+        Ok(proof) => {
+            finish_power_off(context, proof);
+            Ok(())
+        }
+        Err(wait) => {
+            if let Some(failure) = find_failure(context, &wait) {
+                context.enter_phase(StopPhase::Stopped);
+                return Err(failure);
+            }
+            tell_nodes_to_shut_down(context, is_all_at_once);
+            Err(describe_progress(context, wait))
         }
     }
+}
 
-    ensure_all_are_off(context, answering)?;
+fn finish_power_off(context: &mut StopContext, _: PowerOffProof) {
     context.record_event(StopEvent::AllNodesOff);
     context.enter_phase(StopPhase::Stopped);
-    Ok(())
 }
 
-fn note_nodes_that_still_answer(context: &mut StopContext, answering: &[NodeName]) {
-    for name in answering {
-        let was_told = context.stop.last_attempt(&order_for(name)).is_some_and(CallAttempt::may_have_worked);
-        if was_told && let Some(node) = context.stop.scope.nodes.get_mut(name) {
-            node.still_answered_at = Some(context.view.now);
-        }
-    }
-}
-
-fn tell_group_to_shut_down(context: &mut StopContext, group: &[NodeName], answering: &[NodeName], is_late: bool) {
-    let is_own_node_due = have_all_others_been_told(context, answering, is_late);
-
-    let mut nodes = Vec::new();
-    for node in group.iter().filter(|node| answering.contains(node)) {
-        if context.stop.scope.own_node.as_ref() == Some(node) && !is_own_node_due {
-            continue;
-        }
-        if context.plan_call_if_due(order_for(node), STOPS_ANSWERING_WITHIN) {
-            nodes.push(node.clone());
-        }
-    }
+pub(super) fn prove_all_are_off(context: &StopContext) -> Result<PowerOffProof, Wait> {
+    let all = context.stop.scope.nodes.keys();
+    let nodes: Vec<NodeName> =
+        all.filter(|node| is_answering(context, node) || may_still_be_shutting_down(context, node)).cloned().collect();
     if !nodes.is_empty() {
-        context.record_event(StopEvent::NodesAskedToShutDown { nodes });
-    }
-}
-
-/// pitlane ends with its own node. Only the deadline lets it go while another node refuses the order.
-fn have_all_others_been_told(context: &StopContext, answering: &[NodeName], is_late: bool) -> bool {
-    let mut others = answering.iter().filter(|node| context.stop.scope.own_node.as_ref() != Some(node));
-    others.all(|node| {
-        let attempt = context.stop.last_attempt(&order_for(node));
-        attempt.is_some_and(|attempt| attempt.accepted_count > 0 || (is_late && attempt.outcome != StepOutcome::Owed))
-    })
-}
-
-/// Whether the next group may follow.
-fn is_out_of_the_way(context: &StopContext, node: &NodeName, answering: &[NodeName]) -> bool {
-    if answering.contains(node) {
-        return context.accepted_count(&order_for(node)) >= ORDERS_MAX;
-    }
-    !may_still_be_shutting_down(context, node)
-}
-
-fn may_still_be_shutting_down(context: &StopContext, silent_node: &NodeName) -> bool {
-    let answered_at = context.stop.scope.nodes[silent_node].still_answered_at;
-    let has_just_answered = answered_at.is_some_and(|at| is_within_last(context.view.now, at, OFF_AFTER_LAST_ANSWER));
-    has_just_answered || context.was_tried_within(&order_for(silent_node), NODE_OFF_TIME)
-}
-
-fn ensure_all_are_off(context: &StopContext, answering: Vec<NodeName>) -> Result<(), Wait> {
-    let stubborn = answering.iter().filter(|node| context.accepted_count(&order_for(node)) >= ORDERS_MAX);
-    let stubborn: Vec<NodeName> = stubborn.cloned().collect();
-    if !stubborn.is_empty() {
-        return Err(StopWait::NodesStayOn { nodes: stubborn }.into());
-    }
-
-    let (told, untold): (Vec<NodeName>, Vec<NodeName>) =
-        context.silent_nodes().into_iter().partition(|node| context.stop.last_attempt(&order_for(node)).is_some());
-    let mut nodes = answering;
-    nodes.extend(told.into_iter().filter(|node| may_still_be_shutting_down(context, node)));
-    if !nodes.is_empty() {
-        nodes.sort();
         return Err(StopWait::NodesShuttingDown { nodes }.into());
     }
 
-    if !untold.is_empty() && age_at(context.view.now, context.stop.phase_since) < SILENT_MEANS_OFF_AFTER {
-        return Err(StopWait::NodesSilent { nodes: untold }.into());
+    context.stop.prove_power_off().map_err(|nodes| StopWait::NodesUnconfirmed { nodes }.into())
+}
+
+/// Why the stop ends without success. It must not go on past its deadline: the caller needs time for its fallback, and
+/// the power may be back when a node answers again.
+fn find_failure(context: &StopContext, wait: &Wait) -> Option<Wait> {
+    let phase_age = age_at(context.view.now, context.stop.phase_since);
+    if matches!(wait, Wait::Stop(StopWait::NodesUnconfirmed { .. })) {
+        let is_over = match context.stop.deadline {
+            Some(_) => is_late(context) && unseen_nodes(context).iter().all(|node| was_tried(context, node)),
+            None => phase_age >= SILENT_NODES_WAIT,
+        };
+        return is_over.then(|| wait.clone());
     }
-    Ok(())
+
+    if !context.is_past(|deadline| deadline.nodes_off_by) || phase_age < NODE_OFF_TIME {
+        return None;
+    }
+    let nodes: Vec<NodeName> = context.answering_nodes().into_iter().map(|(node, _)| node).collect();
+    let have_all_had_time = nodes.iter().all(|node| was_tried(context, node));
+    (!nodes.is_empty() && have_all_had_time).then(|| StopWait::NodesStayOn { nodes }.into())
+}
+
+fn describe_progress(context: &StopContext, wait: Wait) -> Wait {
+    let nodes = &context.stop.scope.nodes;
+    let stubborn: Vec<NodeName> = nodes.keys().filter(|node| is_stubborn(context, node)).cloned().collect();
+    let mut untold = unseen_nodes(context);
+    untold.retain(|node| !nodes[node].evidence.was_told);
+
+    if !stubborn.is_empty() {
+        StopWait::NodesStayOn { nodes: stubborn }.into()
+    } else if !untold.is_empty() {
+        StopWait::NodesSilent { nodes: untold }.into()
+    } else {
+        wait
+    }
+}
+
+fn tell_nodes_to_shut_down(context: &mut StopContext, is_all_at_once: bool) {
+    let scope = &mut context.stop.scope;
+    let last_nodes = scope.last_nodes();
+    // Such a node cannot go first, and its guests must not wait until their storages are gone.
+    let has_last_node_guests =
+        scope.nodes.iter().any(|(name, node)| node.is_left_to_itself && last_nodes.contains(name));
+    let is_all_at_once = is_all_at_once || has_last_node_guests;
+    let groups = scope.node_groups();
+    if is_all_at_once && scope.nodes.values().any(|node| node.is_left_to_itself) {
+        scope.nodes.values_mut().for_each(|node| node.is_left_to_itself = true);
+    }
+
+    let unseen = unseen_nodes(context);
+    let mut others = context.stop.scope.nodes.keys().filter(|node| !last_nodes.contains(*node));
+    let are_last_nodes_due = others.all(|node| !awaits_order(context, node, &unseen));
+
+    for group in groups {
+        let due = group.iter().filter(|node| are_last_nodes_due || !last_nodes.contains(*node));
+        let mut nodes: Vec<NodeName> = due.filter(|node| may_be_told(context, node, &unseen)).cloned().collect();
+        nodes.retain(|node| context.plan_call_if_due(order_for(node), STOPS_ANSWERING_WITHIN));
+        if !nodes.is_empty() {
+            context.record_event(StopEvent::NodesAskedToShutDown { nodes });
+        }
+
+        if !is_late(context) && !is_all_at_once && !group.iter().all(|node| is_out_of_the_way(context, node, &unseen)) {
+            break;
+        }
+    }
+}
+
+/// A node that is too slow to be read may well take the order.
+fn may_be_told(context: &StopContext, name: &NodeName, unseen: &[NodeName]) -> bool {
+    let node = &context.stop.scope.nodes[name];
+    let may_run_guests = node.is_left_to_itself || is_late(context);
+
+    if is_answering(context, name) {
+        may_run_guests || !node.evidence.last_answer.may_be_at_work()
+    } else {
+        may_run_guests && unseen.contains(name) && !node.evidence.was_told
+    }
+}
+
+/// Only the deadline lets the last nodes go while another has not taken its order.
+fn awaits_order(context: &StopContext, node: &NodeName, unseen: &[NodeName]) -> bool {
+    let may_be_on = is_answering(context, node) || unseen.contains(node);
+    let is_given_up = is_late(context) && was_tried(context, node);
+    may_be_on && !is_given_up && context.accepted_count(&order_for(node)) == 0
+}
+
+/// Whether the next group may follow.
+fn is_out_of_the_way(context: &StopContext, node: &NodeName, unseen: &[NodeName]) -> bool {
+    if is_answering(context, node) {
+        return is_stubborn(context, node);
+    }
+    !unseen.contains(node) && !may_still_be_shutting_down(context, node)
+}
+
+fn is_stubborn(context: &StopContext, node: &NodeName) -> bool {
+    let is_idle = context.stop.scope.nodes[node].evidence.last_answer == NodeAnswer::Idle;
+    is_answering(context, node) && is_idle && context.accepted_count(&order_for(node)) >= ORDERS_MAX
+}
+
+fn may_still_be_shutting_down(context: &StopContext, silent_node: &NodeName) -> bool {
+    let node = &context.stop.scope.nodes[silent_node];
+    if !node.evidence.was_told {
+        return false;
+    }
+
+    // A router that goes down with its node silences all nodes, while other guests of its kind still shut down.
+    let may_run_guests = node.evidence.last_answer == NodeAnswer::LastGuests && !node.evidence.has_left;
+    let guests_time =
+        if may_run_guests && !is_late(context) { longest_shutdown_on(context, silent_node) } else { Duration::ZERO };
+
+    let has_just_answered =
+        node.still_answered_at.is_some_and(|at| is_within_last(context.view.now, at, OFF_AFTER_LAST_ANSWER));
+    has_just_answered || context.was_tried_within(&order_for(silent_node), NODE_OFF_TIME.max(guests_time))
+}
+
+/// How long Proxmox waits for the guests that were kept running on the node.
+fn longest_shutdown_on(context: &StopContext, node: &NodeName) -> Duration {
+    let kept =
+        context.stop.scope.owed_guests().filter(|(id, guest)| &guest.node == node && context.stop.is_kept_running(*id));
+    kept.map(|(_, guest)| guest.shutdown_time.0).max().unwrap_or(SHUTDOWN_TIME_DEFAULT.0)
+}
+
+fn was_tried(context: &StopContext, node: &NodeName) -> bool {
+    context.stop.last_attempt(&order_for(node)).is_some_and(|attempt| attempt.outcome != StepOutcome::Owed)
+}
+
+fn is_answering(context: &StopContext, node: &NodeName) -> bool {
+    context.view.node_activity(node).is_ok()
+}
+
+fn is_late(context: &StopContext) -> bool {
+    context.is_past(|deadline| deadline.nodes_told_by)
 }
 
 fn order_for(node: &NodeName) -> StopAction {

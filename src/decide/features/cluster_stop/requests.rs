@@ -4,22 +4,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use pitlane_model::cluster_stop::{
-    ClusterRequest, ClusterStop, StartDebt, StopAction, StopOptions, StopOrder, StopPhase, StopPlan,
+    ClusterRequest, ClusterStop, StartDebt, StopAction, StopGuest, StopNode, StopOptions, StopOrder, StopPhase,
+    StopPlan,
 };
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
 use pitlane_model::message::{JoinMessages, Message, message};
 use pitlane_model::on_off::OnOff;
+use pitlane_model::proof::NodeEvidence;
 use pitlane_model::record::Record;
 use pitlane_model::request::{OperatorRequest, RequestKind};
+use pitlane_model::seen::Seen;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::wait::{AccessWait, Wait};
 
-use super::plan::{deadline_for, plan_stop};
+use super::plan::{deadline_for, find_setup, plan_stop};
 use crate::features::notices::add_journal_entry;
 use crate::rules::approval::{ApprovalRule, Approvers, SECOND_PERSON_WITHIN};
+use crate::rules::cluster_stop::has_rebooted;
 use crate::view::{DecisionView, Reading};
 
 /// How long an order stays unanswered while its plan lacks readings. The guests of a large cluster take several turns.
@@ -31,6 +35,9 @@ pub(crate) fn awaits_readings(request: &OperatorRequest, view: &DecisionView) ->
     let RequestKind::Cluster(ClusterRequest::Stop(options)) = request.ask else { return false };
     let patience = if options.within.is_some() { READINGS_WITH_DEADLINE_WITHIN } else { READINGS_WITHIN };
     let is_going_down = view.state.cluster_stop.as_ref().is_some_and(ClusterStop::is_going_down);
+    // A new process learns the members only in its first turn, which takes long if one of them is slow.
+    let were_nodes_asked = !matches!(view.seen.whole_cluster.layout, Seen::NotAsked);
+    let patience = if were_nodes_asked { patience } else { READINGS_WITHIN };
     if is_going_down || !is_within_last(view.now, time_of_request(request, view), patience) {
         return false;
     }
@@ -93,7 +100,7 @@ impl StopRecords {
         journal_order(&order, &plan, view, decision);
         self.stop = Some(match self.stop.take().filter(ClusterStop::is_in_force) {
             Some(stop) if stop.is_going_down() => tighten_stop(stop, &order, view.now),
-            Some(earlier) => take_over_debts(new_stop(order, plan, view.now), earlier),
+            Some(earlier) => take_over_debts(new_stop(order, plan, view.now), earlier, view),
             None => new_stop(order, plan, view.now),
         });
         Ok(())
@@ -211,25 +218,28 @@ fn tighten_stop(mut stop: ClusterStop, order: &StopOrder, now: Time) -> ClusterS
     if let Some(deadline) = deadline_for(order.options, order.at, &stop.scope) {
         stop.deadline = Some(deadline);
         for guest in stop.scope.guests.values_mut() {
-            guest.force_at = guest.force_at.filter(|at| *at <= now);
+            // What is left of the shorter time is shared out anew.
+            guest.share = guest.share.filter(|share| share.until <= now);
         }
     }
     stop
 }
 
 /// For a stop that overtakes the start, or repeats a stop that has ended.
-fn take_over_debts(mut stop: ClusterStop, earlier: ClusterStop) -> ClusterStop {
+fn take_over_debts(mut stop: ClusterStop, earlier: ClusterStop, view: &DecisionView) -> ClusterStop {
     for (id, guest) in &earlier.scope.guests {
         let current = stop.scope.guests.entry(*id).or_insert_with(|| guest.clone());
-        current.force_at = None;
+        if find_setup(*id, view).is_none() {
+            *current = StopGuest { node: current.node.clone(), debt: current.debt.clone(), ..guest.clone() };
+        }
+
+        current.forget_shutdown();
         current.was_stopped_through_ha = guest.was_stopped_through_ha && guest.debt != StartDebt::None;
         if guest.debt != StartDebt::None {
             current.debt = StartDebt::Owed;
         }
     }
-    for (name, node) in earlier.scope.nodes {
-        stop.scope.nodes.entry(name).or_insert(node);
-    }
+    take_over_nodes(&mut stop, &earlier, view);
 
     // The attempts of the flags tell whether they are pitlane's. Those of guests and nodes begin anew.
     let hosts = earlier.owed_noout.iter().cloned();
@@ -238,6 +248,20 @@ fn take_over_debts(mut stop: ClusterStop, earlier: ClusterStop) -> ClusterStop {
         stop.attempts.extend(earlier.attempts.get(&key).map(|attempt| (key.clone(), attempt.clone())));
     }
     ClusterStop { owed_noout: earlier.owed_noout, owes_arming_ha: earlier.owes_arming_ha, ..stop }
+}
+
+/// The start has to wait for the earlier stop's nodes too, and those that it has switched off cannot answer again.
+fn take_over_nodes(stop: &mut ClusterStop, earlier: &ClusterStop, view: &DecisionView) {
+    let has_any_booted = earlier.scope.nodes.keys().any(|node| has_rebooted(node, earlier, view) == Ok(true));
+    let is_evidence_current = earlier.phase == StopPhase::Stopped && earlier.powers_off && !has_any_booted;
+
+    for (name, node) in &earlier.scope.nodes {
+        let absent = StopNode { evidence: NodeEvidence::default(), is_left_to_itself: false, ..node.clone() };
+        let current = stop.scope.nodes.entry(name.clone()).or_insert(absent);
+        if is_evidence_current && view.node_activity(name).is_err() {
+            current.clone_from(node);
+        }
+    }
 }
 
 fn ensure_node_may_be_left_out(node: &NodeName, stop: &ClusterStop, view: &DecisionView) -> Result<(), Message> {

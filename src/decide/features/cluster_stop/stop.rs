@@ -2,19 +2,23 @@
 
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{StopNode, StopPhase};
+use pitlane_model::cluster_stop::{StopAction, StopNode, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
-use pitlane_model::observed::HaDisarmament;
-use pitlane_model::proof::EMPTY_APART_MIN;
+use pitlane_model::observed::{HaDisarmament, NodeActivity};
+use pitlane_model::proof::{EMPTY_APART_MIN, NodeAnswer};
 use pitlane_model::request::REQUEST_VALID_FOR;
 use pitlane_model::time::{Time, age_at, is_within_last};
 use pitlane_model::wait::{StopWait, Wait};
 
 use super::context::StopContext;
+use super::deadline::{end_backups, shut_down_in_time};
+use super::evidence::{ensure_no_node_installs, ensure_no_node_is_unseen};
 use super::flags::{keep_ha_disarmed, keep_noout_set};
-use super::guest_stops::shut_guests_down;
-use crate::rules::cluster_stop::{find_running_work, has_rebooted, running_guests_except_own};
+use super::guest_stops::{record_running_guests, shut_down_rank_by_rank};
+use super::power_off::switch_nodes_off;
+use super::stopped::ensure_cluster_stays_idle;
+use crate::rules::cluster_stop::{find_running_work, guests_to_shut_down, has_rebooted};
 use crate::view::Reading;
 
 /// How often the time of the last turn is stored. The record of a large cluster is too big to write in every turn.
@@ -25,6 +29,8 @@ pub(super) fn end_stop_if_outdated(context: &mut StopContext) {
     if !context.stop.is_going_down() {
         return;
     }
+    take_in_nodes_that_have_booted(context);
+
     let now = context.view.now;
     let nodes = context.answering_nodes().into_iter().map(|(node, _)| node);
     let mut rebooted = nodes.filter(|node| has_rebooted(node, context.stop, context.view) == Ok(true));
@@ -46,18 +52,52 @@ pub(super) fn end_stop_if_outdated(context: &mut StopContext) {
     context.enter_phase(StopPhase::Interrupted { rebooted_node });
 }
 
+/// A member that was off at the order, or was just rebooting, may come up during the stop and start its guests.
+fn take_in_nodes_that_have_booted(context: &mut StopContext) {
+    let view = context.view;
+    // After a gap, this may be the first node of a cluster whose power has returned.
+    let is_watched = is_within_last(view.now, context.stop.advanced_at, ADVANCE_STORED_EVERY * 2);
+    let is_before_deadline = !context.is_past(|deadline| deadline.nodes_off_by);
+    let has_any_kept_power =
+        context.stop.scope.nodes.keys().any(|node| has_rebooted(node, context.stop, view) == Ok(false));
+
+    for name in view.seen.whole_cluster.nodes.keys() {
+        let Some(activity) = view.node_activity(name).if_known("a later turn takes it in") else { continue };
+        let is_taken_in = match context.stop.scope.nodes.get(name).map(|node| node.evidence) {
+            None => true,
+            Some(evidence) if evidence.was_told || !is_watched || !is_before_deadline => false,
+            Some(evidence) if matches!(evidence.last_answer, NodeAnswer::Absent | NodeAnswer::Unread) => true,
+            Some(_) => context.stop.deadline.is_some() && has_any_kept_power,
+        };
+
+        if is_taken_in && has_rebooted(name, context.stop, view) == Ok(true) {
+            take_node_in(context, name, activity);
+        }
+    }
+}
+
+fn take_node_in(context: &mut StopContext, name: &NodeName, activity: &NodeActivity) {
+    let scope = &mut context.stop.scope;
+    let is_needed_by_others = scope.nodes.get(name).is_some_and(|node| node.is_needed_by_others);
+    let node = StopNode { is_needed_by_others, ..StopNode::new(activity.uptime_secs, context.view.now) };
+    scope.nodes.insert(name.clone(), node);
+
+    for guest in scope.guests.values_mut().filter(|guest| &guest.node == name) {
+        guest.forget_shutdown();
+    }
+    context.stop.attempts.remove(&StopAction::NodeOff { node: name.clone() }.key());
+    context.record_event(StopEvent::NodeJoinedStop { node: name.clone() });
+}
+
 pub(super) fn advance_stop(context: &mut StopContext, idle_since: Option<Time>) -> Result<(), Wait> {
     // It is set again below, if the nodes are still idle.
     context.stop.phase = StopPhase::Stopping { idle_since: None };
-    add_nodes_that_have_joined(context);
-
-    let flags = keep_ha_disarmed(context).and(keep_noout_set(context));
-    if !context.is_past(|deadline| deadline.flags_set_by) {
-        flags?;
-    }
+    end_backups(context);
+    set_flags_while_there_is_time(context)?;
 
     match shut_guests_down(context).and_then(|()| confirm_nodes_are_idle(context, idle_since)) {
-        Ok(()) => context.record_event(StopEvent::AllGuestsDown),
+        Ok(()) if are_all_guests_down(context) => context.record_event(StopEvent::AllGuestsDown),
+        Ok(()) => {}
         // If unknown, or if guests still run, the nodes' own shutdown is better than an empty battery.
         Err(_) if context.is_past(|deadline| deadline.nodes_told_by) => {}
         Err(wait) => return Err(wait),
@@ -65,29 +105,66 @@ pub(super) fn advance_stop(context: &mut StopContext, idle_since: Option<Time>) 
 
     if !context.stop.powers_off {
         context.enter_phase(StopPhase::Stopped);
-        return Ok(());
+        return ensure_cluster_stays_idle(context);
     }
     let is_all_at_once =
         !nodes_that_may_be_fenced(context).is_known_and("all go off at once", |nodes| nodes.is_empty());
     context.enter_phase(StopPhase::PoweringOff { is_all_at_once });
-    super::power_off::switch_nodes_off(context, is_all_at_once)
+    switch_nodes_off(context, is_all_at_once)
 }
 
-/// A member that was offline at the order may boot during the stop, and start its guests.
-fn add_nodes_that_have_joined(context: &mut StopContext) {
-    let view = context.view;
-    for node in view.seen.whole_cluster.nodes.keys() {
-        if let Some(activity) = view.node_activity(node).if_known("a later turn adds it") {
-            let joined = StopNode::new(activity.uptime_secs, view.now);
-            context.stop.scope.nodes.entry(node.clone()).or_insert(joined);
-        }
+/// Guests may still run, or run again, while the nodes go off.
+pub(super) fn advance_power_off(context: &mut StopContext, is_all_at_once: bool) -> Result<(), Wait> {
+    end_backups(context);
+    let guests = shut_guests_down(context);
+    if !context.is_past(|deadline| deadline.nodes_told_by) {
+        guests?;
     }
+    switch_nodes_off(context, is_all_at_once)
+}
+
+fn shut_guests_down(context: &mut StopContext) -> Result<(), Wait> {
+    let running = record_running_guests(context);
+    match context.stop.deadline {
+        Some(deadline) => shut_down_in_time(context, &deadline, &running),
+        None => shut_down_rank_by_rank(context, &running),
+    }
+}
+
+fn set_flags_while_there_is_time(context: &mut StopContext) -> Result<(), Wait> {
+    let cluster = context.view.cluster_even_without_quorum();
+    let lacks_quorum = cluster.is_known_and("the flags are waited for", |cluster| !cluster.quorate);
+    if lacks_quorum && context.stop.deadline.is_some() {
+        return Ok(());
+    }
+
+    let flags = keep_ha_disarmed(context).and(keep_noout_set(context));
+    if context.is_past(|deadline| deadline.flags_set_by) { Ok(()) } else { flags }
+}
+
+/// Whether every node has said that it runs no guest but pitlane's own.
+fn are_all_guests_down(context: &StopContext) -> bool {
+    let stop = &*context.stop;
+    let is_any_kept = stop.scope.owed_guests().any(|(id, _)| stop.is_kept_running(id));
+    let is_idle = |node: &StopNode| !node.is_left_to_itself && !node.evidence.last_answer.may_be_at_work();
+    !is_any_kept && stop.scope.nodes.values().all(is_idle)
 }
 
 /// Two readings are needed, because a guest that migrates is in no node's list for a moment.
 fn confirm_nodes_are_idle(context: &mut StopContext, idle_since: Option<Time>) -> Result<(), Wait> {
+    // Such a node never becomes idle. The others are read again and again while it shuts down.
+    if context.stop.scope.nodes.values().any(|node| node.is_left_to_itself) {
+        return Ok(());
+    }
+
+    ensure_no_node_is_unseen(context)?;
+    ensure_no_node_installs(context)?;
     for (node, activity) in context.answering_nodes() {
-        find_running_work(&node, activity).map_or(Ok(()), Err)?;
+        find_running_work(&node, activity, context.view).map_or(Ok(()), Err)?;
+        let guests = guests_to_shut_down(activity, context.stop);
+        if !guests.is_empty() {
+            return Err(StopWait::GuestsShuttingDown { guests }.into());
+        }
     }
     if context.stop.deadline.is_none() {
         let nodes = nodes_that_may_be_fenced(context)?;
@@ -113,23 +190,4 @@ fn nodes_that_may_be_fenced(context: &StopContext) -> Result<Vec<NodeName>, Wait
         return Ok(Vec::new());
     }
     Ok(ha.watchdogs.iter().filter(|node| cluster.is_online(node)).cloned().collect())
-}
-
-/// Says why the nodes of a stopped cluster are not safe to switch off. A node that does not answer is taken to be off.
-pub(super) fn ensure_cluster_stays_idle(context: &StopContext) -> Result<(), Wait> {
-    let nodes = context.answering_nodes();
-    for (node, _) in &nodes {
-        if has_rebooted(node, context.stop, context.view)? {
-            return Err(StopWait::NodeRebooted { node: node.clone() }.into());
-        }
-    }
-
-    for (node, activity) in &nodes {
-        find_running_work(node, activity).map_or(Ok(()), Err)?;
-        let guests = running_guests_except_own(activity, context.stop);
-        if !guests.is_empty() {
-            return Err(StopWait::GuestsRunAgain { guests }.into());
-        }
-    }
-    Ok(())
 }

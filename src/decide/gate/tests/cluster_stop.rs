@@ -89,6 +89,20 @@ fn a_node_goes_off_without_quorum_but_not_under_a_guest() {
 }
 
 #[test]
+fn only_a_deadline_ends_a_backup_or_leaves_guests_to_their_node() {
+    let end_backup = StopAction::EndBackup { node: "pve1".into() };
+    let mut ordered = OrderedStop::new();
+    ordered.start_guest();
+    ordered.stop.scope.nodes.values_mut().for_each(|node| node.is_left_to_itself = true);
+    ordered.assert_refuses(&node_off(), "guest 101");
+    ordered.assert_refuses(&end_backup, "approved");
+
+    ordered.set_deadline(60);
+    assert_eq!(ordered.check(&node_off()), Ok(()));
+    assert_eq!(ordered.check(&end_backup), Ok(()));
+}
+
+#[test]
 fn pitlanes_own_guest_goes_off_with_its_node() {
     let mut ordered = OrderedStop::new();
     ordered.start_guest();

@@ -2,35 +2,27 @@
 
 mod obstacles;
 mod scope;
+mod warnings;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::collections::BTreeSet;
 
 use pitlane_model::api::cluster_stop::StopPreview;
-use pitlane_model::cluster_stop::{
-    SHUTDOWN_TIME_DEFAULT, StartDebt, StartRank, StopDeadline, StopOptions, StopPlan, StopScope,
-};
-use pitlane_model::ids::GuestId;
-use pitlane_model::message::{Message, message, name_guests};
+use pitlane_model::cluster_stop::{StopDeadline, StopOptions, StopPlan, StopScope};
 use pitlane_model::observation::Observed;
-use pitlane_model::observed::ClusterSnapshot;
-use pitlane_model::rules::{DeclaredLocation, Rules};
+use pitlane_model::rules::Rules;
 use pitlane_model::state::StoredState;
-use pitlane_model::text::words::format_list;
-use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::wait::{ClusterWait, StopWait, Wait};
-use scope::{Servers, find_scope, find_setup};
+use pitlane_model::time::Time;
+use pitlane_model::wait::{StopWait, Wait};
+pub(super) use scope::find_setup;
+use scope::{Servers, find_qemu_state, find_scope};
 
 use super::flags::hosts_lacking_noout;
-use super::guest_stops::{lock_wait, share_of_time};
+use super::guest_stops::lock_wait;
 use crate::rules::approval::ApprovalRule;
 use crate::rules::cluster_needs::ensure_no_undeclared_ceph;
 use crate::rules::cluster_stop::{ensure_pgs_are_active, find_running_work};
 use crate::rules::noout_limit::ensure_hosts_may_get_noout;
 use crate::view::{DecisionView, Reading};
-
-/// A deadline that leaves a guest less than this, and less than it asks for, gets a warning.
-const USUAL_SHUTDOWN_TIME: Duration = Duration::from_secs(60);
 
 /// What an order with these options would meet. The observation needs [`WholeClusterReads::for_plan`].
 ///
@@ -46,7 +38,7 @@ pub fn preview_cluster_stop(options: StopOptions, state: &StoredState, seen: &Ob
 /// Not even a stop with a deadline can begin.
 pub(super) fn plan_stop(options: StopOptions, view: &DecisionView) -> Result<StopPlan, Wait> {
     obstacles::ensure_stop_is_possible(options, view)?;
-    let cluster = view.cluster()?;
+    let cluster = view.cluster_even_without_quorum()?;
     let servers = Servers::find(cluster, view);
     let mut scope = find_scope(cluster, &servers, view);
 
@@ -58,6 +50,7 @@ pub(super) fn plan_stop(options: StopOptions, view: &DecisionView) -> Result<Sto
     let noout = ceph.map(hosts_lacking_noout).unwrap_or_default();
 
     let checks = [
+        view.cluster().map(drop),
         obstacles::ensure_everything_is_read(&scope, view),
         obstacles::ensure_no_other_work(view),
         disarming.map(drop),
@@ -80,7 +73,7 @@ pub(super) fn plan_stop(options: StopOptions, view: &DecisionView) -> Result<Sto
         noout,
         obstacles,
         running_work,
-        warnings: list_warnings(options, &scope, cluster, view),
+        warnings: warnings::list_warnings(options, &scope, cluster, &servers, view),
         needs_second_person: ApprovalRule::for_cluster_stop(view).needs_second_person,
         scope,
     })
@@ -95,9 +88,13 @@ fn find_locks_and_tasks(scope: &StopScope, view: &DecisionView) -> Vec<Wait> {
     let mut waits = Vec::new();
     for node in scope.nodes.keys() {
         let Some(activity) = view.node_activity(node).if_known("an unread node is an obstacle") else { continue };
-        waits.extend(find_running_work(node, activity));
+        waits.extend(find_running_work(node, activity, view));
         for (id, guest) in activity.running_guests().filter(|(id, _)| scope.own_guest != Some(*id)) {
-            waits.extend(guest.lock.as_ref().map(|lock| lock_wait(id, guest, lock, node, activity)));
+            if let Some(lock) = &guest.lock {
+                waits.push(lock_wait(id, guest, lock, node, activity));
+            } else if matches!(find_qemu_state(id, node, view), Some("paused" | "suspended")) {
+                waits.push(StopWait::GuestCannotShutDown { guest: id, node: node.clone() }.into());
+            }
         }
     }
 
@@ -109,64 +106,4 @@ fn find_locks_and_tasks(scope: &StopScope, view: &DecisionView) -> Vec<Wait> {
     let mut known = BTreeSet::new();
     waits.retain(|wait| known.insert(wait.to_string()));
     waits
-}
-
-fn list_warnings(
-    options: StopOptions,
-    scope: &StopScope,
-    cluster: &ClusterSnapshot,
-    view: &DecisionView,
-) -> Vec<Message> {
-    let mut warnings = Vec::new();
-    let offline: Vec<_> = cluster.nodes.keys().filter(|node| !cluster.is_online(node)).collect();
-    if !offline.is_empty() {
-        warnings.push(message!("the stop and the start leave out what is offline: {}", format_list(offline)));
-    }
-
-    let starts_at_boot = |id: &GuestId| find_setup(*id, view).is_some_and(|setup| setup.onboot);
-    let off = scope.guests.iter().filter(|(_, guest)| guest.debt == StartDebt::None).map(|(id, _)| *id);
-    let started_by_boot: Vec<GuestId> = off.filter(starts_at_boot).collect();
-    if !started_by_boot.is_empty() {
-        let guests = name_guests(&started_by_boot);
-        warnings.push(message!("the next boot starts what is off now and has \"Start at boot\": {guests}"));
-    }
-
-    match scope.own_guest {
-        Some(id) if !starts_at_boot(&id) => {
-            warnings.push(message!("pitlane's own guest {id} lacks \"Start at boot\", so you have to start it"));
-        }
-        None if view.rules.own.declared == DeclaredLocation::Unset => {
-            let remedy = Wait::from(ClusterWait::OwnLocationUnset).remedy();
-            warnings.push(message!("pitlane does not know where it runs, and may stop itself too early; {remedy}"));
-        }
-        Some(_) | None => {}
-    }
-
-    warnings.extend(warn_of_short_deadline(options, scope, view.now));
-    warnings
-}
-
-fn warn_of_short_deadline(options: StopOptions, scope: &StopScope, now: Time) -> Option<Message> {
-    let deadline = deadline_for(options, now, scope)?;
-    let mut longest_by_rank: BTreeMap<StartRank, Duration> = BTreeMap::new();
-    for (_, guest) in scope.owed_guests() {
-        let longest = longest_by_rank.entry(guest.rank).or_default();
-        *longest = (*longest).max(guest.shutdown_time.0);
-    }
-
-    let available = age_at(deadline.guests_off_by, now);
-    let mut shortest_share = None;
-    let mut hurried = Vec::new();
-    for (id, guest) in scope.owed_guests() {
-        let share = share_of_time(guest.rank, &longest_by_rank, available);
-        let has_own_time = guest.shutdown_time != SHUTDOWN_TIME_DEFAULT;
-        let needed = if has_own_time { guest.shutdown_time.0 } else { USUAL_SHUTDOWN_TIME };
-        if share < needed {
-            hurried.push(id);
-            shortest_share = Some(shortest_share.map_or(share, |shortest: Duration| shortest.min(share)));
-        }
-    }
-
-    let share = Period::secs(shortest_share?.as_secs());
-    Some(message!("the deadline is short: {} may be stopped by force after only {share}", name_guests(&hurried)))
 }

@@ -19,13 +19,13 @@ use crate::view::{DecisionView, Reading, pause_wait, unread_source_wait};
 /// The first release with `disarm-ha`.
 const DISARMING_SINCE: &str = "9.2";
 
-/// What not even a deadline overrides: pitlane is not allowed to do it, or the cluster has no quorum.
+/// What not even a deadline overrides: pitlane is not allowed to do it, or no node answers.
 pub(super) fn ensure_stop_is_possible(options: StopOptions, view: &DecisionView) -> Result<(), Wait> {
     if let Some(by) = view.name_of_pausing_person_or_file() {
         return Err(pause_wait(&by, view.seen));
     }
     ensure_orders_act(view.rules)?;
-    let cluster = view.cluster()?;
+    let cluster = if options.within.is_some() { view.cluster_even_without_quorum()? } else { view.cluster()? };
     view.ensure_guests_visible()?;
 
     let privileges = view.fresh_value_or_wait(ReadingSource::Privileges, &view.seen.pve.privileges)?;
@@ -45,7 +45,11 @@ pub(super) fn ensure_everything_is_read(scope: &StopScope, view: &DecisionView) 
     }
     let readings = &view.seen.whole_cluster;
     ensure_is_read(ReadingSource::Storages, Some(&readings.layout), view)?;
-    scope.guests.keys().try_for_each(|id| ensure_is_read(ReadingSource::Guest, readings.setups.get(id), view))
+
+    // A node outside the cluster is not asked for its guests' settings.
+    let cluster = view.cluster()?;
+    let mut guests = scope.guests.iter().filter(|(_, guest)| cluster.is_online(&guest.node));
+    guests.try_for_each(|(id, _)| ensure_is_read(ReadingSource::Guest, readings.setups.get(id), view))
 }
 
 /// Any age is accepted, because the observation drops configurations that are older than a minute.
@@ -116,14 +120,7 @@ pub(super) fn ensure_own_guest_outlasts_storages(
         return Err(unread_source_wait(ReadingSource::Guest));
     };
 
-    let is_own_ceph = |name: &str| {
-        let ceph = layout.stores.get(name).and_then(|store| store.ceph.as_ref());
-        ceph.is_some_and(|ceph| ceph.monitors.is_empty())
-    };
-    match storages_of(setup)
-        .into_iter()
-        .find(|name| is_own_ceph(name) || servers.by_storage.contains_key(name.as_str()))
-    {
+    match storages_of(setup).into_iter().find(|name| servers.is_inside_cluster(name, layout)) {
         Some(storage) => Err(StopWait::OwnGuestOnClusterStorage { guest, storage }.into()),
         None => Ok(()),
     }

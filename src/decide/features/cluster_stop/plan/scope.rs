@@ -2,12 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::cluster_stop::{SHUTDOWN_TIME_DEFAULT, StartDebt, StartRank, StopGuest, StopNode, StopScope};
+use pitlane_model::cluster_stop::{
+    NeededUntil, SHUTDOWN_TIME_DEFAULT, StartDebt, StartRank, StopGuest, StopNode, StopScope,
+};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterLayout, ClusterSnapshot, Guest, GuestSetup, GuestStorages, PowerState};
 use pitlane_model::rules::DeclaredLocation;
 use pitlane_model::time::Period;
 
+use crate::features::cluster_stop::guest_stops::may_run_only_for_backup;
 use crate::rules::cluster_needs::{QuorumServer, ServerCandidate, ServerFinder, StorageServer};
 use crate::rules::cluster_stop::is_test_copy;
 use crate::view::{DecisionView, LastReading, Reading};
@@ -45,6 +48,17 @@ impl<'a> Servers<'a> {
         Self { by_storage: finder.find_all_servers(), quorum_device }
     }
 
+    /// Whether the storage ends when the cluster's guests and nodes do.
+    pub(super) fn is_inside_cluster(&self, storage: &str, layout: &ClusterLayout) -> bool {
+        let ceph = layout.stores.get(storage).and_then(|store| store.ceph.as_ref());
+        ceph.is_some_and(|ceph| ceph.monitors.is_empty()) || self.by_storage.contains_key(storage)
+    }
+
+    fn storages_served_by(&self, id: GuestId) -> BTreeSet<String> {
+        let served = self.by_storage.iter().filter(|(_, server)| **server == StorageServer::Guest(id));
+        served.map(|(storage, _)| (*storage).to_owned()).collect()
+    }
+
     fn include_guest(&self, id: GuestId) -> bool {
         let serves_quorum = self.quorum_device.as_ref().is_some_and(|server| server.guest == Some(id));
         serves_quorum || self.by_storage.values().any(|server| *server == StorageServer::Guest(id))
@@ -55,7 +69,7 @@ impl<'a> Servers<'a> {
     }
 }
 
-/// The online members and their guests. The caller decides whether HA is disarmed.
+/// The members that may be on, and their guests. The caller decides whether HA is disarmed.
 pub(super) fn find_scope(cluster: &ClusterSnapshot, servers: &Servers, view: &DecisionView) -> StopScope {
     let own_guest = find_own_guest(cluster, view);
     let own_node = match &view.rules.own.declared {
@@ -66,8 +80,13 @@ pub(super) fn find_scope(cluster: &ClusterSnapshot, servers: &Servers, view: &De
 
     let monitor_hosts = find_monitor_hosts(view);
     let mut nodes = BTreeMap::new();
-    for (node, row) in cluster.nodes.iter().filter(|(_, row)| row.online) {
+    for (node, row) in &cluster.nodes {
         let activity = view.node_activity(node).if_known(UNREAD_IS_AN_OBSTACLE);
+        // A member without quorum cannot tell whether the others are off.
+        if cluster.quorate && !row.online && activity.is_none() {
+            continue;
+        }
+
         let uptime_secs = activity.map(|activity| activity.uptime_secs).or(row.uptime_secs()).unwrap_or(0);
         let is_needed_by_others = monitor_hosts.contains(node) || servers.include_node(node);
         nodes.insert(node.clone(), StopNode { is_needed_by_others, ..StopNode::new(uptime_secs, view.now) });
@@ -75,7 +94,7 @@ pub(super) fn find_scope(cluster: &ClusterSnapshot, servers: &Servers, view: &De
 
     let mut guests = BTreeMap::new();
     for (id, row) in &cluster.guests {
-        if cluster.is_online(&row.node) && !row.template && own_guest != Some(*id) {
+        if nodes.contains_key(&row.node) && !row.template && own_guest != Some(*id) {
             guests.insert(*id, describe_guest(*id, row, servers, view));
         }
     }
@@ -83,9 +102,7 @@ pub(super) fn find_scope(cluster: &ClusterSnapshot, servers: &Servers, view: &De
 }
 
 fn describe_guest(id: GuestId, row: &Guest, servers: &Servers, view: &DecisionView) -> StopGuest {
-    let activity = view.node_activity(&row.node).if_known(UNREAD_IS_AN_OBSTACLE);
-    let power = activity.and_then(|activity| activity.guests.get(&id)).map_or(row.power, |guest| guest.power);
-    let is_owed = power != PowerState::Stopped && !is_test_copy(id, view);
+    let is_owed = is_running_for_its_users(id, row, view) && !is_test_copy(id, view);
 
     let mut guest = StopGuest::with_defaults(row.kind, row.node.clone());
     guest.is_ha_resource = row.ha;
@@ -97,10 +114,40 @@ fn describe_guest(id: GuestId, row: &Guest, servers: &Servers, view: &DecisionVi
         guest.shutdown_time = setup.shutdown_secs.map_or(SHUTDOWN_TIME_DEFAULT, |secs| Period::secs(secs.into()));
         guest.storages = storages_of(setup);
     }
+    let layout = find_layout(view).filter(|_| find_setup(id, view).is_some());
+    guest.is_free_of_ceph = layout.is_some_and(|layout| {
+        guest.storages.iter().all(|name| layout.stores.get(name).is_some_and(|store| store.ceph.is_none()))
+    });
+
+    if view.rules.recovery.first.contains(&id) {
+        let outlasts_cluster =
+            layout.is_some_and(|layout| !guest.storages.iter().any(|name| servers.is_inside_cluster(name, layout)));
+        guest.needed_until =
+            Some(if outlasts_cluster { NeededUntil::ItsNodeGoesOff } else { NeededUntil::OtherGuestsAreOff });
+    }
     if servers.include_guest(id) {
         guest.rank = StartRank::Server;
+        guest.serves = servers.storages_served_by(id);
     }
     guest
+}
+
+/// In doubt it is not. The stop owes a guest as soon as its node shows it running without a backup.
+fn is_running_for_its_users(id: GuestId, row: &Guest, view: &DecisionView) -> bool {
+    let activity = view.node_activity(&row.node).if_known(UNREAD_IS_AN_OBSTACLE);
+    let qemu_state = find_qemu_state(id, &row.node, view);
+
+    match activity.and_then(|activity| activity.guests.get(&id)) {
+        Some(guest) if guest.power == PowerState::Stopped => false,
+        Some(guest) if may_run_only_for_backup(guest) => qemu_state.is_some_and(|state| state != "prelaunch"),
+        Some(_) => true,
+        None => row.power == PowerState::Running && qemu_state != Some("prelaunch"),
+    }
+}
+
+pub(super) fn find_qemu_state<'a>(id: GuestId, node: &NodeName, view: &DecisionView<'a>) -> Option<&'a str> {
+    let states = view.seen.whole_cluster.qemu_states.get(node)?.last_known("the stop finds out by itself")?;
+    states.get(&id).map(String::as_str)
 }
 
 pub(super) fn storages_of(setup: &GuestSetup) -> BTreeSet<String> {
@@ -131,7 +178,7 @@ fn find_monitor_hosts(view: &DecisionView) -> BTreeSet<NodeName> {
     hosts
 }
 
-pub(super) fn find_setup<'a>(id: GuestId, view: &DecisionView<'a>) -> Option<&'a GuestSetup> {
+pub(crate) fn find_setup<'a>(id: GuestId, view: &DecisionView<'a>) -> Option<&'a GuestSetup> {
     view.seen.whole_cluster.setups.get(&id)?.last_known(UNREAD_IS_AN_OBSTACLE)
 }
 

@@ -1,0 +1,242 @@
+//! Spends the time until a deadline on clean shutdowns. A rank that is slow only lets the next one begin; force comes
+//! last, and only for a guest that was asked. What pitlane cannot ask is left to the shutdown of its node.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use pitlane_model::cluster_stop::{StartRank, StopAction, StopDeadline, StopGuest, TimeShare};
+use pitlane_model::ids::NodeName;
+use pitlane_model::journal::StopEvent;
+use pitlane_model::time::{Time, age_at, is_within_last, time_after, time_before};
+use pitlane_model::wait::{StopWait, Wait};
+
+use super::context::StopContext;
+use super::evidence::unseen_nodes;
+use super::guest_stops::{
+    RunningGuest, TASK_SHOWS_WITHIN, ask_rank_to_shut_down, describe_shutdowns, lock_wait, note_if_stopped_through_ha,
+};
+
+/// How long pitlane tries to ask a guest or to read a node. A backup can take 20 s to end.
+const OBSTACLE_PATIENCE: Duration = Duration::from_secs(30);
+/// No guest is forced sooner after it was asked.
+const ASKED_TIME_MIN: Duration = Duration::from_secs(20);
+const FORCE_TAKES: Duration = Duration::from_secs(10);
+/// A job that was queued begins when the running one ends.
+const BACKUP_ENDS_WITHIN: Duration = Duration::from_secs(5);
+
+/// A backup locks its guest against every shutdown, and would not finish anyway.
+pub(super) fn end_backups(context: &mut StopContext) {
+    if context.stop.deadline.is_none() {
+        return;
+    }
+
+    for (node, activity) in context.answering_nodes() {
+        let is_due = activity.is_running_backup() && !was_told(context, &node);
+        if is_due && context.plan_call_if_due(StopAction::EndBackup { node: node.clone() }, BACKUP_ENDS_WITHIN) {
+            context.record_event(StopEvent::BackupAskedToEnd { node });
+        }
+    }
+}
+
+/// `Ok` means that all guests are off, left to their nodes, or the servers of those.
+pub(super) fn shut_down_in_time(
+    context: &mut StopContext,
+    deadline: &StopDeadline,
+    running: &[RunningGuest],
+) -> Result<(), Wait> {
+    // On the other nodes, any call would get in the way of the node's own clean shutdown.
+    let untold: Vec<&RunningGuest> = running.iter().filter(|guest| !was_told(context, &guest.node)).collect();
+    let servers = running.iter().map(|guest| stored(context, guest)).filter(|guest| !guest.serves.is_empty());
+    let servers: Vec<StopGuest> = servers.cloned().collect();
+    for guest in &untold {
+        note_time_of_force(context, guest, deadline, &servers);
+        force_off_if_overdue(context, guest);
+    }
+
+    let (left, mut pending): (Vec<&RunningGuest>, Vec<&RunningGuest>) =
+        untold.iter().partition(|guest| is_left_to_its_node(context, guest));
+    mark_nodes_left_to_themselves(context, &left);
+    pending.retain(|guest| stored(context, guest).asked_at.is_some() || !has_clients(context, guest, running));
+
+    if context.view.now < deadline.guests_off_by {
+        release_next_rank(context, &pending, clients_off_by(deadline, &servers));
+        ask_released_guests(context, &pending);
+    }
+    if pending.is_empty() {
+        return Ok(());
+    }
+
+    pending.retain(|guest| stored(context, guest).share.is_some() || guest.has_shutdown_task());
+    if pending.is_empty() {
+        return Err(StopWait::NodesSilent { nodes: unseen_nodes(context) }.into());
+    }
+    Err(describe_shutdowns(context, &pending))
+}
+
+/// When the guests on these servers' storages are forced off. The servers get at most half of the time.
+fn clients_off_by<'a>(deadline: &StopDeadline, servers: impl IntoIterator<Item = &'a StopGuest>) -> Time {
+    let wanted = servers.into_iter().map(|server| server.shutdown_time.0 + FORCE_TAKES).max().unwrap_or_default();
+    time_before(deadline.guests_off_by, wanted.min(age_at(deadline.guests_off_by, deadline.flags_set_by) / 2))
+}
+
+/// When the guest's time ends, if these servers of storages run.
+pub(super) fn guest_off_by(guest: &StopGuest, deadline: &StopDeadline, servers: &[StopGuest]) -> Time {
+    let others = servers.iter().filter(|server| server.serves != guest.serves);
+    clients_off_by(deadline, others.filter(|server| guest.is_client_of(server)))
+}
+
+fn note_time_of_force(context: &mut StopContext, guest: &RunningGuest, deadline: &StopDeadline, servers: &[StopGuest]) {
+    let now = context.view.now;
+    let call = context.stop.last_attempt(&guest.shutdown_action());
+    let was_just_accepted =
+        call.is_some_and(|call| call.was_accepted() && is_within_last(now, call.at, TASK_SHOWS_WITHIN));
+    let Some(stored) = context.stop.scope.guests.get_mut(&guest.id) else { return };
+
+    if guest.state.lock.is_some() {
+        // Proxmox accepts the call for a locked guest, and fails only in the task.
+        stored.asked_at = None;
+    } else if was_just_accepted || guest.has_shutdown_task() {
+        stored.asked_at.get_or_insert(now);
+    }
+
+    let earliest = stored.asked_at.map(|at| time_after(at, ASKED_TIME_MIN));
+    let force_at = earliest.map(|at| at.max(guest_off_by(stored, deadline, servers)));
+    stored.force_at = force_at.filter(|at| *at <= deadline.guests_off_by);
+}
+
+fn force_off_if_overdue(context: &mut StopContext, guest: &RunningGuest) {
+    if !is_overdue(context, guest) {
+        return;
+    }
+
+    note_if_stopped_through_ha(context, guest.id);
+    let action = StopAction::ForceStop { guest: guest.id, kind: guest.state.kind, on: guest.node.clone() };
+    if context.plan_call_if_due(action, TASK_SHOWS_WITHIN) {
+        context.record_event(StopEvent::GuestForcedOff { guest: guest.id });
+    }
+}
+
+fn is_overdue(context: &StopContext, guest: &RunningGuest) -> bool {
+    stored(context, guest).force_at.is_some_and(|at| at <= context.view.now)
+}
+
+/// Whether pitlane cannot ask the guest. The node's shutdown ends a backup, and stops a paused VM.
+fn is_left_to_its_node(context: &StopContext, guest: &RunningGuest) -> bool {
+    let StopGuest { asked_at, share, .. } = stored(context, guest);
+    if asked_at.is_some() {
+        return false;
+    }
+    if context.is_past(|deadline| deadline.guests_off_by) {
+        return true;
+    }
+
+    let is_blocked = match &guest.state.lock {
+        Some(lock) => {
+            let wait = lock_wait(guest.id, guest.state, lock, &guest.node, guest.node_activity);
+            !matches!(wait, Wait::Stop(StopWait::TaskRunning { .. }))
+        }
+        None => {
+            context.stop.last_attempt(&guest.shutdown_action()).is_some_and(|call| call.outcome.is_without_effect())
+        }
+    };
+    is_blocked && share.is_some_and(|share| age_at(context.view.now, share.from) >= OBSTACLE_PATIENCE)
+}
+
+fn mark_nodes_left_to_themselves(context: &mut StopContext, left_guests: &[&RunningGuest]) {
+    let now = context.view.now;
+    let unseen = unseen_nodes(context);
+
+    for (name, node) in context.stop.scope.nodes.iter_mut().filter(|(_, node)| !node.evidence.was_told) {
+        let is_unreadable =
+            unseen.contains(name) && node.silent_since.is_some_and(|since| age_at(now, since) >= OBSTACLE_PATIENCE);
+        node.is_left_to_itself = is_unreadable || left_guests.iter().any(|guest| &guest.node == name);
+    }
+}
+
+/// Whether a guest that runs, or may run unseen, has a disk on a storage of this one.
+fn has_clients(context: &StopContext, guest: &RunningGuest, running: &[RunningGuest]) -> bool {
+    let server = stored(context, guest);
+    if server.serves.is_empty() {
+        return false;
+    }
+
+    let others = running.iter().filter(|other| other.id != guest.id).map(|other| stored(context, other));
+    others.chain(unseen_guests(context)).any(|other| other.is_client_of(server))
+}
+
+fn unseen_guests<'c>(context: &'c StopContext) -> Vec<&'c StopGuest> {
+    let scope = &context.stop.scope;
+    let mut nodes = unseen_nodes(context);
+    nodes.retain(|node| scope.nodes[node].evidence.last_answer.may_be_at_work());
+
+    scope.owed_guests().map(|(_, guest)| guest).filter(|guest| nodes.contains(&guest.node)).collect()
+}
+
+/// Gives the next rank its share of the time until `end`, once the earlier ones are off or have used up theirs.
+fn release_next_rank(context: &mut StopContext, pending: &[&RunningGuest], end: Time) {
+    let now = context.view.now;
+    let mut longest_by_rank: BTreeMap<StartRank, Duration> = BTreeMap::new();
+    for guest in pending {
+        let StopGuest { share, shutdown_time, .. } = stored(context, guest);
+        if share.is_none_or(|share| now < share.until) {
+            let longest = longest_by_rank.entry(guest.rank).or_default();
+            *longest = (*longest).max(shutdown_time.0);
+        }
+    }
+    let Some(&rank) = longest_by_rank.keys().next_back() else { return };
+
+    let is_waited_for = |guest: &&StopGuest| !context.stop.scope.nodes[&guest.node].is_left_to_itself;
+    if unseen_guests(context).into_iter().filter(is_waited_for).any(|guest| guest.stop_rank() > rank) {
+        return;
+    }
+
+    let share = share_of_time(rank, &longest_by_rank, age_at(end, now));
+    for guest in pending.iter().filter(|guest| guest.rank == rank) {
+        context.stop.scope.guests.entry(guest.id).and_modify(|stored| {
+            let until = time_after(now, stored.shutdown_time.0.min(share));
+            stored.share.get_or_insert(TimeShare { from: now, until });
+        });
+    }
+}
+
+/// Divides the time among the ranks in proportion to what their slowest guests may take.
+fn share_of_time(rank: StartRank, longest_by_rank: &BTreeMap<StartRank, Duration>, available: Duration) -> Duration {
+    let wanted_in_all: Duration = longest_by_rank.values().sum();
+    let wanted = longest_by_rank[&rank];
+    if wanted_in_all <= available { wanted } else { available.mul_f64(wanted.div_duration_f64(wanted_in_all)) }
+}
+
+fn ask_released_guests(context: &mut StopContext, guests: &[&RunningGuest]) {
+    let mut released = guests.to_vec();
+    released.retain(|guest| stored(context, guest).share.is_some() && !is_overdue(context, guest));
+
+    let ranks: BTreeSet<StartRank> = released.iter().map(|guest| guest.rank).collect();
+    for rank in ranks.into_iter().rev() {
+        let of_rank: Vec<&RunningGuest> = released.iter().copied().filter(|guest| guest.rank == rank).collect();
+        ask_rank_to_shut_down(context, rank, &of_rank);
+    }
+}
+
+fn stored<'c>(context: &'c StopContext, guest: &RunningGuest) -> &'c StopGuest {
+    &context.stop.scope.guests[&guest.id]
+}
+
+fn was_told(context: &StopContext, node: &NodeName) -> bool {
+    context.stop.scope.nodes[node].evidence.was_told
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn short_time_is_divided_in_proportion() {
+        let secs = Duration::from_secs;
+        let longest = BTreeMap::from([(StartRank::Order(1), secs(300)), (StartRank::Unordered, secs(100))]);
+
+        assert_eq!(share_of_time(StartRank::Unordered, &longest, secs(600)), secs(100));
+        assert_eq!(share_of_time(StartRank::Unordered, &longest, secs(200)), secs(50));
+        assert_eq!(share_of_time(StartRank::Order(1), &longest, secs(200)), secs(150));
+        assert_eq!(share_of_time(StartRank::Order(1), &longest, Duration::ZERO), Duration::ZERO);
+    }
+}

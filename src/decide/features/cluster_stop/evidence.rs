@@ -1,0 +1,121 @@
+//! Keeps what each node has last said. A node that falls silent may be off, overloaded or out of reach, and only this
+//! evidence tells which.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::case::rounds::WorkStage;
+use pitlane_model::cluster_stop::{CallAttempt, ClusterStop, StopAction, StopPhase};
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::software::JobState;
+use pitlane_model::proof::NodeAnswer;
+use pitlane_model::seen::PortError;
+use pitlane_model::state::StoredState;
+use pitlane_model::step::StepOutcome;
+use pitlane_model::time::Period;
+use pitlane_model::wait::{StopWait, Wait};
+
+use super::context::StopContext;
+use crate::rules::cluster_stop::{find_running_work, guests_to_shut_down};
+use crate::view::Reading;
+
+/// The reading takes seconds, which every turn would lose.
+const JOBS_REREAD_AFTER: Period = Period::secs(10);
+
+/// The nodes whose update job has to be read, and how old a reading may be. Proxmox's tasks do not show these jobs.
+pub(crate) fn plan_installation_reads(state: &StoredState) -> BTreeMap<NodeName, Period> {
+    let nodes = state.cases.iter().map(|case| &case.node);
+    let nodes = nodes.filter(|node| may_be_installing(node, state.stop_in_force(), state));
+    nodes.map(|node| (node.clone(), JOBS_REREAD_AFTER)).collect()
+}
+
+/// No job begins during a stop, so one reading without a running job settles it.
+fn may_be_installing(node: &NodeName, stop: Option<&ClusterStop>, state: &StoredState) -> bool {
+    let mut works = state.cases.iter().filter(|case| &case.node == node).filter_map(|case| case.work.as_ref());
+    let last_answer = stop.and_then(|stop| stop.scope.nodes.get(node)).map(|node| node.evidence.last_answer);
+
+    works.any(|work| matches!(work.stage, WorkStage::Running { .. }))
+        && matches!(last_answer, None | Some(NodeAnswer::Unread | NodeAnswer::Installing))
+}
+
+pub(super) fn note_node_evidence(context: &mut StopContext) {
+    if !context.stop.is_going_down() && context.stop.phase != StopPhase::Stopped {
+        return;
+    }
+    let view = context.view;
+    let members = view.cluster_even_without_quorum().if_known("the evidence stays as it is");
+    let is_any_in_reach = members.is_some() || !context.answering_nodes().is_empty();
+
+    for (name, mut node) in context.stop.scope.nodes.clone() {
+        let is_answering = view.node_activity(&name).is_ok();
+        let order = context.stop.last_attempt(&StopAction::NodeOff { node: name.clone() });
+
+        node.evidence.last_answer = describe_answer(context, &name, node.evidence.last_answer);
+        node.evidence.was_told |=
+            order.is_some_and(|order| has_order_arrived(order, node.evidence.last_answer, is_answering));
+        node.evidence.has_left =
+            !is_answering && members.map_or(node.evidence.has_left, |members| !members.is_online(&name));
+
+        node.silent_since = (!is_answering && is_any_in_reach).then(|| node.silent_since.unwrap_or(view.now));
+        if is_answering && order.is_some_and(CallAttempt::may_have_worked) {
+            node.still_answered_at = Some(view.now);
+        }
+        context.stop.scope.nodes.insert(name, node);
+    }
+}
+
+fn describe_answer(context: &StopContext, node: &NodeName, earlier: NodeAnswer) -> NodeAnswer {
+    let view = context.view;
+    let have_jobs_ended = view.node_software(node).is_known_and("the job is waited for", |software| {
+        software.jobs.values().all(|job| job.state != JobState::Running)
+    });
+    if may_be_installing(node, Some(context.stop), view.state) && !have_jobs_ended {
+        return NodeAnswer::Installing;
+    }
+
+    let Some(activity) = view.node_activity(node).if_known("its last answer stands") else {
+        return if earlier == NodeAnswer::Installing { NodeAnswer::Busy } else { earlier };
+    };
+    if find_running_work(node, activity, view).is_some() || !guests_to_shut_down(activity, context.stop).is_empty() {
+        NodeAnswer::Busy
+    } else if activity.running_guests().next().is_some() {
+        NodeAnswer::LastGuests
+    } else {
+        NodeAnswer::Idle
+    }
+}
+
+/// An order without a response counts only for an idle node, where a mistake harms no guest.
+fn has_order_arrived(order: &CallAttempt, last_answer: NodeAnswer, is_answering: bool) -> bool {
+    let is_only_response_lost = match order.outcome {
+        // pitlane has ended after it sent the order, perhaps with this very node.
+        StepOutcome::Owed => !is_answering,
+        StepOutcome::Failed { trouble: PortError::TooSlow(_) } => is_answering,
+        StepOutcome::Failed { .. } | StepOutcome::Done { .. } | StepOutcome::Expired => false,
+    };
+    order.accepted_count > 0 || (is_only_response_lost && !last_answer.may_be_at_work())
+}
+
+/// The silent nodes that nothing shows to be off, or to be going off without guests.
+pub(super) fn unseen_nodes(context: &StopContext) -> Vec<NodeName> {
+    let mut nodes = context.silent_nodes();
+    nodes.retain(|name| {
+        let evidence = context.stop.scope.nodes[name].evidence;
+        let is_going_off = evidence.was_told && !evidence.last_answer.may_be_at_work();
+        !is_going_off && !evidence.has_left && evidence.last_answer != NodeAnswer::Absent
+    });
+    nodes
+}
+
+pub(super) fn ensure_no_node_is_unseen(context: &StopContext) -> Result<(), Wait> {
+    let nodes = unseen_nodes(context);
+    if nodes.is_empty() { Ok(()) } else { Err(StopWait::NodesSilent { nodes }.into()) }
+}
+
+pub(super) fn ensure_no_node_installs(context: &StopContext) -> Result<(), Wait> {
+    for (name, node) in &context.stop.scope.nodes {
+        if node.evidence.last_answer == NodeAnswer::Installing && !node.evidence.has_left {
+            return Err(StopWait::TaskRunning { node: name.clone(), task: "its update".to_owned() }.into());
+        }
+    }
+    Ok(())
+}
