@@ -10,7 +10,7 @@ use pitlane::sim::SimCluster;
 use pitlane::sim::world::stop_rules::SimStopOrder;
 use pitlane::sim::world::{SimActor, SimNodeState};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 
 use crate::end_to_end::pages::blocks::read_doc_blocks;
 use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite, free_port, small_cluster};
@@ -27,6 +27,17 @@ async fn the_timer_stops_the_cluster_and_the_unit_starts_it() {
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_low_battery_stops_the_cluster_before_the_host_halts() {
     play_power_failure("OB LB").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
+async fn the_recipe_acts_only_while_the_power_is_gone() {
+    let site = site_that_expects_stop(SimStopOrder { powers_off: true, has_deadline: true, own_guest: None }).await;
+    let dir = tempfile::tempdir().expect("a directory");
+
+    let status = start_machine(&site, dir.path(), "scenarios").wait().await.expect("ours");
+
+    assert!(status.success(), "{status}");
 }
 
 /// A site without Ceph and HA whose token may switch nodes off, and whose simulation expects this order.
@@ -59,16 +70,20 @@ pub fn switch_all_nodes_on(site: &TestSite) {
     }
 }
 
-async fn play_power_failure(ups_status: &str) {
-    let site = site_that_expects_stop(SimStopOrder { powers_off: true, has_deadline: true, own_guest: None }).await;
+fn start_machine(site: &TestSite, dir: &Path, ups_status: &str) -> Child {
     let site_dir = site.path("pitlane.yaml").parent().expect("a directory").to_owned();
     let setup = read_doc_blocks("how-to/stop-the-cluster.md#With a UPS").remove(0).text;
-    let dir = tempfile::tempdir().expect("a directory");
 
     let mut command = Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/lab/nut-machine"));
-    command.arg(dir.path()).arg(env!("CARGO_BIN_EXE_pitlane")).arg(site_dir).args([setup.as_str(), ups_status]);
+    command.arg(dir).arg(env!("CARGO_BIN_EXE_pitlane")).arg(site_dir).args([setup.as_str(), ups_status]);
     command.env("NUT_PORT", free_port().to_string()).stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true);
-    let mut machine = command.spawn().expect("it starts");
+    command.spawn().expect("it starts")
+}
+
+async fn play_power_failure(ups_status: &str) {
+    let site = site_that_expects_stop(SimStopOrder { powers_off: true, has_deadline: true, own_guest: None }).await;
+    let dir = tempfile::tempdir().expect("a directory");
+    let mut machine = start_machine(&site, dir.path(), ups_status);
 
     // The script has its own time limits.
     let mut lines = BufReader::new(machine.stdout.take().expect("piped")).lines();
