@@ -106,9 +106,10 @@ impl Reader<'_> {
         node: &NodeName,
         previous: &WholeClusterReadings,
     ) -> (NodeName, Seen<BTreeSet<String>>) {
-        let has_answered = matches!(previous.nodes.get(node), Some(Seen::Known { .. }));
         match previous.inactive_storages.get(node) {
-            Some(late @ Seen::Unknown { why: PortError::TooSlow(_) }) if has_answered => (node.clone(), late.clone()),
+            Some(late @ Seen::Unknown { why: PortError::TooSlow(_) }) if has_answered(node, previous) => {
+                (node.clone(), late.clone())
+            }
             _ => self.read_of_node(node, self.ports.pve.read_inactive_storages(node, &BTreeSet::new())).await,
         }
     }
@@ -141,7 +142,7 @@ impl Reader<'_> {
         // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
         let mut reads = Vec::new();
         for (id, guest) in &cluster.guests {
-            if cluster.is_online(&guest.node) && !guest.template {
+            if (cluster.is_online(&guest.node) || has_answered(&guest.node, previous)) && !guest.template {
                 reads.push(self.reuse_or_read_setup(*id, guest, previous.setups.get(id)));
             }
         }
@@ -162,6 +163,10 @@ impl Reader<'_> {
         }
         (id, self.read(guest.node.as_str(), self.ports.pve.read_guest_setup(id, guest, &BTreeSet::new())).await)
     }
+}
+
+fn has_answered(node: &NodeName, readings: &WholeClusterReadings) -> bool {
+    matches!(readings.nodes.get(node), Some(Seen::Known { .. }))
 }
 
 impl Reconciler {

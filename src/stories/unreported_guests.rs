@@ -44,6 +44,10 @@ impl DowntimeWatch {
         } else if self.is_lost_quorum_reported(store) {
             self.down_since.clear();
         }
+        // A stop of the whole cluster takes the guests down on purpose, and has a judge of its own.
+        if world.safety.stop_judge.is_stop_in_force {
+            self.down_since.clear();
+        }
         self.down_since.retain(|id, _| down_guests.contains(id));
         for id in down_guests {
             let since = *self.down_since.entry(id).or_insert(world.now);

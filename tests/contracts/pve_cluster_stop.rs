@@ -59,7 +59,7 @@ async fn a_node_tells_at_its_own_address_what_runs_on_it() {
 
 #[tokio::test(start_paused = true)]
 async fn a_slow_node_is_read_in_two_rounds_with_the_tasks_first() {
-    let delay = Duration::from_secs(3);
+    let delay = Duration::from_millis(500);
     let ScriptedReply::Data(status) = recorded_reply("get-nodes-status") else { unreachable!("a recorded success") };
     let script = ScriptedCluster::default()
         .with_reply("GET *", ScriptedReply::Slow(delay, json!([])))
@@ -69,18 +69,21 @@ async fn a_slow_node_is_read_in_two_rounds_with_the_tasks_first() {
 
     scripted_adapter(&script).read_node_activity(&pve3()).await.expect("it answers");
 
-    assert_eq!(began.elapsed().as_secs(), 6);
+    assert_eq!(began.elapsed().as_millis() / delay.as_millis(), 2);
     assert!(script.logged_requests()[..2].iter().any(|line| line.ends_with("/tasks")));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_node_tells_which_of_its_vms_is_paused() {
-    let rows = json!([{"vmid": 110, "status": "running", "qmpstatus": "paused"}, {"vmid": 111, "status": "stopped"}]);
-    let script = Arc::new(stopping_cluster().with_reply("GET /nodes/pve3/qemu?full=1", ScriptedReply::Data(rows)));
+    let rows = reply_during_stop("get-qemu-paused-and-in-backup");
+    let script = Arc::new(stopping_cluster().with_reply("GET /nodes/pve3/qemu?full=1", rows));
 
     let states = scripted_adapter(&script).read_qemu_states(&pve3()).await.expect("it answers");
 
-    assert_eq!(states.into_iter().collect::<Vec<_>>(), [(GuestId(110), "paused".to_owned())]);
+    assert_eq!(
+        states.into_iter().collect::<Vec<_>>(),
+        [(GuestId(987_000), "paused".to_owned()), (GuestId(987_001), "prelaunch".to_owned())]
+    );
     assert_eq!(script.logged_requests(), ["pve3: GET /nodes/pve3/qemu"]);
 }
 
@@ -89,7 +92,7 @@ async fn the_shutdown_of_a_paused_vm_is_refused() {
     let status = json!({"vmid": 110, "status": "running", "qmpstatus": "paused"});
     let script = stopping_cluster()
         .with_reply("GET /nodes/pve3/qemu/110/status/current", ScriptedReply::Data(status))
-        .with_reply("POST *", ScriptedReply::Error(500, "VM is paused - cannot shutdown"));
+        .with_reply("POST *", reply_during_stop("post-qemu-shutdown-paused"));
     let adapter = scripted_adapter(&Arc::new(script));
 
     let result = adapter.shut_down_guest(GuestId(110), GuestKind::Qemu, &pve3(), &pve3()).await;

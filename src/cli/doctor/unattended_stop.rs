@@ -44,12 +44,10 @@ fn describe_problem(preview: &StopPreview) -> Option<Message> {
             Some(message!("would not begin, because a policy needs a second person"))
         }
         StopPreview::Plan(plan) if plan.obstacles.is_empty() && plan.warnings.is_empty() => None,
-        StopPreview::Plan(plan) if plan.obstacles.is_empty() => {
-            Some(message!("has warnings: {}", plan.warnings.iter().cloned().join_messages(". Also: ")))
+        StopPreview::Plan(plan) => {
+            let outlook = if plan.obstacles.is_empty() { "has warnings" } else { "would not be clean today" };
+            let reasons = plan.obstacles.iter().map(with_remedy).chain(plan.warnings.iter().cloned());
+            Some(message!("{outlook}: {}", reasons.join_messages(". Also: ")))
         }
-        StopPreview::Plan(plan) => Some(message!(
-            "would not be clean today: {}",
-            plan.obstacles.iter().map(with_remedy).join_messages(". Also: ")
-        )),
     }
 }

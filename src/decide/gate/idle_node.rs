@@ -7,7 +7,7 @@ use pitlane_model::wait::{ApprovalWait, StopWait, Wait};
 
 use super::RuleScope;
 use super::intent::{ActionDetail, ActionKind, Intent};
-use crate::rules::cluster_stop::{guests_to_shut_down, has_rebooted};
+use crate::rules::cluster_stop::{guests_to_shut_down, has_rebooted, may_go_off_with_guests};
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -27,17 +27,16 @@ fn ensure_node_is_idle(intent: &Intent, view: &DecisionView) -> Result<(), Wait>
         // Not reached: every `NodeOff` action has this detail.
         return Err(ApprovalWait::NotApproved.into());
     };
-    let is_left_to_itself = stop.scope.nodes.get(node).is_some_and(|node| node.is_left_to_itself);
-    let may_run_guests = stop.deadline.is_some_and(|deadline| is_left_to_itself || view.now >= deadline.nodes_told_by);
+    let may_run_guests = may_go_off_with_guests(node, stop, view);
 
-    if has_rebooted(node, stop, view) == Ok(true) {
-        return Err(StopWait::NodeRebooted { node: node.clone() }.into());
-    }
-    // If unknown, such a node is told all the same. The stop ends at its deadline, so no later boot gets the order.
-    if may_run_guests {
+    // Such a node needs no reading. The stop ends at its deadline, so no later boot gets the order.
+    if may_run_guests && view.node_activity(node).is_err() {
         return Ok(());
+    }
+    if has_rebooted(node, stop, view)? {
+        return Err(StopWait::NodeRebooted { node: node.clone() }.into());
     }
 
     let guests = guests_to_shut_down(view.node_activity(node)?, stop);
-    if guests.is_empty() { Ok(()) } else { Err(StopWait::GuestsShuttingDown { guests }.into()) }
+    if guests.is_empty() || may_run_guests { Ok(()) } else { Err(StopWait::GuestsShuttingDown { guests }.into()) }
 }

@@ -27,6 +27,12 @@ pub(crate) fn guests_to_shut_down(activity: &NodeActivity, stop: &ClusterStop) -
     activity.running_guests().map(|(id, _)| id).filter(|id| !stop.is_kept_running(*id)).collect()
 }
 
+/// Whether a deadline lets the node be told to shut down, whatever runs on it and even if it cannot be read.
+pub(crate) fn may_go_off_with_guests(node: &NodeName, stop: &ClusterStop, view: &DecisionView) -> bool {
+    let is_left_to_itself = stop.scope.nodes.get(node).is_some_and(|node| node.is_left_to_itself);
+    stop.deadline.is_some_and(|deadline| is_left_to_itself || view.now >= deadline.nodes_told_by)
+}
+
 /// The copy of a restore test is shut down like any guest, but not started again.
 pub(crate) fn is_test_copy(id: GuestId, view: &DecisionView) -> bool {
     view.state.test_ledger.copies.iter().any(|copy| copy.id == id)

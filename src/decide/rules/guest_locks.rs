@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{Guest, NodeDetail};
+use pitlane_model::observed::{Guest, GuestKind, NodeDetail};
 use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::wait::{GuestWait, Wait};
 
@@ -46,4 +46,9 @@ pub(crate) fn guest_locked_wait(id: GuestId, guest: &Guest, lock: &str, view: &D
     let kind = Some(guest.kind);
     let node = Some(guest.node.clone());
     GuestWait::GuestLocked { guest: id, lock: lock.to_owned(), kind, node, has_no_task }.into()
+}
+
+/// The backup of a stopped VM runs it paused, and stops it before the lock ends. Proxmox lists it as running meanwhile.
+pub(crate) fn may_run_only_for_backup(kind: GuestKind, lock: Option<&str>) -> bool {
+    kind == GuestKind::Qemu && lock == Some("backup")
 }

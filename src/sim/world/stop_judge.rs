@@ -10,7 +10,7 @@ use pitlane_model::time::{Time, age_at, time_after};
 
 use super::served_storage::SimStorageProvider;
 use super::storage_order::StorageOrderFacts;
-use super::{SimActor, SimCluster, SimNodeState, SimRunState};
+use super::{SimActor, SimCluster, SimNodeState};
 
 /// How long before the deadline a guest may be forced off.
 pub(super) const FORCE_WINDOW_SECS: u64 = 120;
@@ -89,7 +89,7 @@ impl SimCluster {
 
         let judge = &mut self.safety.stop_judge;
         if is_new {
-            let running = self.guests.iter().filter(|(_, guest)| guest.run == SimRunState::Running);
+            let running = self.guests.iter().filter(|(_, guest)| guest.has_booted());
             let lasting = running.filter(|(_, guest)| guest.test_copy.is_none());
             judge.running_at_order = lasting.map(|(id, _)| *id).collect();
             judge.ran_since_order.clone_from(&judge.running_at_order);
@@ -178,9 +178,14 @@ impl SimCluster {
     }
 
     pub(super) fn judge_start(&mut self, actor: SimActor, id: GuestId) {
+        let has_stale_lock = self.guests[&id].lock.is_some() && !self.is_being_backed_up(id);
         let judge = &mut self.safety.stop_judge;
         if actor != SimActor::Pitlane || !judge.is_stop_in_force {
             return;
+        }
+        if has_stale_lock {
+            // Only a person can unlock it.
+            judge.running_at_order.remove(&id);
         }
 
         let was_off = !judge.ran_since_order.contains(&id) || judge.shutdown.stopped_on_purpose.contains(&id);
@@ -236,6 +241,13 @@ impl SimCluster {
             }
         }
         self.human_arms_or_disarms_ha(OnOff::On);
+
+        // The printed lines end with this, for the guests that HA has noted as stopped.
+        for id in self.safety.stop_judge.running_at_order.clone() {
+            if self.ha.resources.get(&id).is_some_and(|resource| resource.requested == "stopped") {
+                self.ha.request_guest_state(id, "started", self.now);
+            }
+        }
         self.safety.cluster_stop.unguarded_nodes.clear();
         self.safety.stop_judge.shutdown.was_started_by_hand = true;
     }

@@ -124,6 +124,12 @@ async fn compare_with_standalone(
     if run.turn_snapshot().state.cases.iter().any(|case| case.is_holding_node() || !case.owed.is_settled()) {
         return Ok(());
     }
+    // Only the store tells which guests a person has chosen to shut down.
+    if run.turn_snapshot().state.cases.iter().any(|case| &case.node == node && !case.guest_choices.shut_down.is_empty())
+    {
+        return Ok(());
+    }
+
     let world = build_ports(&teller.ports, store, &teller.crashes, &teller.rules, &Arc::default(), &teller.customers);
     let alone = Reconciler::new(world, teller.rules.clone(), Arc::default());
     let alone = alone.assess_node(node).await.map_err(|why| why.to_string())?;

@@ -135,7 +135,8 @@ async fn start_by_hand(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<
 
     let was_watching = is_pitlane_running(run);
     run.run_for(120).await?;
-    if was_watching {
+    let is_everything_back = run.world().guests_awaiting_restart().is_empty();
+    if was_watching && is_everything_back {
         run.queue_line(&format!("human stops {SPARE_VM}"))?;
     }
     run.run_for(20).await

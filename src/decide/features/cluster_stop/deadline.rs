@@ -130,6 +130,11 @@ fn is_left_to_its_node(context: &StopContext, guest: &RunningGuest) -> bool {
         return true;
     }
 
+    let ending = context.stop.last_attempt(&StopAction::EndBackup { node: guest.node.clone() });
+    if guest.state.has_backup_lock() && ending.is_some_and(|call| !call.may_have_worked()) {
+        return true;
+    }
+
     let is_blocked = match &guest.state.lock {
         Some(lock) => {
             let wait = lock_wait(guest.id, guest.state, lock, &guest.node, guest.node_activity);

@@ -5,12 +5,13 @@ use std::time::Duration;
 use pitlane_model::cluster_stop::{SHUTDOWN_TIME_DEFAULT, StartDebt, StartRank, StopAction, StopGuest};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::StopEvent;
-use pitlane_model::observed::{GuestActivity, GuestKind, NodeActivity, PowerState, PveTask};
+use pitlane_model::observed::{GuestActivity, NodeActivity, PowerState, PveTask};
 use pitlane_model::wait::{GuestWait, StopWait, Wait};
 
 use super::context::StopContext;
 use super::evidence::ensure_no_node_is_unseen;
 use crate::rules::cluster_stop::is_test_copy;
+use crate::rules::guest_locks::may_run_only_for_backup;
 
 /// How long a request may take to show as a task. Through HA, that is two rounds of its daemons.
 pub(super) const TASK_SHOWS_WITHIN: Duration = Duration::from_secs(20);
@@ -58,7 +59,7 @@ pub(super) fn record_running_guests<'a>(context: &mut StopContext<'_, 'a>) -> Ve
 
             let guest = guests.entry(id).or_insert_with(|| StopGuest::with_defaults(state.kind, node.clone()));
             guest.node = node.clone();
-            if !is_test_copy(id, context.view) && !may_run_only_for_backup(state) {
+            if !is_test_copy(id, context.view) && !may_run_only_for_backup(state.kind, state.lock.as_deref()) {
                 guest.debt = StartDebt::Owed;
             }
             running.push(RunningGuest { id, node: node.clone(), rank: guest.stop_rank(), state, node_activity });
@@ -67,11 +68,6 @@ pub(super) fn record_running_guests<'a>(context: &mut StopContext<'_, 'a>) -> Ve
 
     running.retain(|guest| !context.stop.is_kept_running(guest.id));
     running
-}
-
-/// The backup of a stopped VM runs it paused, and stops it before the lock ends.
-pub(super) fn may_run_only_for_backup(state: &GuestActivity) -> bool {
-    state.kind == GuestKind::Qemu && state.has_backup_lock()
 }
 
 pub(super) fn ask_rank_to_shut_down(context: &mut StopContext, rank: StartRank, guests: &[&RunningGuest]) {

@@ -77,7 +77,9 @@ fn page_if_deadline_is_missed(stop: &ClusterStop, view: &DecisionView) -> Option
 }
 
 fn are_guests_going_down(stop: &ClusterStop) -> bool {
-    matches!(stop.wait, Some(Wait::Stop(StopWait::GuestsShuttingDown { .. } | StopWait::ConfirmingIdleNodes)))
+    let is_any_rank_released = stop.scope.guests.values().any(|guest| guest.share.is_some());
+    is_any_rank_released
+        || matches!(stop.wait, Some(Wait::Stop(StopWait::GuestsShuttingDown { .. } | StopWait::ConfirmingIdleNodes)))
 }
 
 fn stop_notice(

@@ -13,6 +13,7 @@ use pitlane_model::wait::{StopWait, Wait};
 
 use super::context::StopContext;
 use super::evidence::{ensure_no_node_installs, unseen_nodes};
+use crate::rules::cluster_stop::may_go_off_with_guests;
 
 /// A node's API answers for up to 20 s of its shutdown. One that answers after this time is told again.
 pub(super) const STOPS_ANSWERING_WITHIN: Duration = Duration::from_secs(60);
@@ -96,12 +97,16 @@ fn describe_progress(context: &StopContext, wait: Wait) -> Wait {
 }
 
 fn tell_nodes_to_shut_down(context: &mut StopContext, is_all_at_once: bool) {
+    let has_kept_guests = count_kept_guests(context) > 0;
     let scope = &mut context.stop.scope;
     let last_nodes = scope.last_nodes();
     // Such a node cannot go first, and its guests must not wait until their storages are gone.
     let has_last_node_guests =
         scope.nodes.iter().any(|(name, node)| node.is_left_to_itself && last_nodes.contains(name));
-    let is_all_at_once = is_all_at_once || has_last_node_guests;
+    // Kept guests must not lose their time to an order of nodes that serves nothing.
+    let is_order_needless = !scope.nodes.values().any(|node| node.is_needed_by_others || node.is_left_to_itself);
+    let is_all_at_once = is_all_at_once || has_last_node_guests || (has_kept_guests && is_order_needless);
+
     let groups = scope.node_groups();
     if is_all_at_once && scope.nodes.values().any(|node| node.is_left_to_itself) {
         scope.nodes.values_mut().for_each(|node| node.is_left_to_itself = true);
@@ -128,7 +133,7 @@ fn tell_nodes_to_shut_down(context: &mut StopContext, is_all_at_once: bool) {
 /// A node that is too slow to be read may well take the order.
 fn may_be_told(context: &StopContext, name: &NodeName, unseen: &[NodeName]) -> bool {
     let node = &context.stop.scope.nodes[name];
-    let may_run_guests = node.is_left_to_itself || is_late(context);
+    let may_run_guests = may_go_off_with_guests(name, context.stop, context.view);
 
     if is_answering(context, name) {
         may_run_guests || !node.evidence.last_answer.may_be_at_work()
@@ -163,10 +168,11 @@ fn may_still_be_shutting_down(context: &StopContext, silent_node: &NodeName) -> 
         return false;
     }
 
-    // A router that goes down with its node silences all nodes, while other guests of its kind still shut down.
+    // A router that goes down with its node silences all nodes, while other kept guests still shut down. If there is no
+    // other, the silence most likely is its end, and must not make the stop miss its deadline.
     let may_run_guests = node.evidence.last_answer == NodeAnswer::LastGuests && !node.evidence.has_left;
-    let guests_time =
-        if may_run_guests && !is_late(context) { longest_shutdown_on(context, silent_node) } else { Duration::ZERO };
+    let is_waited_for = may_run_guests && (count_kept_guests(context) > 1 || !is_late(context));
+    let guests_time = if is_waited_for { longest_shutdown_on(context, silent_node) } else { Duration::ZERO };
 
     let has_just_answered =
         node.still_answered_at.is_some_and(|at| is_within_last(context.view.now, at, OFF_AFTER_LAST_ANSWER));
@@ -178,6 +184,10 @@ fn longest_shutdown_on(context: &StopContext, node: &NodeName) -> Duration {
     let kept =
         context.stop.scope.owed_guests().filter(|(id, guest)| &guest.node == node && context.stop.is_kept_running(*id));
     kept.map(|(_, guest)| guest.shutdown_time.0).max().unwrap_or(SHUTDOWN_TIME_DEFAULT.0)
+}
+
+pub(super) fn count_kept_guests(context: &StopContext) -> usize {
+    context.stop.scope.owed_guests().filter(|(id, _)| context.stop.is_kept_running(*id)).count()
 }
 
 fn was_tried(context: &StopContext, node: &NodeName) -> bool {

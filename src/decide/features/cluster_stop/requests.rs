@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::cluster_stop::{
     ClusterRequest, ClusterStop, StartDebt, StopAction, StopGuest, StopNode, StopOptions, StopOrder, StopPhase,
-    StopPlan,
+    StopPlan, StopScope,
 };
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
@@ -21,6 +21,7 @@ use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::wait::{AccessWait, Wait};
 
 use super::plan::{deadline_for, find_setup, plan_stop};
+use super::stop::has_missed_deadline;
 use crate::features::notices::add_journal_entry;
 use crate::rules::approval::{ApprovalRule, Approvers, SECOND_PERSON_WITHIN};
 use crate::rules::cluster_stop::has_rebooted;
@@ -34,7 +35,7 @@ const READINGS_WITH_DEADLINE_WITHIN: Duration = Duration::from_secs(12);
 pub(crate) fn awaits_readings(request: &OperatorRequest, view: &DecisionView) -> bool {
     let RequestKind::Cluster(ClusterRequest::Stop(options)) = request.ask else { return false };
     let patience = if options.within.is_some() { READINGS_WITH_DEADLINE_WITHIN } else { READINGS_WITHIN };
-    let is_going_down = view.state.cluster_stop.as_ref().is_some_and(ClusterStop::is_going_down);
+    let is_going_down = view.state.cluster_stop.as_ref().is_some_and(|stop| goes_on(stop, view.now));
     // A new process learns the members only in its first turn, which takes long if one of them is slow.
     let were_nodes_asked = !matches!(view.seen.whole_cluster.layout, Seen::NotAsked);
     let patience = if were_nodes_asked { patience } else { READINGS_WITHIN };
@@ -82,12 +83,22 @@ impl StopRecords {
         decision: &mut TurnDecision,
     ) -> Result<(), Message> {
         options.validate()?;
-        let running = self.stop.as_ref().filter(|stop| stop.is_going_down());
+        let running = self.stop.as_ref().filter(|stop| goes_on(stop, view.now));
         // Whoever repeats the command only wants to follow it, or to have a stubborn guest asked again.
         if let Some(stop) = running
             && !asks_for_more(options, time_of_request(request, view), stop)
         {
             self.stop.iter_mut().for_each(|stop| allow_further_shutdowns(stop, view.now));
+            return Ok(());
+        }
+
+        // An earlier deadline needs no new plan, and the nodes may be off already.
+        if running.is_some_and(|stop| stop.powers_off) {
+            let Some(order) = self.collect_approvals(request, options, view, decision)? else { return Ok(()) };
+            if let Some(stop) = self.stop.take() {
+                journal_order(&order, &stop.scope, view, decision);
+                self.stop = Some(tighten_stop(stop, &order, view.now));
+            }
             return Ok(());
         }
 
@@ -97,9 +108,10 @@ impl StopRecords {
         }
         let Some(order) = self.collect_approvals(request, options, view, decision)? else { return Ok(()) };
 
-        journal_order(&order, &plan, view, decision);
+        journal_order(&order, &plan.scope, view, decision);
+        journal_warnings(&plan, view, decision);
         self.stop = Some(match self.stop.take().filter(ClusterStop::is_in_force) {
-            Some(stop) if stop.is_going_down() => tighten_stop(stop, &order, view.now),
+            Some(stop) if goes_on(&stop, view.now) => tighten_stop(stop, &order, view.now),
             Some(earlier) => take_over_debts(new_stop(order, plan, view.now), earlier, view),
             None => new_stop(order, plan, view.now),
         });
@@ -158,6 +170,11 @@ impl StopRecords {
     }
 }
 
+/// Whether a further order joins this stop, instead of beginning a new one.
+fn goes_on(stop: &ClusterStop, now: Time) -> bool {
+    stop.is_going_down() && !has_missed_deadline(stop, now)
+}
+
 fn time_of_request(request: &OperatorRequest, view: &DecisionView) -> Time {
     view.seen.clock.corrected_time(request.at).min(view.now)
 }
@@ -183,11 +200,13 @@ fn allow_further_shutdowns(stop: &mut ClusterStop, now: Time) {
     }
 }
 
-fn journal_order(order: &StopOrder, plan: &StopPlan, view: &DecisionView, decision: &mut TurnDecision) {
-    let guests = plan.scope.owed_guests().count();
-    let nodes = plan.scope.nodes.len();
+fn journal_order(order: &StopOrder, scope: &StopScope, view: &DecisionView, decision: &mut TurnDecision) {
+    let guests = scope.owed_guests().count();
+    let nodes = scope.nodes.len();
     add_journal_entry(view, decision, StopEvent::ClusterStopOrdered { order: order.clone(), guests, nodes });
+}
 
+fn journal_warnings(plan: &StopPlan, view: &DecisionView, decision: &mut TurnDecision) {
     let overridden = plan.obstacles.iter().chain(&plan.running_work).map(Wait::to_string);
     for warning in overridden.chain(plan.warnings.iter().map(Message::to_string)) {
         add_journal_entry(view, decision, StopEvent::ClusterStopWarning { warning });

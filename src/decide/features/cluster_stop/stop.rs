@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{StopAction, StopNode, StopPhase};
+use pitlane_model::cluster_stop::{ClusterStop, StopAction, StopNode, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
 use pitlane_model::observed::{HaDisarmament, NodeActivity};
@@ -16,7 +16,7 @@ use super::deadline::{end_backups, shut_down_in_time};
 use super::evidence::{ensure_no_node_installs, ensure_no_node_is_unseen};
 use super::flags::{keep_ha_disarmed, keep_noout_set};
 use super::guest_stops::{record_running_guests, shut_down_rank_by_rank};
-use super::power_off::switch_nodes_off;
+use super::power_off::{count_kept_guests, switch_nodes_off};
 use super::stopped::ensure_cluster_stays_idle;
 use crate::rules::cluster_stop::{find_running_work, guests_to_shut_down, has_rebooted};
 use crate::view::Reading;
@@ -24,7 +24,8 @@ use crate::view::Reading;
 /// How often the time of the last turn is stored. The record of a large cluster is too big to write in every turn.
 const ADVANCE_STORED_EVERY: Duration = Duration::from_secs(60);
 
-/// An order does not outlast a power cycle or a long absence of pitlane. The power may be back and the guests in use.
+/// An order does not outlast its deadline, a power cycle or a long absence of pitlane. The power may be back and the
+/// guests in use.
 pub(super) fn end_stop_if_outdated(context: &mut StopContext) {
     if !context.stop.is_going_down() {
         return;
@@ -36,7 +37,8 @@ pub(super) fn end_stop_if_outdated(context: &mut StopContext) {
     let mut rebooted = nodes.filter(|node| has_rebooted(node, context.stop, context.view) == Ok(true));
     let rebooted_node = rebooted.next();
 
-    if rebooted_node.is_none() && is_within_last(now, context.stop.advanced_at, REQUEST_VALID_FOR.0) {
+    let was_worked_on = is_within_last(now, context.stop.advanced_at, REQUEST_VALID_FOR.0);
+    if rebooted_node.is_none() && was_worked_on && !has_missed_deadline(context.stop, now) {
         if age_at(now, context.stop.advanced_at) >= ADVANCE_STORED_EVERY {
             context.stop.advanced_at = now;
         }
@@ -50,6 +52,12 @@ pub(super) fn end_stop_if_outdated(context: &mut StopContext) {
     }
     context.record_event(StopEvent::ClusterStopInterrupted { rebooted_node: rebooted_node.clone() });
     context.enter_phase(StopPhase::Interrupted { rebooted_node });
+}
+
+/// Whether the deadline has passed before any node was told, because pitlane was paused or off.
+pub(super) fn has_missed_deadline(stop: &ClusterStop, now: Time) -> bool {
+    matches!(stop.phase, StopPhase::Stopping { .. })
+        && stop.deadline.is_some_and(|deadline| now >= deadline.nodes_off_by)
 }
 
 /// A member that was off at the order, or was just rebooting, may come up during the stop and start its guests.
@@ -144,10 +152,8 @@ fn set_flags_while_there_is_time(context: &mut StopContext) -> Result<(), Wait> 
 
 /// Whether every node has said that it runs no guest but pitlane's own.
 fn are_all_guests_down(context: &StopContext) -> bool {
-    let stop = &*context.stop;
-    let is_any_kept = stop.scope.owed_guests().any(|(id, _)| stop.is_kept_running(id));
     let is_idle = |node: &StopNode| !node.is_left_to_itself && !node.evidence.last_answer.may_be_at_work();
-    !is_any_kept && stop.scope.nodes.values().all(is_idle)
+    count_kept_guests(context) == 0 && context.stop.scope.nodes.values().all(is_idle)
 }
 
 /// Two readings are needed, because a guest that migrates is in no node's list for a moment.

@@ -103,6 +103,18 @@ fn only_a_deadline_ends_a_backup_or_leaves_guests_to_their_node() {
 }
 
 #[test]
+fn a_node_that_is_unread_goes_off_only_for_a_deadline() {
+    let unread_off = StopAction::NodeOff { node: "pve2".into() };
+    let mut ordered = OrderedStop::new();
+    assert!(ordered.check(&unread_off).is_err());
+
+    ordered.set_deadline(419);
+    assert!(ordered.check(&unread_off).is_err());
+    ordered.set_deadline(420);
+    assert_eq!(ordered.check(&unread_off), Ok(()));
+}
+
+#[test]
 fn pitlanes_own_guest_goes_off_with_its_node() {
     let mut ordered = OrderedStop::new();
     ordered.start_guest();

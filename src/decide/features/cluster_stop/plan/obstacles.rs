@@ -45,11 +45,7 @@ pub(super) fn ensure_everything_is_read(scope: &StopScope, view: &DecisionView) 
     }
     let readings = &view.seen.whole_cluster;
     ensure_is_read(ReadingSource::Storages, Some(&readings.layout), view)?;
-
-    // A node outside the cluster is not asked for its guests' settings.
-    let cluster = view.cluster()?;
-    let mut guests = scope.guests.iter().filter(|(_, guest)| cluster.is_online(&guest.node));
-    guests.try_for_each(|(id, _)| ensure_is_read(ReadingSource::Guest, readings.setups.get(id), view))
+    scope.guests.keys().try_for_each(|id| ensure_is_read(ReadingSource::Guest, readings.setups.get(id), view))
 }
 
 /// Any age is accepted, because the observation drops configurations that are older than a minute.

@@ -10,9 +10,9 @@ use pitlane_model::observed::{ClusterLayout, ClusterSnapshot, Guest, GuestSetup,
 use pitlane_model::rules::DeclaredLocation;
 use pitlane_model::time::Period;
 
-use crate::features::cluster_stop::guest_stops::may_run_only_for_backup;
 use crate::rules::cluster_needs::{QuorumServer, ServerCandidate, ServerFinder, StorageServer};
 use crate::rules::cluster_stop::is_test_copy;
+use crate::rules::guest_locks::may_run_only_for_backup;
 use crate::view::{DecisionView, LastReading, Reading};
 
 /// What cannot be read is an obstacle of the plan. Only a stop with a deadline goes on without it.
@@ -139,7 +139,9 @@ fn is_running_for_its_users(id: GuestId, row: &Guest, view: &DecisionView) -> bo
 
     match activity.and_then(|activity| activity.guests.get(&id)) {
         Some(guest) if guest.power == PowerState::Stopped => false,
-        Some(guest) if may_run_only_for_backup(guest) => qemu_state.is_some_and(|state| state != "prelaunch"),
+        Some(guest) if may_run_only_for_backup(guest.kind, guest.lock.as_deref()) => {
+            qemu_state.is_some_and(|state| state != "prelaunch")
+        }
         Some(_) => true,
         None => row.power == PowerState::Running && qemu_state != Some("prelaunch"),
     }

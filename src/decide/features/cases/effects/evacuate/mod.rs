@@ -12,12 +12,12 @@ use drain_progress::{DrainProgress, MoveRefusal};
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{DrainEvent, JournalEvent};
-use pitlane_model::observed::{Guest, PowerState};
+use pitlane_model::observed::{Guest, PowerState, PveTask};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
-use pitlane_model::wait::{ApprovalWait, ClusterWait, DrainWait, HaWait, TargetWait, Wait};
+use pitlane_model::wait::{ApprovalWait, ClusterWait, DrainWait, GuestWait, HaWait, TargetWait, Wait};
 use replan::replan_lost_targets;
 use retarget::{carry_tries_into_new_plan, ensure_approved_targets_work, record_failed_target, retarget_failed_moves};
 pub(crate) use unmigrated_guests::shut_down_ha_guests;
@@ -36,7 +36,7 @@ use crate::gate::ensure_move_is_in_plan;
 use crate::rules::consent::needs_consent_to_move;
 use crate::rules::drain_plan::{PriorPlan, TargetScope, replan_drain};
 use crate::rules::emptiness::active_guests_on;
-use crate::rules::guest_locks::guest_locked_wait;
+use crate::rules::guest_locks::{guest_locked_wait, may_run_only_for_backup};
 use crate::rules::migratability::{Migratability, MigrationTargets, migratability_in_case};
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
 use crate::rules::targets::find_faulty_targets;
@@ -279,6 +279,21 @@ fn most_important_wait(waits: Vec<Wait>) -> Result<(), Wait> {
     if guests.is_empty() { Ok(()) } else { Err(DrainWait::GuestsStillOnNode { guests }.into()) }
 }
 
+/// A guest's debt keeps the power state that the return restores, so it is not recorded while a backup hides that.
+fn ensure_backup_hides_no_power_state(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    if guest.ha || guest.template || context.case.owed.guests.contains_key(&id) {
+        return Ok(());
+    }
+
+    let lock = context.view.guest_detail(id)?.live.as_ref().map_or(&guest.lock, |live| &live.lock);
+    if may_run_only_for_backup(guest.kind, lock.as_deref())
+        && context.view.node_detail(&guest.node)?.tasks.iter().any(PveTask::is_running_backup)
+    {
+        return Err(GuestWait::BackupRunning { node: guest.node.clone() }.into());
+    }
+    Ok(())
+}
+
 /// Advances the evacuation of one guest that has not left yet.
 fn evacuate_guest(
     context: &mut CaseContext,
@@ -297,6 +312,8 @@ fn evacuate_guest(
     if try_restart_on_home_node(context, id, guest) {
         return Err(on_node);
     }
+
+    ensure_backup_hides_no_power_state(context, id, guest)?;
 
     let home = progress.home_node(id).clone();
     match migratability_in_case(id, guest, Some(&context.case), policy, context.view)? {

@@ -16,6 +16,7 @@ use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{DrainWait, Wait};
 
 use crate::features::case_context::CaseContext;
+use crate::rules::guest_locks::may_run_only_for_backup;
 use crate::view::Reading;
 
 const STOP_TASK_KINDS: [&str; 4] = ["qmstop", "qmshutdown", "vzstop", "vzshutdown"];
@@ -144,6 +145,7 @@ pub(super) fn track_owner_power_changes(context: &mut CaseContext, id: GuestId, 
         .guest_detail(id)
         .if_known("the recorded power state stays")
         .and_then(|detail| detail.live.as_ref())
+        .filter(|live| !may_run_only_for_backup(guest.kind, live.lock.as_deref()))
         .map(|live| live.power);
     match (debt.power_to_restore, live) {
         (PowerState::Running, Some(PowerState::Stopped))
