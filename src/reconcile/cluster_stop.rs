@@ -23,7 +23,7 @@ use tokio::time::{Instant, timeout_at};
 use tracing::warn;
 
 use super::ceph::require_ceph;
-use super::observe::{observe_all, timed_out_reading};
+use super::observe::{SOURCE_TIMEOUT, observe_all, timed_out_reading};
 use super::storage_readings::read_layout_and_addresses;
 use super::{Ports, Reconciler, TurnInputs, act};
 
@@ -45,6 +45,9 @@ pub(super) async fn read_whole_cluster(
 ) -> WholeClusterReadings {
     let Some(reads) = read_plan.whole_cluster else { return WholeClusterReadings::default() };
     let reader = Reader { ports, deadline: Instant::now() + READ_TIMEOUT };
+    // No battery runs out during a start, and no guest starts on a node that is not read.
+    let activity_timeout = if reads.for_start { SOURCE_TIMEOUT } else { READ_TIMEOUT };
+    let activity_reader = Reader { ports, deadline: Instant::now() + activity_timeout };
     let cluster = previous.pve.first.last_value();
 
     let mut nodes: BTreeSet<&NodeName> =
@@ -58,7 +61,7 @@ pub(super) async fn read_whole_cluster(
     let mut qemu_states = Vec::new();
     let mut storages = Vec::new();
     for node in nodes {
-        activities.push(reader.read_of_node(node, ports.pve.read_node_activity(node)));
+        activities.push(activity_reader.read_of_node(node, ports.pve.read_node_activity(node)));
         if reads.for_plan {
             qemu_states.push(reader.read_of_node(node, ports.pve.read_qemu_states(node)));
         }

@@ -92,7 +92,7 @@ async fn the_shutdown_of_a_paused_vm_is_refused() {
     let status = json!({"vmid": 110, "status": "running", "qmpstatus": "paused"});
     let script = stopping_cluster()
         .with_reply("GET /nodes/pve3/qemu/110/status/current", ScriptedReply::Data(status))
-        .with_reply("POST *", reply_during_stop("post-qemu-shutdown-paused"));
+        .with_reply("POST *", ScriptedReply::Error(500, "VM is paused - cannot shutdown"));
     let adapter = scripted_adapter(&Arc::new(script));
 
     let result = adapter.shut_down_guest(GuestId(110), GuestKind::Qemu, &pve3(), &pve3()).await;

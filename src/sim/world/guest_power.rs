@@ -171,8 +171,14 @@ impl SimCluster {
     }
 
     fn request_stop_through_ha(&mut self, actor: SimActor, node: &NodeName, guest: GuestId) -> Upid {
-        self.ha.request_guest_state(guest, "stopped", self.now);
-        let task = TimedTask { kind: "hastop", secs: 2, status: "OK", then: TaskEndAction::Nothing };
+        // The request is a change of HA's configuration, which is read-only without quorum.
+        let status = if self.has_quorum(node) {
+            self.ha.request_guest_state(guest, "stopped", self.now);
+            "OK"
+        } else {
+            "no quorum!"
+        };
+        let task = TimedTask { kind: "hastop", secs: 2, status, then: TaskEndAction::Nothing };
         self.start_timed_task(actor, node, Some(guest), task)
     }
 

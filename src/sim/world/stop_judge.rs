@@ -58,6 +58,7 @@ pub(super) struct ShutdownFacts {
     pub asked_at: BTreeMap<GuestId, Time>,
     pub storage_order: StorageOrderFacts,
     first_called_safe_at: Option<Time>,
+    calls_last_failed_at: Option<Time>,
     was_started_by_hand: bool,
     stopped_on_purpose: BTreeSet<GuestId>,
 }
@@ -106,6 +107,9 @@ impl SimCluster {
         }
         let booted = self.guests.iter().filter(|(_, guest)| guest.has_booted());
         self.safety.stop_judge.ran_since_order.extend(booted.map(|(id, _)| *id));
+        if self.are_calls_failing() {
+            self.safety.stop_judge.shutdown.calls_last_failed_at = Some(self.now);
+        }
         self.judge_lost_storages();
     }
 
@@ -118,11 +122,14 @@ impl SimCluster {
         let Some(order) = self.safety.cluster_stop.order else { return };
         let first_said_at = *self.safety.stop_judge.shutdown.first_called_safe_at.get_or_insert(self.now);
         let left_out = &self.safety.stop_judge.shutdown.left_out;
+        let last_failed_at = self.safety.stop_judge.shutdown.calls_last_failed_at;
+        let was_just_blind =
+            self.are_calls_failing() || last_failed_at.is_some_and(|at| !self.has_pitlane_had_time_to_notice(at));
 
         let mut running = Vec::new();
         for (id, guest) in self.guests.iter().filter(|(id, guest)| guest.has_booted() && order.own_guest != Some(**id))
         {
-            let is_hidden = self.are_calls_failing() || self.injected_failures.slow_nodes.contains(&guest.node);
+            let is_hidden = was_just_blind || self.injected_failures.slow_nodes.contains(&guest.node);
             let is_unnoticed = |at: Time| !self.has_pitlane_had_time_to_notice(at) || (at > first_said_at && is_hidden);
             let dies_with_node = guest.lock.is_some() && self.is_shutting_down(&guest.node);
             if !guest.started.is_some_and(is_unnoticed) && !dies_with_node && !left_out.contains(&guest.node) {

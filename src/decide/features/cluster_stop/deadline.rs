@@ -11,12 +11,12 @@ use pitlane_model::time::{Time, age_at, is_within_last, time_after, time_before}
 use pitlane_model::wait::{StopWait, Wait};
 
 use super::context::StopContext;
-use super::evidence::unseen_nodes;
+use super::evidence::{is_unreadable, unseen_nodes};
 use super::guest_stops::{
     RunningGuest, TASK_SHOWS_WITHIN, ask_rank_to_shut_down, describe_shutdowns, lock_wait, note_if_stopped_through_ha,
 };
 
-/// How long pitlane tries to ask a guest or to read a node. A backup can take 20 s to end.
+/// How long pitlane tries to ask a guest. A backup can take 20 s to end.
 const OBSTACLE_PATIENCE: Duration = Duration::from_secs(30);
 /// No guest is forced sooner after it was asked.
 const ASKED_TIME_MIN: Duration = Duration::from_secs(20);
@@ -152,9 +152,8 @@ fn mark_nodes_left_to_themselves(context: &mut StopContext, left_guests: &[&Runn
     let unseen = unseen_nodes(context);
 
     for (name, node) in context.stop.scope.nodes.iter_mut().filter(|(_, node)| !node.evidence.was_told) {
-        let is_unreadable =
-            unseen.contains(name) && node.silent_since.is_some_and(|since| age_at(now, since) >= OBSTACLE_PATIENCE);
-        node.is_left_to_itself = is_unreadable || left_guests.iter().any(|guest| &guest.node == name);
+        let has_left_guests = left_guests.iter().any(|guest| &guest.node == name);
+        node.is_left_to_itself = has_left_guests || (unseen.contains(name) && is_unreadable(node, now));
     }
 }
 

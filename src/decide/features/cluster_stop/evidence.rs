@@ -2,24 +2,28 @@
 //! evidence tells which.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::cluster_stop::{CallAttempt, ClusterStop, StopAction, StopPhase};
+use pitlane_model::cluster_stop::{CallAttempt, ClusterStop, StopAction, StopNode};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::JobState;
 use pitlane_model::proof::NodeAnswer;
-use pitlane_model::seen::PortError;
+use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::StepOutcome;
-use pitlane_model::time::Period;
+use pitlane_model::time::{Period, Time, age_at, time_after};
 use pitlane_model::wait::{StopWait, Wait};
 
 use super::context::StopContext;
-use crate::rules::cluster_stop::{find_running_work, guests_to_shut_down};
+use crate::rules::cluster_stop::{find_running_work, guests_to_shut_down, has_rebooted};
 use crate::view::Reading;
 
+const UNREADABLE_AFTER: Duration = Duration::from_secs(30);
 /// The reading takes seconds, which every turn would lose.
 const JOBS_REREAD_AFTER: Period = Period::secs(10);
+/// The last ordinary turn may begin a job just after the order. An earlier reading does not list it.
+const JOB_SHOWS_WITHIN: Duration = Duration::from_secs(20);
 
 /// The nodes whose update job has to be read, and how old a reading may be. Proxmox's tasks do not show these jobs.
 pub(crate) fn plan_installation_reads(state: &StoredState) -> BTreeMap<NodeName, Period> {
@@ -38,9 +42,6 @@ fn may_be_installing(node: &NodeName, stop: Option<&ClusterStop>, state: &Stored
 }
 
 pub(super) fn note_node_evidence(context: &mut StopContext) {
-    if !context.stop.is_going_down() && context.stop.phase != StopPhase::Stopped {
-        return;
-    }
     let view = context.view;
     let members = view.cluster_even_without_quorum().if_known("the evidence stays as it is");
     let is_any_in_reach = members.is_some() || !context.answering_nodes().is_empty();
@@ -56,7 +57,10 @@ pub(super) fn note_node_evidence(context: &mut StopContext) {
             !is_answering && members.map_or(node.evidence.has_left, |members| !members.is_online(&name));
 
         node.silent_since = (!is_answering && is_any_in_reach).then(|| node.silent_since.unwrap_or(view.now));
-        if is_answering && order.is_some_and(CallAttempt::may_have_worked) {
+        if is_answering
+            && has_rebooted(&name, context.stop, view) == Ok(false)
+            && order.is_some_and(CallAttempt::may_have_worked)
+        {
             node.still_answered_at = Some(view.now);
         }
         context.stop.scope.nodes.insert(name, node);
@@ -65,9 +69,11 @@ pub(super) fn note_node_evidence(context: &mut StopContext) {
 
 fn describe_answer(context: &StopContext, node: &NodeName, earlier: NodeAnswer) -> NodeAnswer {
     let view = context.view;
-    let have_jobs_ended = view.node_software(node).is_known_and("the job is waited for", |software| {
-        software.jobs.values().all(|job| job.state != JobState::Running)
-    });
+    let jobs_read_at = view.seen.software.get(node).and_then(Seen::observed_at);
+    let have_jobs_ended = jobs_read_at >= Some(time_after(context.stop.order.at, JOB_SHOWS_WITHIN))
+        && view.node_software(node).is_known_and("the job is waited for", |software| {
+            software.jobs.values().all(|job| job.state != JobState::Running)
+        });
     if may_be_installing(node, Some(context.stop), view.state) && !have_jobs_ended {
         return NodeAnswer::Installing;
     }
@@ -93,6 +99,11 @@ fn has_order_arrived(order: &CallAttempt, last_answer: NodeAnswer, is_answering:
         StepOutcome::Failed { .. } | StepOutcome::Done { .. } | StepOutcome::Expired => false,
     };
     order.accepted_count > 0 || (is_only_response_lost && !last_answer.may_be_at_work())
+}
+
+/// Whether the node has missed more than a reading or two, while others have answered.
+pub(super) fn is_unreadable(node: &StopNode, now: Time) -> bool {
+    node.silent_since.is_some_and(|since| age_at(now, since) >= UNREADABLE_AFTER)
 }
 
 /// The silent nodes that nothing shows to be off, or to be going off without guests.

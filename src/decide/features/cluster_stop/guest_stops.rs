@@ -12,6 +12,7 @@ use super::context::StopContext;
 use super::evidence::ensure_no_node_is_unseen;
 use crate::rules::cluster_stop::is_test_copy;
 use crate::rules::guest_locks::may_run_only_for_backup;
+use crate::view::Reading;
 
 /// How long a request may take to show as a task. Through HA, that is two rounds of its daemons.
 pub(super) const TASK_SHOWS_WITHIN: Duration = Duration::from_secs(20);
@@ -166,11 +167,8 @@ pub(super) fn lock_wait(
 }
 
 pub(super) fn note_if_stopped_through_ha(context: &mut StopContext, id: GuestId) {
-    let is_through_ha = match context.view.ha_status() {
-        Ok(ha) => ha.is_controlling(id),
-        // If unknown, it is assumed for HA's guests. That only makes their start wait until HA is armed.
-        Err(_) => context.stop.owes_arming_ha || !context.stop.scope.disarms_ha,
-    };
+    let is_controlled = context.view.ha_status().map(|ha| ha.is_controlling(id));
+    let is_through_ha = is_controlled.or_assume(true, "that only makes the start wait until HA is armed");
     if let Some(guest) = context.stop.scope.guests.get_mut(&id) {
         guest.was_stopped_through_ha |= is_through_ha && guest.is_ha_resource;
     }

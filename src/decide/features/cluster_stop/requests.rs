@@ -36,10 +36,11 @@ pub(crate) fn awaits_readings(request: &OperatorRequest, view: &DecisionView) ->
     let RequestKind::Cluster(ClusterRequest::Stop(options)) = request.ask else { return false };
     let patience = if options.within.is_some() { READINGS_WITH_DEADLINE_WITHIN } else { READINGS_WITHIN };
     let is_going_down = view.state.cluster_stop.as_ref().is_some_and(|stop| goes_on(stop, view.now));
-    // A new process learns the members only in its first turn, which takes long if one of them is slow.
+
+    // A new process learns the members in its first turn. However old the order is, a plan needs their answers.
     let were_nodes_asked = !matches!(view.seen.whole_cluster.layout, Seen::NotAsked);
-    let patience = if were_nodes_asked { patience } else { READINGS_WITHIN };
-    if is_going_down || !is_within_last(view.now, time_of_request(request, view), patience) {
+    let is_overdue = were_nodes_asked && !is_within_last(view.now, time_of_request(request, view), patience);
+    if is_going_down || is_overdue {
         return false;
     }
 

@@ -12,10 +12,11 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{ClusterWait, StopWait, Wait};
 
 use super::context::StopContext;
+use super::evidence::is_unreadable;
 use super::flags::{are_flags_undone, arm_ha, clear_noout};
 use super::guest_starts::{WaitingGuest, start_guests};
 use super::power_off::STOPS_ANSWERING_WITHIN;
-use super::start_obstacles::{is_cluster_still_booting, is_start_recent};
+use super::start_obstacles::is_cluster_still_booting;
 use crate::rules::cluster_stop::{ensure_pgs_are_active, has_rebooted};
 use crate::view::Reading;
 
@@ -70,10 +71,11 @@ fn are_worth_waiting_for(context: &StopContext, missing: &[NodeName]) -> bool {
     }
     let Some(cluster) = context.view.cluster().if_known("nothing starts") else { return true };
 
-    let is_any_only_unread = missing.iter().any(|node| cluster.is_online(node));
+    let has_only_missed_reading =
+        |node: &NodeName| cluster.is_online(node) && !is_unreadable(&context.stop.scope.nodes[node], context.view.now);
     is_cluster_still_booting(context.view)
         || is_any_node_going_off(context)
-        || (is_any_only_unread && is_start_recent(context))
+        || missing.iter().any(has_only_missed_reading)
 }
 
 fn ensure_ha_may_be_armed(context: &StopContext, missing: Vec<NodeName>, waiting: &[WaitingGuest]) -> Result<(), Wait> {
@@ -116,7 +118,8 @@ fn may_be_going_off(context: &StopContext, node: &NodeName) -> bool {
     }
 
     // Only a node that was told with guests on it takes longer.
-    let had_guests = context.stop.scope.nodes[node].evidence.last_answer != NodeAnswer::Idle;
+    let evidence = context.stop.scope.nodes[node].evidence;
+    let had_guests = evidence.was_told && !evidence.has_left && evidence.last_answer != NodeAnswer::Idle;
     let guests_time = if had_guests { SHUTDOWN_TIME_DEFAULT.0 } else { Duration::ZERO };
     let is_stopping_guests = context.view.node_activity(node).is_known_and("the time decides", |activity| {
         activity.tasks.iter().any(|task| task.is_running() && task.kind == "stopall")
