@@ -58,7 +58,7 @@ pub(super) struct ShutdownFacts {
     pub asked_at: BTreeMap<GuestId, Time>,
     pub storage_order: StorageOrderFacts,
     first_called_safe_at: Option<Time>,
-    calls_last_failed_at: Option<Time>,
+    last_blind_at: Option<Time>,
     was_started_by_hand: bool,
     stopped_on_purpose: BTreeSet<GuestId>,
 }
@@ -107,8 +107,8 @@ impl SimCluster {
         }
         let booted = self.guests.iter().filter(|(_, guest)| guest.has_booted());
         self.safety.stop_judge.ran_since_order.extend(booted.map(|(id, _)| *id));
-        if self.are_calls_failing() {
-            self.safety.stop_judge.shutdown.calls_last_failed_at = Some(self.now);
+        if self.are_calls_failing() || self.is_path_to_nodes_lost() {
+            self.safety.stop_judge.shutdown.last_blind_at = Some(self.now);
         }
         self.judge_lost_storages();
     }
@@ -122,9 +122,9 @@ impl SimCluster {
         let Some(order) = self.safety.cluster_stop.order else { return };
         let first_said_at = *self.safety.stop_judge.shutdown.first_called_safe_at.get_or_insert(self.now);
         let left_out = &self.safety.stop_judge.shutdown.left_out;
-        let last_failed_at = self.safety.stop_judge.shutdown.calls_last_failed_at;
+        let last_blind_at = self.safety.stop_judge.shutdown.last_blind_at;
         let was_just_blind =
-            self.are_calls_failing() || last_failed_at.is_some_and(|at| !self.has_pitlane_had_time_to_notice(at));
+            self.are_calls_failing() || last_blind_at.is_some_and(|at| !self.has_pitlane_had_time_to_notice(at));
 
         let mut running = Vec::new();
         for (id, guest) in self.guests.iter().filter(|(id, guest)| guest.has_booted() && order.own_guest != Some(**id))
@@ -249,9 +249,9 @@ impl SimCluster {
         }
         self.human_arms_or_disarms_ha(OnOff::On);
 
-        // The printed lines end with this, for the guests that HA has noted as stopped.
+        // The printed lines end with this, for the guests that HA may have noted as stopped.
         for id in self.safety.stop_judge.running_at_order.clone() {
-            if self.ha.resources.get(&id).is_some_and(|resource| resource.requested == "stopped") {
+            if self.ha.is_managed(id) {
                 self.ha.request_guest_state(id, "started", self.now);
             }
         }
