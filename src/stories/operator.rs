@@ -79,7 +79,7 @@ impl StoryRunner {
             self.ports.lock_cluster().kill_switch = kind != RequestKind::Resume;
         }
         self.request_count += 1;
-        let id = RequestId(format!("ask-{}", self.request_count));
+        let id = RequestId(format!("ask-{:03}", self.request_count));
         let request = OperatorRequest {
             id,
             by: "operator".into(),

@@ -130,7 +130,7 @@ impl StoryRunner {
         let by = Person::from(person.unwrap_or(if technician { "technician" } else { "operator" }));
         self.request_count += 1;
         let request = OperatorRequest {
-            id: RequestId(format!("ask-{}", self.request_count)),
+            id: RequestId(format!("ask-{:03}", self.request_count)),
             by,
             at: self.ports.now(),
             ask: kind,

@@ -174,7 +174,7 @@ impl StoryRunner {
         };
         self.request_count += 1;
         let request = OperatorRequest {
-            id: RequestId(format!("ask-{}", self.request_count)),
+            id: RequestId(format!("ask-{:03}", self.request_count)),
             by: by.into(),
             at: self.now(),
             ask: RequestKind::Round(kind),

@@ -67,7 +67,7 @@ impl StoryRunner {
             _ => return Err("nobody can ask that of a schedule".to_owned()),
         };
         self.request_count += 1;
-        let id = RequestId(format!("ask-{}", self.request_count));
+        let id = RequestId(format!("ask-{:03}", self.request_count));
         let request = OperatorRequest {
             id,
             by: "operator".into(),

@@ -93,7 +93,8 @@ impl SimCluster {
     pub(super) fn is_on_ceph(&self, guest: &SimGuest) -> bool {
         let is_ceph = |storage: &String| match self.served.storages.get(storage) {
             Some(served) => served.kind == "rbd",
-            None => storage == "ceph-vm",
+            // The API lists every shared storage without a server as RBD.
+            None => self.nodes.values().any(|node| node.storages.get(storage).is_some_and(|status| status.shared)),
         };
         self.ceph.is_some() && self.guest_storages(guest).iter().any(is_ceph)
     }

@@ -214,7 +214,7 @@ impl StoryRunner {
             seen.record(now, FactKind::Round, &json!({"number": index + 1, "state": state}));
         }
         for number in 1..=self.request_count {
-            for id in [format!("ask-{number}"), format!("recovery-{number:03}")] {
+            for id in [format!("ask-{number:03}"), format!("recovery-{number:03}")] {
                 let reply = match self.store.find_reply(&RequestId(id)).await.map_err(|why| why.to_string())? {
                     Some(RequestReply::Accepted { .. }) => "accepted",
                     Some(RequestReply::Refused { .. }) => "refused",

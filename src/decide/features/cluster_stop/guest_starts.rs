@@ -21,6 +21,8 @@ use crate::view::Reading;
 const START_SHOWS_WITHIN: Duration = Duration::from_secs(30);
 /// The same through HA. After a cold start, its daemons wait two minutes for their old locks to expire.
 const START_THROUGH_HA_SHOWS_WITHIN: Duration = Duration::from_secs(150);
+/// HA's manager makes a pass every ten seconds.
+const HA_NOTES_SHUTDOWN_WITHIN: Duration = Duration::from_secs(20);
 /// How many guests of one node start at once. It is the default of Proxmox's own bulk actions.
 const STARTS_PER_NODE_MAX: usize = 4;
 /// A guest may go down a little after its shutdown task has given up.
@@ -178,7 +180,15 @@ fn is_back_for_good(context: &StopContext, guest: &OwedGuest) -> Result<bool, Wa
     if !stored.was_stopped_through_ha {
         return Ok(true);
     }
-    let service = context.view.ha_status()?.services.get(id);
+    let ha = context.view.ha_status()?;
+    // After a power cut, a node starts what HA's last status says, until a new manager finds the request to stop.
+    let shutdown = StopAction::Shutdown { guest: *id, kind: stored.kind, on: stored.node.clone() };
+    let times = context.stop.last_attempt(&shutdown).map(|attempt| attempt.at).zip(ha.crm_at);
+    if times.is_some_and(|(asked_at, status_at)| age_at(status_at, asked_at) < HA_NOTES_SHUTDOWN_WITHIN) {
+        return Ok(false);
+    }
+
+    let service = ha.services.get(id);
     let is_wanted_off = service.is_some_and(|service| matches!(service.state.as_str(), "stopped" | "request_stop"));
     Ok(!is_wanted_off && !is_ha_yet_to_be_armed(context)?)
 }
