@@ -69,6 +69,7 @@ pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> Decide
     }
 
     let mut turn = ClusterTurn::from_view(&view);
+    turn.withdraw_old_approvals(|_| true);
     turn.apply_requests();
     turn.open_cases_for_faults();
     turn.advance_outages();

@@ -39,6 +39,7 @@ macro_rules! with_json_documents {
             $crate::recovery::CardCounts,
             $crate::patches::ClusterPatchState,
             $crate::recovery::ClusterSetup,
+            $crate::attendance::Attendance,
             $crate::cluster_stop::ClusterStop,
             $crate::customers::CustomerLetter,
             $crate::recovery::GuestRecoveryInfo,

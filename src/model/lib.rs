@@ -8,6 +8,7 @@ pub mod alert;
 pub mod api;
 mod as_text;
 pub mod assessment;
+pub mod attendance;
 pub mod calendar;
 pub mod case;
 pub mod ceph_codes;

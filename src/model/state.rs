@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::access::ReportedAccessLoss;
 use super::assessment::{ClusterAssessment, LostQuorum};
+use super::attendance::Attendance;
 use super::case::Case;
 use super::case::time_box::TimeBox;
 use super::cluster_stop::{ClusterStop, StopCall, StopOrder};
@@ -110,6 +111,8 @@ pub struct StoredState {
     /// An order to stop the cluster that waits for its second person, or has waited in vain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_stop_order: Option<StopOrder>,
+    #[serde(skip)]
+    pub attendance: Attendance,
 }
 
 impl StoredState {

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::access::ReportedAccessLoss;
+use pitlane_model::attendance::Attendance;
 use pitlane_model::case::{self, Case, Phase};
 use pitlane_model::cluster_stop::{ClusterStop, StopOrder};
 use pitlane_model::customers::{CustomerLetter, RoundOwnerHints};
@@ -98,6 +99,7 @@ pub(super) fn load_state(
             ScheduleLedger::KIND,
             ClusterStop::KIND,
             StopOrder::KIND,
+            Attendance::KIND,
         ]),
     ])?;
     let [meta, open, closed, earlier, unanswered, steps, known, failing, records, hints, round, recovery] =
@@ -137,6 +139,7 @@ pub(super) fn load_state(
         patches: records::parse_records(recovery)?.pop().unwrap_or_default(),
         cluster_stop: records::parse_records(recovery)?.pop(),
         first_stop_order: records::parse_records(recovery)?.pop(),
+        attendance: records::parse_records(recovery)?.pop().unwrap_or_default(),
         vendors: records::parse_records(records)?,
     };
     add_letters_of_closed_outage_cases(tx, &mut state)?;

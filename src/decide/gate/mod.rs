@@ -13,6 +13,7 @@ mod locks;
 mod lost_storage;
 mod mode;
 mod node_off;
+mod old_approval;
 mod old_disks;
 mod pause;
 mod quorum;
@@ -55,9 +56,10 @@ use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
 /// The rules with their names, in the order in which they are asked.
-const RULES: [(&str, Rule); 16] = [
+const RULES: [(&str, Rule); 17] = [
     ("pause", pause::rule_for),
     ("approval", approval::rule_for),
+    ("old approval", old_approval::rule_for),
     ("mode", mode::rule_for),
     ("quorum", quorum::rule_for),
     ("node off", node_off::rule_for),

@@ -1,7 +1,8 @@
 //! The steps of [`crate::decide`], in their order, and the working state that they share.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::attendance::WorkKey;
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::{CaseId, NodeName};
@@ -9,15 +10,16 @@ use pitlane_model::journal::CaseEvent;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Period;
 
+use super::attendance::save_attendance;
 use super::display_state::fill_display_state;
 use super::requests::apply_request;
 use super::turn_interval::next_turn_interval;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{
-    abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, escalate_to_drain_if_required,
-    initial_in_place_state, is_queueable, leaked_silences, observe_arrivals, observe_guests, observe_silence,
-    prepare_phase, release_noout_for_healing, report_passed_deadlines, reset_soak_timer, run_phase,
-    set_or_escalate_wait, withdraw_approval_from_trial,
+    abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, does_case_rely_on_approval,
+    escalate_to_drain_if_required, initial_in_place_state, is_queueable, leaked_silences, observe_arrivals,
+    observe_guests, observe_silence, prepare_phase, release_noout_for_healing, report_passed_deadlines,
+    reset_soak_timer, run_phase, set_or_escalate_wait, withdraw_approval_from_trial, withdraw_case_approval_if_old,
 };
 use crate::features::customers::inform_customers;
 use crate::features::notices::{add_fault_notices, add_quorum_notices, add_self_health_notices, save_needs};
@@ -46,6 +48,8 @@ pub(crate) struct ClusterTurn<'a> {
     outages: OutageTracker<'a>,
     decision: TurnDecision,
     actions: ClearedActions,
+    /// The work whose approval this turn has found recent, or has withdrawn.
+    attended: BTreeSet<WorkKey>,
     /// Recoveries and restore tests outlast a command, so only the service carries them out.
     is_service: bool,
 }
@@ -61,12 +65,53 @@ impl<'a> ClusterTurn<'a> {
             outages: OutageTracker::from_observation(view, &mut decision),
             decision,
             actions: ClearedActions::default(),
+            attended: BTreeSet::new(),
             is_service: true,
         }
     }
 
     pub(crate) fn without_service(self) -> Self {
         Self { is_service: false, ..self }
+    }
+
+    /// Withdraws the approvals of work that pitlane has not followed. Call it before the requests, which may bring new
+    /// ones. A turn that cannot see the cluster attends to nothing.
+    pub(crate) fn withdraw_old_approvals(&mut self, may_advance: impl Fn(&Case) -> bool) {
+        let Self { view, cases, rounds, outages, decision, attended, is_service, .. } = self;
+        if view.cluster().is_err() {
+            return;
+        }
+
+        let mut is_round_old = *is_service && view.unattended_work.contains(&WorkKey::of_running_round());
+        for context in cases.iter_mut().filter(|context| may_advance(&context.case)) {
+            // If unknown, the drain lacks the same readings, and the next turn asks again.
+            let Ok(was_old) = withdraw_case_approval_if_old(context) else { continue };
+            is_round_old |= was_old && context.case.belongs_to_round();
+            attended.insert(WorkKey::of_case(context.case.id));
+        }
+        if is_round_old {
+            rounds.halt_for_old_approval(cases);
+        }
+        if !*is_service {
+            return;
+        }
+
+        attended.insert(WorkKey::of_running_round());
+        if !view.unattended_work.contains(&WorkKey::of_recoveries()) || outages.try_withdraw_old_approvals(decision) {
+            attended.insert(WorkKey::of_recoveries());
+        }
+    }
+
+    /// For work that a person has just asked for again.
+    pub(crate) fn renew_approvals(&mut self, work: BTreeSet<WorkKey>) {
+        self.attended.extend(work);
+    }
+
+    fn list_approved_work(&self) -> Vec<WorkKey> {
+        let cases = self.cases.iter().map(|context| &context.case).filter(|case| does_case_rely_on_approval(case));
+        let round = self.rounds.relies_on_approval(&self.cases).then(WorkKey::of_running_round);
+        let recoveries = self.outages.relies_on_approval().then(WorkKey::of_recoveries);
+        cases.map(|case| WorkKey::of_case(case.id)).chain(round).chain(recoveries).collect()
     }
 
     /// Applies or refuses each request of an operator, oldest first.
@@ -180,7 +225,9 @@ impl<'a> ClusterTurn<'a> {
     }
 
     /// Collects what is to be stored, sent, done and shown, and chooses the time until the next turn.
-    pub(crate) fn into_decision(self) -> DecidedTurn {
+    pub(crate) fn into_decision(mut self) -> DecidedTurn {
+        save_attendance(self.list_approved_work(), &self.attended, self.view, &mut self.decision);
+
         let Self { view, cases, mut rounds, outages, mut decision, mut actions, is_service, .. } = self;
         fill_display_state(&cases, view, &mut decision);
         let stored_cases: BTreeMap<CaseId, &Case> = view.state.cases.iter().map(|case| (case.id, case)).collect();

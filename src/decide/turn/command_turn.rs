@@ -1,6 +1,10 @@
 //! The turn of a command that runs without the service. It uses the steps of [`crate::decide`], but only those that
 //! the command asks for: no fault opens a case, and no rolling update, recovery or restore test begins or goes on.
 
+use std::collections::BTreeSet;
+
+use pitlane_model::attendance::WorkKey;
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::Observed;
 use pitlane_model::rules::Rules;
@@ -34,7 +38,7 @@ pub fn decide_for_command(
     observed: &Observed,
     rules: &Rules,
 ) -> DecidedTurn {
-    let view = DecisionView::new(state, observed, rules);
+    let mut view = DecisionView::new(state, observed, rules);
     if plan_stop_reads(state).is_some() {
         let scope = match scope {
             CommandScope::Look => StopTurnScope::Look,
@@ -44,17 +48,28 @@ pub fn decide_for_command(
         return decide_stop_turn(scope, &view);
     }
 
+    let is_in_scope =
+        |case: &Case| matches!(scope, CommandScope::Node(node) if &case.node == node) && !case.needs_service();
+    // A command that takes up a drain is itself the new yes.
+    let is_taken_up =
+        |case: &Case| is_in_scope(case) && matches!(case.phase, Phase::Preparing { .. } | Phase::Draining { .. });
+    let renewed: BTreeSet<WorkKey> =
+        state.cases.iter().filter(|case| is_taken_up(case)).map(|case| WorkKey::of_case(case.id)).collect();
+    view.unattended_work.retain(|work| !renewed.contains(work));
+
     let mut turn = ClusterTurn::from_view(&view).without_service();
+    turn.renew_approvals(renewed);
+    turn.withdraw_old_approvals(|case| is_in_scope(case) && !is_taken_up(case));
     if *scope != CommandScope::Look {
         turn.apply_requests();
     }
     turn.advance_outages();
     // The other scopes must change nothing in the cluster, so their actions are dropped.
-    let CommandScope::Node(node) = scope else {
+    if !matches!(scope, CommandScope::Node(_)) {
         let decision = turn.into_decision().decision;
         return DecidedTurn { decision, actions: ClearedActions::default() };
-    };
-    turn.advance_cases(|case| &case.node == node && !case.needs_service());
+    }
+    turn.advance_cases(is_in_scope);
     let mut decided = turn.into_decision();
 
     // The command ends after the hand-over, and no later turn would record that the work order is written.

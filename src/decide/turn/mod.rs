@@ -2,6 +2,7 @@
 //! decided. Nothing else in this crate uses it.
 
 mod assessment;
+mod attendance;
 mod cluster_turn;
 mod command_turn;
 mod display_state;

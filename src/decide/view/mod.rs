@@ -4,6 +4,7 @@
 //! Every accessor returns a [`Wait`] for data that is unknown, stale, or read from a member without quorum.
 
 mod arrivals;
+mod attendance;
 mod ceph;
 mod clock;
 mod correlate;
@@ -20,6 +21,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 pub(crate) use arrivals::{ArrivalCause, GuestArrival, MemoryDemand, ResourceNeed};
+pub(crate) use attendance::is_stop_unattended;
 pub(crate) use ceph::{HostFlagOwner, is_stuck_undersized, unknown_daemon_host_wait};
 pub(crate) use clock::{is_clock_trusted, is_date_missed, is_time_unknown};
 pub(crate) use correlate::{AlarmStorm, latest_period_start};
@@ -32,6 +34,7 @@ pub(crate) use part_names::{
 pub(crate) use pause::{add_pause, pause_wait, paused_by};
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::silence::SilencesView;
+use pitlane_model::attendance::WorkKey;
 use pitlane_model::case::Case;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{GuestId, NodeName};
@@ -77,6 +80,8 @@ pub(crate) struct DecisionView<'a> {
     pub cleared_arrivals: RefCell<BTreeMap<GuestId, GuestArrival>>,
     /// The stored cases that work on their node or owe a guest. In a storm of alerts, most do neither.
     pub active_cases: Vec<&'a Case>,
+    /// The work whose stored approval is too old to start anything.
+    pub unattended_work: BTreeSet<WorkKey>,
     /// A cache for `crate::rules::nodes_out`, because every waiting case asks for these.
     pub nodes_out: OnceCell<Result<BTreeSet<NodeName>, Wait>>,
     /// A cache for the same reason.
@@ -98,6 +103,7 @@ impl<'a> DecisionView<'a> {
             storms: Rc::default(),
             cleared_arrivals: RefCell::default(),
             active_cases: state.cases.iter().filter(is_active).collect(),
+            unattended_work: attendance::find_unattended_work(state, now),
             nodes_out: OnceCell::new(),
             alarming_nodes: OnceCell::new(),
             draining_faults: OnceCell::new(),

@@ -93,6 +93,10 @@ pub struct Case {
     /// Whether the id in the case's ticket depends on `opened_at`. Cases that version 1.1.0 or older opened keep their ids.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_dated_ticket_id: bool,
+    /// pitlane has not followed the case, so people may have undone or finished its work. No guest leaves the node before
+    /// a person approves again, whatever the policy's mode.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_old_approval: bool,
     /// Increases with each commit. A commit based on an older revision is refused.
     pub revision: u64,
 }
@@ -297,6 +301,7 @@ impl Case {
             last_decision: None,
             proven_claim: None,
             has_dated_ticket_id: true,
+            has_old_approval: false,
             revision: 0,
         }
     }

@@ -41,6 +41,8 @@ pub enum PlanEvent {
     ApprovalVoid {
         hash: PlanHash,
     },
+    /// The case waits for a new approval; see [`crate::attendance`].
+    ApprovalTooOld,
 }
 
 impl ToMessage for PlanEvent {
@@ -68,6 +70,9 @@ impl ToMessage for PlanEvent {
             }
             Self::ApprovalVoid { hash } => {
                 message!("The cluster has changed; the approval of plan {} is no longer valid.", hash.short_form())
+            }
+            Self::ApprovalTooOld => {
+                message!("pitlane has not followed this work, and people may have undone it. It needs a new approval.")
             }
         }
     }

@@ -65,7 +65,7 @@ pub struct Owed {
     /// Set if the case's node went offline or rebooted during `GivingBack`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recheck: Option<NodeRecheck>,
-    /// A person has undone the whole drain after the hand-over, so no flag is set again.
+    /// A person has undone the drain after the hand-over, so no flag is set again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_undone_by_hand: bool,
     /// When the case was aborted, if that was before `GivingBack` began.

@@ -408,6 +408,7 @@ pub fn phase_started_by(event: &JournalEvent) -> Option<PhaseName> {
         JournalEvent::Case(
             CaseEvent::ConfirmedSteady { .. } | CaseEvent::ConfirmedFlapping { .. } | CaseEvent::PersonOpened { .. },
         )
+        | JournalEvent::Plan(PlanEvent::ApprovalTooOld)
         | JournalEvent::Drain(DrainEvent::PlanOutdated { .. }) => PhaseName::Preparing,
         JournalEvent::Drain(DrainEvent::DrainBegins { .. }) | JournalEvent::Disk(DiskEvent::ServiceBegins { .. }) => {
             PhaseName::Draining

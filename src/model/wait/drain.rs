@@ -118,7 +118,7 @@ impl ToMessage for DrainWait {
                 message!("{} started with the node; the machine must not be switched off again", name_guests(guests))
             }
             Self::UndoneByHand { node } => message!(
-                "the drain was undone by hand: all guests are back on {node}, so the machine must not be switched off"
+                "the drain was undone by hand: guests are back on {node}, so the machine must not be switched off"
             ),
             Self::StrandedGuests { guests } => message!("the node failed with {} on it", name_guests(guests)),
             Self::StorageLost { node } => message!("guests of {node} are down, because their storage is lost"),

@@ -13,9 +13,11 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use pitlane_model::attendance::Attendance;
 use pitlane_model::ids::Person;
 use pitlane_model::journal::{JournalEntry, JournalEvent, PersonEvent};
 use pitlane_model::pause::OperatorPause;
+use pitlane_model::record::Record as _;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Time;
 use rusqlite::Connection;
@@ -167,7 +169,7 @@ impl PartialCopy {
         Ok(found)
     }
 
-    /// Pauses the restored store and advances its next case number.
+    /// Pauses the restored store, marks its approvals as old, and advances its next case number.
     ///
     /// `replaced_next_case` is the next case number of the store that is being replaced. The new number is
     /// `CASE_NUMBERS_SKIPPED` above the higher of the two stores' numbers.
@@ -189,8 +191,12 @@ impl PartialCopy {
             by: Person::from(RESTORE_AUTHOR),
             text: format!("{reason}. The next case is {next}"),
         });
+
+        let (restored, _) = state::load_state(copy, now, &Default::default())?;
+        let attendance = Attendance::of_restored_store(restored.cases.iter().map(|case| case.id));
         let decision = TurnDecision {
             notes: vec![JournalEntry { at: now, case: None, what }],
+            records: vec![attendance.to_write()],
             pause: Some(Some(OperatorPause::new(Person::from(RESTORE_AUTHOR), now, reason))),
             ..TurnDecision::default()
         };

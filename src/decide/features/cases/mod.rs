@@ -16,7 +16,10 @@ mod stalled_waits;
 mod vendor;
 
 pub(crate) use abort::abort_case;
-pub(crate) use approval::{approve_plan, withdraw_approval_from_trial, withdraw_approval_of_old_date};
+pub(crate) use approval::{
+    approve_plan, does_case_rely_on_approval, withdraw_approval_from_trial, withdraw_approval_of_old_date,
+    withdraw_case_approval_if_old,
+};
 pub(crate) use deadlines::{abort_if_late, report_passed_deadlines};
 pub(super) use effects::{hold_silence, keep_flags_set_after_handover, release_silence};
 pub(crate) use effects::{
@@ -31,6 +34,7 @@ pub(crate) use notices::add_case_notices;
 pub(super) use phases::handed_over::unexpected_guests_wait;
 pub(crate) use phases::handed_over::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now};
 pub(super) use phases::presence::check_still_member;
+pub(super) use phases::undone_by_hand::is_drain_undone_by_hand;
 pub(crate) use phases::work_hold::withdraw_done_claim;
 pub(super) use phases::{failing_health_checks, record_health_baseline, return_to_technician, run_proving_phase};
 pub(crate) use phases::{prepare_new_drain, prepare_phase, proof_check_results, reset_soak_timer, run_phase};

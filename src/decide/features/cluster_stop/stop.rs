@@ -7,7 +7,6 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
 use pitlane_model::observed::{HaDisarmament, NodeActivity};
 use pitlane_model::proof::{EMPTY_APART_MIN, NodeAnswer};
-use pitlane_model::request::REQUEST_VALID_FOR;
 use pitlane_model::time::{Time, age_at, is_within_last};
 use pitlane_model::wait::{StopWait, Wait};
 
@@ -19,7 +18,7 @@ use super::guest_stops::{record_running_guests, shut_down_rank_by_rank};
 use super::power_off::{count_kept_guests, switch_nodes_off};
 use super::stopped::ensure_cluster_stays_idle;
 use crate::rules::cluster_stop::{find_running_work, guests_to_shut_down, has_rebooted};
-use crate::view::Reading;
+use crate::view::{Reading, is_stop_unattended};
 
 /// How often the time of the last turn is stored. The record of a large cluster is too big to write in every turn.
 const ADVANCE_STORED_EVERY: Duration = Duration::from_secs(60);
@@ -37,7 +36,7 @@ pub(super) fn end_stop_if_outdated(context: &mut StopContext) {
     let mut rebooted = nodes.filter(|node| has_rebooted(node, context.stop, context.view) == Ok(true));
     let rebooted_node = rebooted.next();
 
-    let was_worked_on = is_within_last(now, context.stop.advanced_at, REQUEST_VALID_FOR.0);
+    let was_worked_on = !is_stop_unattended(context.stop, now);
     if rebooted_node.is_none() && was_worked_on && !has_missed_deadline(context.stop, now) {
         if age_at(now, context.stop.advanced_at) >= ADVANCE_STORED_EVERY {
             context.stop.advanced_at = now;

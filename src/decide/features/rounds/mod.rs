@@ -15,6 +15,7 @@ mod kept_back;
 mod notices;
 mod obstacle_kinds;
 mod obstacles;
+mod old_approval;
 mod outcome;
 mod overdue;
 mod own_case;

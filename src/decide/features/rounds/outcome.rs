@@ -49,8 +49,11 @@ pub(crate) fn halt_on_cluster_changes(context: &mut RoundContext, cases: &[CaseC
         let uptime = sample_uptime(&entry.node, &uptimes, context.view.now);
         let has_new_boot_id = detect_new_boot_id(&entry.node, &mut entry.boot, uptime, context.view);
         let restarted = has_restarted(&entry.node, &entry.uptimes_when_done, &uptimes, age_at(context.view.now, *at));
-        // Another case has taken the node out, so its going down says nothing about the update.
-        if cases.iter().any(|other| other.case.node == entry.node && other.case.is_holding_node()) {
+        // Another case or a stop of the cluster has taken the node out, so its going down says nothing about the update.
+        let was_cluster_stopped = context.view.state.cluster_stop.as_ref().is_some_and(|stop| stop.order.at >= *at);
+        if was_cluster_stopped
+            || cases.iter().any(|other| other.case.node == entry.node && other.case.is_holding_node())
+        {
             *watched = false;
         } else if restarted || has_new_boot_id || !cluster.is_online(&entry.node) {
             *watched = false;

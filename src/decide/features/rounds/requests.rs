@@ -2,7 +2,7 @@
 
 use pitlane_model::case::parts::AcceptedDifference;
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::case::{CaseCancellation, Phase};
+use pitlane_model::case::{Case, CaseCancellation, Phase};
 use pitlane_model::ids::{NodeName, Person, PlanHash};
 use pitlane_model::journal::{JournalEvent, UpdateEvent};
 use pitlane_model::message::{Message, message};
@@ -63,6 +63,9 @@ pub(crate) fn apply_round_request<'a>(
                 ));
             }
             context.round.status.lift_all_halts();
+            for case in cases.iter_mut().filter(|case| case.case.belongs_to_round() && !context.round.is_upcoming()) {
+                renew_approval_of_case(&mut case.case);
+            }
             context.record_event(UpdateEvent::RoundResumed {
                 round: context.round_name(),
                 by: operator.clone(),
@@ -96,6 +99,13 @@ pub(crate) fn apply_round_request<'a>(
         record_decision(rounds.find_by_name(name)?, operator);
     }
     Ok(())
+}
+
+/// A node whose work is over needs no approval, and must not be emptied again.
+fn renew_approval_of_case(case: &mut Case) {
+    if matches!(case.phase, Phase::Preparing { .. }) || case.active_helper_work().is_some() {
+        case.has_old_approval = false;
+    }
 }
 
 /// The existing round about which the request decides something.
@@ -275,6 +285,7 @@ fn retry_node(
         work.attempt += 1;
         work.reported = false;
         case.wait = None;
+        case.has_old_approval = false;
         work.result.lines.clear();
         work.since = context.view.now;
     }

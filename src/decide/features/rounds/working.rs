@@ -24,8 +24,8 @@ use super::overdue::{
 use super::software_checks::outdated_osds_reason;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{
-    check_still_member, confirm_safe_to_power_off_now, hold_silence, keep_flags_set_after_handover, release_silence,
-    unexpected_guests_wait,
+    check_still_member, confirm_safe_to_power_off_now, hold_silence, is_drain_undone_by_hand,
+    keep_flags_set_after_handover, release_silence, unexpected_guests_wait,
 };
 use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
@@ -38,7 +38,7 @@ const API_BACK_WITHIN: Duration = Duration::from_secs(180);
 const REFUSED_AFTER_DOWNLOAD: i32 = 3;
 
 pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
-    let flags_held = check_still_member(context).and_then(|()| keep_flags_set_after_handover(context));
+    let flags_held = check_still_member(context).and_then(|()| keep_flags_unless_undone(context));
     let was_stuck = work.is_stuck();
     let progress = advance_work_stage(context, &mut work, flags_held);
 
@@ -80,6 +80,11 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
         context.record_event(WorkEvent::InPlaceUpdate { node, step: InPlaceUpdateEvent::HealthChecksBegin });
     }
     Ok(Phase::Proving { since: context.view.now, handover, claim, soaking_since: None, cancelled })
+}
+
+/// No job starts on a node that people have put back into service, because it is not empty.
+fn keep_flags_unless_undone(context: &mut CaseContext) -> Result<(), Wait> {
+    if is_drain_undone_by_hand(context)? { Ok(()) } else { keep_flags_set_after_handover(context) }
 }
 
 /// Advances the work by at most one stage, so that each stage is decided on an observation that began after the

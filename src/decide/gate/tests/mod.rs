@@ -7,6 +7,7 @@ mod ledger;
 use std::fmt::Write as _;
 
 use approved_work::ApprovedWork;
+use pitlane_model::attendance::Attendance;
 use pitlane_model::case::Phase;
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
@@ -129,6 +130,24 @@ fn assert_refused_after(kind: ActionKind, change: WorkChange, reason: &str) {
     change(&mut work);
     let refusal = work.check().expect_err(reason).to_string();
     assert!(refusal.contains(reason), "{kind:?}: {refusal}");
+}
+
+#[test]
+fn an_old_approval_starts_nothing_and_lets_debts_be_paid() {
+    let restore_store: WorkChange = |work| {
+        work.state.cases = vec![work.case.clone()];
+        work.state.attendance = Attendance::of_restored_store([work.case.id].into_iter());
+    };
+    for kind in [Evacuate, HaEvacuate, Shutdown, NodeJob, Recover, Failback] {
+        assert_refused_after(kind, restore_store, "not approved");
+    }
+    assert_refused_after(HaEvacuate, |work| work.case.has_old_approval = true, "not approved");
+
+    for kind in [Return, UndoStop, Release] {
+        let mut work = ApprovedWork::new(kind);
+        restore_store(&mut work);
+        assert_eq!(work.check(), Ok(()), "{kind:?}");
+    }
 }
 
 #[test]

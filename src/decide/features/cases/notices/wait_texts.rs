@@ -146,8 +146,12 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
         }
         Wait::Approval(ApprovalWait::Approval { hash }) => {
             let title = format!("{node} needs a drain: approve plan {}?", hash.short_form());
-            let text =
-                tell(&subject_of_approval_request(case), title, "waits; nothing is changed until a person agrees.");
+            let does = if case.has_old_approval {
+                format!("has not followed this work, and asks again. If it is over: pitlane cancel {id}")
+            } else {
+                "waits; nothing is changed until a person agrees.".to_owned()
+            };
+            let text = tell(&subject_of_approval_request(case), title, &does);
             let todo =
                 format!("read and approve the plan on the case's page; or pitlane show {id}, then {}", text.todo);
             NoticeText { todo, ..text }

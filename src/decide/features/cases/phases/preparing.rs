@@ -140,7 +140,8 @@ fn prepare_drain(context: &mut CaseContext, policy: &Policy) -> Result<(Verdict,
 
 fn may_start_without_approval(context: &CaseContext, policy: &Policy) -> bool {
     let is_automatic = !is_reviewed_by_person(Some(&context.case), policy, context.view.rules)
-        && matches!(context.case.origin, CaseOrigin::Alarm { .. });
+        && matches!(context.case.origin, CaseOrigin::Alarm { .. })
+        && !context.case.has_old_approval;
     // The configuration does not allow act mode together with the requirement that a second person approves. Check it
     // here as well, so that a plan that needs two approvals can never start without them.
     is_automatic && !policy.respond.second_person && !needs_approval(&context.case, context.view)
@@ -342,6 +343,7 @@ fn begin_drain(
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
     let clearance = DrainClearance::from_verdict(verdict, plan, approval).ok_or(ApprovalWait::Approval { hash })?;
 
+    context.case.has_old_approval = false;
     record_drain_start(context, clearance.plan());
     journal_early_start(context, expected_duration);
     let node = context.case.node.clone();

@@ -67,7 +67,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         return Err(ClusterWait::NodeNotBack.into());
     }
 
-    // `is_undone`: a person has brought all guests back and cleared the flags, and that is so now.
+    // `is_undone`: a person has brought guests back and cleared the flags, and that is so now.
     // `was_undone_by_hand`: it was so at any time. The flags then stay off, even if the node has rebooted since.
     let is_undone = record_if_undone_by_hand(context)?;
     if !context.case.owed.was_undone_by_hand {

@@ -1,7 +1,8 @@
-//! Recognises a drain that a person has undone completely, for example with the commands of `pitlane owed`. A single
+//! Recognises a drain that a person has undone, for example with the commands of `pitlane owed`. A single
 //! cleared flag is set again, but here the flags would protect nothing, and HA maintenance would move guests unasked.
 
-use pitlane_model::case::{Handover, Phase};
+use pitlane_model::case::{Case, Handover, Phase};
+use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::wait::Wait;
 
@@ -15,35 +16,64 @@ pub(super) fn record_if_undone_by_hand(context: &mut CaseContext) -> Result<bool
     Ok(is_undone)
 }
 
-/// Whether the drained node is online, has all its guests again, and has none of the flags that the case set.
-fn is_drain_undone_by_hand(context: &CaseContext) -> Result<bool, Wait> {
+/// Whether a node that the case has handed over is in service again.
+pub(crate) fn is_drain_undone_by_hand(context: &CaseContext) -> Result<bool, Wait> {
     let case = &context.case;
-    let is_drained = matches!(
-        case.phase,
-        Phase::HandedOver { handover: Handover::Drained { .. }, .. }
-            | Phase::Proving { handover: Handover::Drained { .. }, .. }
-    );
-    let has_moved_guests =
-        case.owed.guests.values().any(|debt| !matches!(debt.at, GuestLocation::ShutDown | GuestLocation::Stays { .. }));
-    // If no guest had to move, "all guests are home" is true without anybody having undone anything.
-    if !is_drained || !has_moved_guests || case.belongs_to_round() {
+    let (Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. }) = &case.phase else { return Ok(false) };
+    let is_drained_for_technician = matches!(handover, Handover::Drained { .. }) && !case.belongs_to_round();
+    let keeps_guests = matches!(handover, Handover::InPlace { .. } | Handover::UpdatingInPlace);
+    if keeps_guests || !(is_drained_for_technician || case.has_old_approval) {
         return Ok(false);
     }
 
     let cluster = context.view.cluster()?;
-    let are_guests_home = case
-        .owed
-        .guests_to_return()
-        .all(|(id, debt)| cluster.guests.get(&id).is_some_and(|guest| guest.node == debt.home));
-    if !cluster.is_online(&case.node) || !are_guests_home {
+    if !cluster.is_online(&case.node) {
         return Ok(false);
     }
 
-    if case.owed.maintenance.is_some() && context.view.ha_status()?.is_maintenance_requested(&case.node) {
+    // Nobody stands behind the work any more, so a forgotten noout is no reason to let HA move guests.
+    if case.has_old_approval || case.pending_cancellation().is_some() {
+        let has_ha_guest =
+            cluster.guests_on(&case.node).any(|(_, guest)| guest.ha && guest.power != PowerState::Stopped);
+        let has_guests = has_ha_guest || moved_guests_at_home(case, cluster).any(|is_home| is_home);
+        return Ok(has_guests && !context.view.ha_status()?.is_maintenance_requested(&case.node));
+    }
+
+    Ok(are_guests_brought_back(case, cluster) && !is_any_owed_flag_set(context)?)
+}
+
+/// Whether a drain that had not ended has lost all its flags, or its guests are back.
+pub(crate) fn is_running_drain_undone(context: &CaseContext) -> Result<bool, Wait> {
+    let case = &context.case;
+    if !matches!(case.phase, Phase::Draining { .. }) {
         return Ok(false);
     }
+
+    let mut flags = case.owed.maintenance.iter().chain(case.owed.noout.iter().map(|(_, debt)| debt));
+    let had_effect = flags.any(|debt| debt.seen) || are_guests_brought_back(case, context.view.cluster()?);
+    Ok(had_effect && !is_any_owed_flag_set(context)?)
+}
+
+/// One guest is enough where cleared flags show the intent too. Without flags, a single guest may be a mistake.
+fn are_guests_brought_back(case: &Case, cluster: &ClusterSnapshot) -> bool {
+    let at_home: Vec<bool> = moved_guests_at_home(case, cluster).collect();
+    let has_flags = case.owed.maintenance.is_some() || case.owed.noout.is_some();
+    at_home.contains(&true) && (has_flags || !at_home.contains(&false))
+}
+
+/// Says for each guest that had left whether it is at home now.
+fn moved_guests_at_home(case: &Case, cluster: &ClusterSnapshot) -> impl Iterator<Item = bool> {
+    let moved = case.owed.guests.iter().filter(|(_, debt)| matches!(debt.at, GuestLocation::Away { .. }));
+    moved.map(|(id, debt)| cluster.guests.get(id).is_some_and(|guest| guest.node == debt.home))
+}
+
+fn is_any_owed_flag_set(context: &CaseContext) -> Result<bool, Wait> {
+    let case = &context.case;
+    if case.owed.maintenance.is_some() && context.view.ha_status()?.is_maintenance_requested(&case.node) {
+        return Ok(true);
+    }
     match &case.owed.noout {
-        Some((host, _)) => Ok(!context.view.ceph_status()?.has_noout(host)),
-        None => Ok(true),
+        Some((host, _)) => Ok(context.view.ceph_status()?.has_noout(host)),
+        None => Ok(false),
     }
 }

@@ -22,7 +22,7 @@ pub(super) use automatic::{advance_failback, plan_failback_reads};
 pub(super) use offer::list_staying_guests;
 use old_volumes::cloudinit_volume_left_at_home;
 pub(crate) use old_volumes::old_cloudinit_warnings;
-pub(super) use orders::{order_failback, stop_failback};
+pub(super) use orders::{call_off_failback, order_failback, stop_failback};
 use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction};
 use pitlane_model::case::Phase;
 use pitlane_model::fault::Fault;

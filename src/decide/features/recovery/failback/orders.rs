@@ -93,7 +93,7 @@ pub(crate) fn stop_failback(
 }
 
 /// Drops the migrations that have not begun.
-pub(super) fn call_off_failback(outage: &mut Outage, why: String, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+pub(crate) fn call_off_failback(outage: &mut Outage, why: String, facts: &RecoveryFacts, decision: &mut TurnDecision) {
     if let Some(migration) = &mut outage.failback.current {
         migration.is_called_off = true;
     }

@@ -11,6 +11,7 @@ mod failure_reports;
 mod lost_quorum;
 mod never_off;
 mod node_answers;
+mod old_approvals;
 mod progress;
 mod rebooted_nodes;
 mod record;
