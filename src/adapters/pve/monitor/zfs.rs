@@ -11,6 +11,7 @@ use crate::pve::wire::{PerlStat, ZfsDeviceRow, ZfsPoolRow, ZfsPoolStatusResponse
 /// the good states cannot be listed instead.
 const FAULTY_STATES: [&str; 5] = ["DEGRADED", "FAULTED", "OFFLINE", "REMOVED", "UNAVAIL"];
 const DISK_LINKS: &str = "/dev/disk/by-id/";
+const WWN_LINK_PREFIXES: [&str; 3] = ["wwn-0x", "nvme-eui.", "scsi-3"];
 
 /// A device that is faulty or has errors.
 struct FaultyDevice<'a> {
@@ -118,8 +119,11 @@ fn collect_faulty_devices<'a>(device: &'a ZfsDeviceRow, found: &mut Vec<FaultyDe
 fn find_serial_in_path(path: &str, disks: &[PartReading]) -> Option<String> {
     let link = path.strip_prefix(DISK_LINKS)?;
     let link = link.rsplit_once("-part").map_or(link, |(disk, _)| disk);
-    if let Some(wwn) = link.strip_prefix("wwn-0x").or_else(|| link.strip_prefix("nvme-eui.")) {
-        return disks.iter().find(|disk| disk.identity.wwn.as_deref() == Some(wwn))?.serial.clone();
+    if let Some(wwn) = WWN_LINK_PREFIXES.iter().find_map(|prefix| link.strip_prefix(*prefix)) {
+        // Of a WWN with 32 digits, Proxmox lists the first half as the WWN and the whole as the serial number.
+        let has_wwn =
+            |disk: &&PartReading| disk.identity.wwn.as_deref() == Some(wwn) || disk.serial.as_deref() == Some(wwn);
+        return disks.iter().find(has_wwn)?.serial.clone();
     }
     // udev appends the namespace to the links of NVMe drives.
     let is_in_link =
@@ -134,15 +138,19 @@ mod tests {
 
     #[test]
     fn a_link_with_a_wwn_names_only_the_disk_that_has_it() {
-        let disks = [("S1", "5000a1"), ("S2", "5000a2")].map(|(serial, wwn)| {
+        let disks = [("S1", "5000a1"), ("S2", "5000a2"), ("6000a3b4", "6000")].map(|(serial, wwn)| {
             let mut disk = PartReading::new(PartClass::Disk, serial, PartHealth::Unknown, "");
             disk.serial = Some(serial.into());
             disk.identity.wwn = Some(wwn.into());
             disk
         });
-        for (link, serial) in
-            [("wwn-0x5000a2-part3", Some("S2")), ("nvme-eui.5000a1", Some("S1")), ("wwn-0x5000a", None)]
-        {
+        for (link, serial) in [
+            ("wwn-0x5000a2-part3", Some("S2")),
+            ("nvme-eui.5000a1", Some("S1")),
+            ("scsi-35000a2-part3", Some("S2")),
+            ("scsi-36000a3b4", Some("6000a3b4")),
+            ("wwn-0x5000a", None),
+        ] {
             assert_eq!(find_serial_in_path(&format!("{DISK_LINKS}{link}"), &disks).as_deref(), serial, "{link}");
         }
     }
