@@ -307,3 +307,15 @@ async fn huge_and_malformed_responses_are_refused_or_cut() {
         adapter_with_replies([(POOLS, Data(pools.into()))]).read_zfs_pools(&"pve2".into()).await.expect("pools");
     assert_eq!((pools.parts.len(), pools.unread.contains_key(&PartClass::ZfsPool)), (32, true));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_volume_that_smartctl_cannot_open_reads_the_same_on_every_release() {
+    let read_refused = async |text: &'static str| {
+        let adapter = adapter_with_replies([(SMART, ScriptedReply::Error(500, text))]);
+        adapter.read_smart(&"pve2".into(), &disk_at_path("/dev/sdb")).await
+    };
+    let old = read_refused("Error getting S.M.A.R.T. data: Exit code: 2").await.expect("a reading");
+    let new = read_smart(json!({"health": "UNKNOWN"})).await.expect("a reading");
+    assert_eq!((old.health, old.text), (new.health, new.text));
+    read_refused("hostname lookup 'pve2' failed").await.expect_err("it says nothing about the disk");
+}

@@ -74,6 +74,8 @@ fn classify_refusal(text: &str) -> PveRefusal {
         PveRefusal::CephNotConfigured
     } else if contains("zfsutils-linux not installed") {
         PveRefusal::ZfsNotInstalled
+    } else if text.contains("Error getting S.M.A.R.T. data") {
+        PveRefusal::SmartctlFailed
     } else {
         PveRefusal::Other
     }

@@ -15,9 +15,9 @@ use pitlane_model::time::Time;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
-use super::monitor::disk_calls::{DiskCallError, DiskCallQueue, DiskCallSender};
+use super::monitor::disk_calls::{DiskCallError, DiskCallSender};
 use super::monitor::smart::SmartReport;
-use super::{calls, client::MemberRoute, error::PveError, wire::DiskRow};
+use super::{client::MemberRoute, error::PveError, wire::DiskRow};
 
 /// How long the result of a scan waits to be picked up. After that, the disks are asked again.
 const RESULT_KEPT_FOR: Duration = Duration::from_secs(30);
@@ -119,8 +119,7 @@ async fn read_all_disks(
 ) -> Result<DiskHealthScan, PortError> {
     let mut reports = BTreeMap::new();
     for (name, row) in disks {
-        let call = calls::disk_smart(node.as_str(), &row.devpath);
-        let report = match disk_calls.send_disk_call(DiskCallQueue::Smart, &call, &route).await {
+        let report = match disk_calls.read_smart_data(node.as_str(), &row.devpath, &route).await {
             Ok(response) => Some(SmartReport::from_response(&response, row.model.as_deref())),
             // The disk hangs, or has just vanished. Proxmox's own list says `UNKNOWN` of such a disk too.
             Err(DiskCallError::Unanswered(_) | DiskCallError::Failed(PveError::Refused { .. })) => None,

@@ -110,6 +110,8 @@ pub enum PveRefusal {
     GroupsAreRules,
     CephNotConfigured,
     ZfsNotInstalled,
+    /// smartctl cannot read the disk, such as a RAID volume.
+    SmartctlFailed,
     /// The user account does not exist.
     NoSuchUser,
     /// Any other reason; operators see Proxmox's own text.

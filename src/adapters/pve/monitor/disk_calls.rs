@@ -17,9 +17,11 @@ use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 
+use crate::pve::calls;
 use crate::pve::client::{MemberRoute, PveClient};
 use crate::pve::error::{ProxyFailure, PveError, PveRefusal};
 use crate::pve::request::PveCall;
+use crate::pve::wire::{PerlString, SmartResponse};
 
 /// How long a call that got no answer is assumed to keep its worker. Linux gives up on a dead disk after about three
 /// minutes.
@@ -93,6 +95,22 @@ impl DiskCallSender {
                 Err(error)
             }
             result => result.map_err(DiskCallError::Failed),
+        }
+    }
+
+    /// If smartctl fails, Proxmox 9.2 answers `UNKNOWN`, and 8.4 with an error. Both are returned as `UNKNOWN`.
+    pub(in crate::pve) async fn read_smart_data(
+        &self,
+        node: &str,
+        device: &str,
+        route: &MemberRoute,
+    ) -> Result<SmartResponse, DiskCallError> {
+        let call = calls::disk_smart(node, device);
+        match self.send_disk_call(DiskCallQueue::Smart, &call, route).await {
+            Err(DiskCallError::Failed(PveError::Refused { why: PveRefusal::SmartctlFailed, .. })) => {
+                Ok(SmartResponse { health: PerlString("UNKNOWN".to_owned()), attributes: None, text: None })
+            }
+            result => result,
         }
     }
 

@@ -44,8 +44,8 @@ impl DiskMonitorPort for ProxmoxAdapter {
 
     async fn read_smart(&self, node: &NodeName, disk: &PartReading) -> Result<PartReading, PortError> {
         let no_path = || PortError::NotFound(format!("disk {} of {node} has no device path", disk.name));
-        let call = calls::disk_smart(node.as_str(), disk.device.as_deref().ok_or_else(no_path)?);
-        let response = self.disk_calls.send_disk_call(DiskCallQueue::Smart, &call, &MemberRoute::default()).await?;
+        let device = disk.device.as_deref().ok_or_else(no_path)?;
+        let response = self.disk_calls.read_smart_data(node.as_str(), device, &MemberRoute::default()).await?;
         let report = smart::SmartReport::from_response(&response, disk.model.as_deref());
         Ok(PartReading {
             disk: DiskProperties { is_smart_off: report.is_smart_off(), ..disk.disk },
