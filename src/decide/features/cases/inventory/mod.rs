@@ -238,6 +238,11 @@ enum PartDifference {
         was: u64,
         is: u64,
     },
+    /// A LUN is still there, but is reached over fewer paths.
+    FewerPaths {
+        was: usize,
+        is: usize,
+    },
     Bad(String),
     /// Another part has taken its place. Holds the new serial number.
     Replaced(String),
@@ -253,6 +258,9 @@ impl PartDifference {
             }
             Self::Smaller { was, is } => {
                 format!("{key}: {} MiB where there were {}, says {source}", is >> 20, was >> 20)
+            }
+            Self::FewerPaths { was, is } => {
+                format!("LUN {} has only {is} of its {was} storage paths, says {source}", key.slot)
             }
             Self::Bad(text) => format!("{key} reads {text}, says {source}, and was good before"),
             Self::Replaced(serial) => format!("{key} was replaced by {serial}"),
@@ -271,8 +279,7 @@ fn find_differences(
 
     for (key, was) in before {
         let difference = match current.parts.get(key) {
-            // A removable medium or a LUN comes and goes without a fault in the machine.
-            _ if was.is_foreign => None,
+            _ if was.is_foreign => find_lost_paths(key, was, &baseline.inventory, current),
             Some(is) => part_difference(was, is),
             // Proxmox identifies disks by serial number, so a swap appears as one missing disk and one new disk.
             None if source == PartSource::Proxmox && key.kind == PartKind::Disk => {
@@ -291,6 +298,27 @@ fn find_differences(
         all.extend(difference.map(|difference| (key.clone(), difference)));
     }
     all
+}
+
+/// A removable medium or a whole LUN comes and goes without a fault in the machine, but a single path does not. Proxmox
+/// lists each path as a disk, and the loss is reported for the first of them.
+fn find_lost_paths(
+    key: &PartKey,
+    lun: &HardwarePart,
+    before: &PartInventory,
+    current: &PartInventory,
+) -> Option<PartDifference> {
+    // A BMC's virtual media may share a serial number, but have no WWN.
+    let wwn = lun.identity.wwn.as_ref()?;
+    let is_path = |part: &HardwarePart| part.serial == lun.serial && part.identity.wwn.as_ref() == Some(wwn);
+    let (first, _) = before.parts.iter().find(|(_, part)| part.is_foreign && is_path(part))?;
+    if first != key {
+        return None;
+    }
+
+    let was = before.parts.values().filter(|part| is_path(part)).count();
+    let is = current.parts.values().filter(|part| is_path(part)).count();
+    (1..was).contains(&is).then_some(PartDifference::FewerPaths { was, is })
 }
 
 fn part_difference(before: &HardwarePart, after: &HardwarePart) -> Option<PartDifference> {

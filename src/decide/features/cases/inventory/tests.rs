@@ -78,6 +78,24 @@ fn a_disk_of_the_same_class_is_a_replacement_and_a_usb_stick_is_none() {
 }
 
 #[test]
+fn a_lun_may_vanish_as_a_whole_but_may_not_lose_paths() {
+    let listed = |paths: usize, wwn: Option<&str>| {
+        let mut path = HardwarePart { is_foreign: true, ..good_part(Some("L"), None) };
+        path.identity.wwn = wwn.map(str::to_owned);
+        let rows = ["L", "L#2", "L#3", "L#4", "L#5"].map(|name| (PartKind::Disk, name, path.clone()));
+        inventory_of(&rows[..paths])
+    };
+    let compare =
+        |paths: usize, wwn: Option<&str>| differences_text(PartSource::Proxmox, &listed(4, wwn), &listed(paths, wwn));
+
+    assert_eq!(compare(2, Some("600a")), ["LUN L has only 2 of its 4 storage paths, says Proxmox"]);
+    for paths in [0, 4, 5] {
+        assert!(compare(paths, Some("600a")).is_empty(), "{paths}");
+    }
+    assert!(compare(2, None).is_empty(), "virtual media with one serial number are no paths");
+}
+
+#[test]
 fn one_new_disk_does_not_stand_for_two() {
     let disk = |serial| (PartKind::Disk, serial, good_part(Some(serial), None));
     let before = inventory_of(&[disk("S1"), disk("S2")]);
