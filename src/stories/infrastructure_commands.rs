@@ -194,6 +194,10 @@ pub(crate) fn apply_infrastructure_command(world: &mut SimCluster, words: &[Stri
         }
         ["system", which, rest @ ..] => crate::rounds::apply_system_command(world, which, rest)?,
         ["auto-rebalance"] => world.ha.auto_rebalance = true,
+        ["next-id", "refuses", "used", "ids"] => {
+            let ids = pitlane_model::observed::EnforcedGuestIds { lower: 100, upper: 1_000_000, is_unique: true };
+            world.ha.enforced_ids = Some(ids);
+        }
         // A role on the guest's own path replaces the inherited privileges.
         ["hides", guest] => {
             world.token.insert(format!("/vms/{}", id(guest)?), ["VM.Migrate".to_owned()].into());

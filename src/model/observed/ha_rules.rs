@@ -82,7 +82,7 @@ pub enum HaRuleDoubt {
     Contradicted(String),
 }
 
-/// The datacenter options that affect migrations.
+/// The datacenter options that affect migrations and restores.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DatacenterOptions {
     /// How HA chooses among the nodes that its rules allow (`crs: ha=`).
@@ -95,6 +95,26 @@ pub struct DatacenterOptions {
     pub workers: Option<u32>,
     /// Bytes per second that one migration may use; `None`: no limit.
     pub bwlimit: Option<u64>,
+    /// `None` if `next-id` only suggests IDs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub enforced_ids: Option<EnforcedGuestIds>,
+}
+
+/// The IDs that `next-id` with `enforce=1` allows for a new guest (since 9.3).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EnforcedGuestIds {
+    pub lower: u32,
+    /// The first ID above the range.
+    pub upper: u32,
+    /// An ID that Proxmox has recorded as used is refused.
+    pub is_unique: bool,
+}
+
+impl EnforcedGuestIds {
+    /// Whether a guest can be created again under the ID that it had.
+    pub fn may_reuse(self, id: GuestId) -> bool {
+        !self.is_unique && (self.lower..self.upper).contains(&id.0)
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -41,7 +41,8 @@ pub use drive_setting::{DRIVE_KEY_PREFIXES, DriveSetting};
 pub use guest_settings::{ClassifiedSettings, SettingNeed, SettingNeedKind};
 pub use ha::{HaDisarmament, HaNode, HaNodeState, HaService, HaView, LrmMode};
 pub use ha_rules::{
-    AffinityKind, DatacenterOptions, HaResource, HaRuleDoubt, HaRules, HaScheduler, NodeAffinity, ResourceAffinity,
+    AffinityKind, DatacenterOptions, EnforcedGuestIds, HaResource, HaRuleDoubt, HaRules, HaScheduler, NodeAffinity,
+    ResourceAffinity,
 };
 pub use identity::GuestIdentity;
 pub use inventory::{

@@ -118,6 +118,7 @@ impl SimCluster {
             doubts: BTreeMap::new(),
             broken: BTreeMap::new(),
             auto_rebalance: false,
+            enforced_ids: None,
             services: BTreeMap::new(),
             nodes: names.iter().map(|name| (name.clone(), SimHaNode::new_online(now))).collect(),
             armed: true,

@@ -184,6 +184,7 @@ impl SimCluster {
                 // The worker limit is not configured, and Proxmox does not report its default.
                 workers: None,
                 bwlimit: None,
+                enforced_ids: self.ha.enforced_ids,
             },
             doubts: self.ha.doubts.clone(),
         };

@@ -38,6 +38,7 @@ pub fn build_ha_rules(responses: &HaResponses) -> HaRules {
         counts_managed_only: false,
         workers: options.max_ha_workers(),
         bwlimit: options.max_migration_bytes_per_sec(),
+        enforced_ids: options.enforced_guest_ids(),
     };
     let mut rules = HaRules { auto_rebalance: options.has_auto_rebalance(), datacenter, ..HaRules::default() };
 

@@ -1,5 +1,6 @@
 //! The cluster-wide responses: members, quorum, the resource list and the datacenter options.
 
+use pitlane_model::observed::EnforcedGuestIds;
 use serde::Deserialize;
 
 use super::{PerlBool, PerlInt, PerlMap, PerlShortString, PerlStat, PerlString};
@@ -141,6 +142,8 @@ pub struct ClusterOptionsResponse {
     pub max_workers: Option<PerlInt>,
     pub bwlimit: Option<PropertyString>,
     pub migration: Option<PropertyString>,
+    #[serde(rename = "next-id")]
+    pub next_id: Option<PropertyString>,
 }
 
 impl ClusterOptionsResponse {
@@ -163,6 +166,18 @@ impl ClusterOptionsResponse {
         let fields = &self.bwlimit.as_ref()?.0;
         let kib: f64 = fields.get("migration").or(fields.get("default"))?.parse().ok()?;
         (kib > 0.0).then_some((kib * 1024.0) as u64)
+    }
+
+    /// A boundary that is not set has Proxmox's default, which is enforced too.
+    pub(crate) fn enforced_guest_ids(&self) -> Option<EnforcedGuestIds> {
+        let fields = &self.next_id.as_ref()?.0;
+        let is_on = |name: &str| fields.get(name).is_some_and(|word| matches!(&**word, "1" | "on" | "yes" | "true"));
+        let number = |name: &str| fields.get(name).and_then(|word| word.parse::<u32>().ok());
+        is_on("enforce").then(|| EnforcedGuestIds {
+            lower: number("lower").unwrap_or(100),
+            upper: number("upper").unwrap_or(1_000_000),
+            is_unique: is_on("unique"),
+        })
     }
 
     /// Whether HA moves guests by itself to balance the load (since 9.1).
@@ -231,6 +246,21 @@ mod tests {
                 (votes, gives),
                 "{fields} {state}"
             );
+        }
+    }
+
+    #[test]
+    fn next_id_refuses_a_former_id_only_where_it_is_enforced() {
+        for (json, is_refused) in [
+            (r#"{"next-id":{"unique":1,"lower":500}}"#, false),
+            (r#"{"next-id":{"enforce":1,"unique":1}}"#, true),
+            (r#"{"next-id":{"enforce":1,"lower":"101"}}"#, false),
+            (r#"{"next-id":{"enforce":1,"lower":"102"}}"#, true),
+            (r#"{"next-id":"enforce=1,upper=101"}"#, true),
+        ] {
+            let options: ClusterOptionsResponse = serde_json::from_str(json).expect(json);
+            let guest = pitlane_model::ids::GuestId(101);
+            assert_eq!(options.enforced_guest_ids().is_some_and(|ids| !ids.may_reuse(guest)), is_refused, "{json}");
         }
     }
 }

@@ -244,6 +244,10 @@ impl SimApiCall<'_> {
         if self.world.ha.auto_rebalance && self.token.has_privilege("/", &["Sys.Audit"]) {
             options["crs"] = json!({ "ha": "dynamic", "ha-auto-rebalance": "1" });
         }
+        if let Some(ids) = self.world.ha.enforced_ids {
+            let unique = u8::from(ids.is_unique);
+            options["next-id"] = json!({ "enforce": 1, "lower": ids.lower, "upper": ids.upper, "unique": unique });
+        }
         Ok(SimResponse::from_data(options))
     }
 }

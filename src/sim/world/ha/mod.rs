@@ -42,6 +42,9 @@ pub struct SimHaManager {
     #[serde(default)]
     pub doubts: BTreeMap<GuestId, HaRuleDoubt>,
     pub auto_rebalance: bool,
+    /// The datacenter option `next-id`, which is read together with HA's options.
+    #[serde(default)]
+    pub enforced_ids: Option<pitlane_model::observed::EnforcedGuestIds>,
     pub services: BTreeMap<GuestId, SimHaService>,
     pub nodes: BTreeMap<NodeName, SimHaNode>,
     /// `false` in both resource modes of `disarm-ha`. The mode is `freeze` unless `disarming` is set.

@@ -16,7 +16,7 @@ use crate::view::Reading;
 
 pub(crate) struct HaRestarts<'a> {
     /// `None` if the HA rules have never been read successfully.
-    rules: Option<&'a HaRules>,
+    pub(super) rules: Option<&'a HaRules>,
     in_service: BTreeSet<&'a NodeName>,
     /// HA's placement after the failure of each node, if the scheduler can be predicted.
     forecasts: BTreeMap<&'a NodeName, HaForecast>,

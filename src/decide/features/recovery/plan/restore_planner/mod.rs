@@ -221,8 +221,21 @@ impl RestorePlanner<'_> {
         let mut doubts = Vec::from_iter(self.find_stopping_restore_storage(to));
         doubts.extend(overbooked.map(|(.., free)| describe_overbooking(to, backup.space, free)));
         doubts.extend(self.find_overfull_container_volume(&backup, to));
+        doubts.extend(self.find_refused_guest_id());
 
         self.with_restore_target(node, &backup, with_obstacles(plan, doubts))
+    }
+
+    /// The guest's configuration file is set aside before a restore, so Proxmox judges its ID like a new guest's.
+    fn find_refused_guest_id(&self) -> Option<UnmetRequirement> {
+        let enforced = self.capacity.ha.rules?.datacenter.enforced_ids?;
+        (!enforced.may_reuse(self.recovery_info.guest)).then(|| {
+            UnmetRequirement::new_possible(
+                "Proxmox can refuse a restore under its ID while the datacenter option next-id has enforce=1"
+                    .to_owned(),
+                "remove enforce=1 from next-id in /etc/pve/datacenter.cfg, at the latest before a restore".to_owned(),
+            )
+        })
     }
 
     /// A restore makes volumes of the configured size, which may have held the files only because ZFS compressed them.
