@@ -6,13 +6,14 @@
 //! - `balancer starts`; also `ends`: Ceph moves data of which it has every copy.
 //! - `daemon pve1 is called a`: renames the node's monitor and manager.
 //! - `ceph-notice CODE "summary"`: a health check with the severity HEALTH_OK.
+//! - `osd 3 on sdc has its database on sdb`
 //! - `all osds run 20.2.4`
 //! - `osd 0 misses a write of osd 2`: one placement group of that primary OSD lacks a copy, until `writes are recovered`.
 //! - `copies on pve1 come first`: they are never the last of a placement group, as with a CRUSH rule for two sites.
 //! - `standby pve3 follows pve1`: a metadata server in standby-replay.
 
 use pitlane_model::ids::{HostName, OsdId};
-use pitlane_model::observed::CephHealthCheck;
+use pitlane_model::observed::{CephHealthCheck, OsdDevice};
 use pitlane_model::time::Time;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimCeph;
@@ -30,6 +31,11 @@ pub(crate) fn apply_ceph_command(world: &mut SimCluster, words: &[&str]) -> Opti
         ["osd", id, "misses", "a", "write", "of", "osd", primary] => ceph_of(world).and_then(|ceph| {
             let is_shared = ceph.miss_write(osd(id)?, osd(primary)?, now);
             if is_shared { Ok(()) } else { Err("they share no such placement group".to_owned()) }
+        }),
+        ["osd", id, "on", data, "has", "its", "database", "on", database] => ceph_of(world).and_then(|ceph| {
+            let device = |name: &str, has_data| OsdDevice { name: name.to_owned(), id: None, has_data };
+            ceph.osd_devices.insert(osd(id)?, vec![device(data, true), device(database, false)]);
+            Ok(())
         }),
         ["ceph-notice", code, summary] => {
             let notice =

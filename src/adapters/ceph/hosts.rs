@@ -148,7 +148,7 @@ mod tests {
         let osds = osds_from_tree(&tree).expect("a sound tree");
         let daemons: Vec<RawOsdMetadata> = daemons
             .iter()
-            .map(|&(id, h)| RawOsdMetadata { id, hostname: Some(h.into()), ceph_version_short: None })
+            .map(|&(id, h)| RawOsdMetadata { id, hostname: Some(h.into()), ..RawOsdMetadata::default() })
             .collect();
         map_members_to_buckets(&osds, &daemons, &tree)
             .0
@@ -186,8 +186,8 @@ mod tests {
         let osds = osds_from_tree(&tree).expect("a sound tree");
         assert_eq!(osds.keys().collect::<Vec<_>>(), [&OsdId(0)]);
         let daemons = [
-            RawOsdMetadata { id: 0, hostname: Some("pve1".into()), ceph_version_short: None },
-            RawOsdMetadata { id: 1, hostname: None, ceph_version_short: None },
+            RawOsdMetadata { id: 0, hostname: Some("pve1".into()), ..RawOsdMetadata::default() },
+            RawOsdMetadata { id: 1, hostname: None, ..RawOsdMetadata::default() },
         ];
         assert_eq!(map_members_to_buckets(&osds, &daemons, &tree).0.len(), 1);
     }
@@ -198,7 +198,7 @@ mod tests {
         let daemons = [(0, "pve1"), (1, "pve1"), (2, "pve2")].map(|(id, host)| RawOsdMetadata {
             id,
             hostname: Some(host.into()),
-            ceph_version_short: None,
+            ..RawOsdMetadata::default()
         });
         let (members, split) = map_members_to_buckets(&osds_from_tree(&tree).expect("a sound tree"), &daemons, &tree);
         assert_eq!(members, [("pve2".into(), "pve2".into())].into());

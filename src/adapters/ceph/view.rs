@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::HostName;
-use pitlane_model::observed::{CephHealthCheck, CephView, FilesystemSettings, MetadataServer};
+use pitlane_model::observed::{CephHealthCheck, CephView, FilesystemSettings, MetadataServer, OsdDevice};
 
 use super::error::CephError;
 use super::wire::{
@@ -32,9 +32,13 @@ impl CephResponses {
     /// Data that decisions depend on is missing or inconsistent.
     pub(crate) fn into_view(self) -> Result<CephView, CephError> {
         let mut osds = hosts::osds_from_tree(&self.tree)?;
+        let mut osd_devices = BTreeMap::new();
         for (id, osd) in &mut osds {
             let metadata = self.metadata.iter().find(|m| m.id == i64::from(id.0));
             osd.version = metadata.and_then(|m| m.ceph_version_short.clone());
+            if let Some(devices) = metadata.map(parse_osd_devices).filter(|devices| !devices.is_empty()) {
+                osd_devices.insert(*id, devices);
+            }
         }
         let (hosts, split) = hosts::map_members_to_buckets(&osds, &self.metadata, &self.tree);
         Ok(CephView {
@@ -56,8 +60,23 @@ impl CephResponses {
             flags: cluster_flags(&self.dump),
             host_flags: bucket_osd_and_class_flags(&self.dump),
             osds,
+            osd_devices,
         })
     }
+}
+
+fn parse_osd_devices(metadata: &RawOsdMetadata) -> Vec<OsdDevice> {
+    let ids = metadata.device_ids.as_deref().unwrap_or_default();
+    let ids: BTreeMap<&str, &str> = ids.split(',').filter_map(|pair| pair.split_once('=')).collect();
+    let all = metadata.devices.as_deref().unwrap_or_default();
+    let with_data = metadata.bluestore_bdev_devices.as_deref().unwrap_or(all);
+
+    let devices = all.split(',').filter(|name| !name.is_empty()).map(|name| OsdDevice {
+        name: name.to_owned(),
+        id: ids.get(name).map(|id| (*id).to_owned()),
+        has_data: with_data.split(',').any(|other| other == name),
+    });
+    devices.collect()
 }
 
 fn filesystem_settings(dump: &FsDumpResponse) -> BTreeMap<String, FilesystemSettings> {
@@ -150,4 +169,19 @@ fn bucket_osd_and_class_flags(dump: &OsdDumpResponse) -> BTreeMap<HostName, BTre
         .filter(|(_, flags): &(String, BTreeSet<String>)| !flags.is_empty())
         .map(|(name, flags)| (HostName(name), flags))
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_osd_has_the_disks_of_its_data_and_its_database() {
+        let parse = |json: &str| parse_osd_devices(&serde_json::from_str::<RawOsdMetadata>(json).expect(json));
+        let json = r#"{"id":0,"devices":"nvme0n1,sdb","device_ids":"nvme0n1=M_FAST","bluestore_bdev_devices":"sdb"}"#;
+        let database = OsdDevice { name: "nvme0n1".into(), id: Some("M_FAST".into()), has_data: false };
+        let data = OsdDevice { name: "sdb".into(), id: None, has_data: true };
+        assert_eq!(parse(json), [database, data]);
+        assert!(parse(r#"{"id":0,"devices":"","device_ids":""}"#).is_empty());
+    }
 }

@@ -235,13 +235,19 @@ impl MgrDumpResponse {
     }
 }
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 pub(crate) struct RawOsdMetadata {
     pub id: i64,
     /// The machine on which the OSD runs. It is absent for an OSD that never started.
     pub hostname: Option<String>,
     /// The OSD's Ceph version, such as `16.2.15`.
     pub ceph_version_short: Option<String>,
+    /// The whole disks below its data, database and log, such as `nvme0n1,sdb`.
+    pub devices: Option<String>,
+    /// Such as `nvme0n1=MODEL_SERIAL,sdb=MODEL_SERIAL`. A disk without an ID is left out.
+    pub device_ids: Option<String>,
+    /// Those of `devices` that hold its data.
+    pub bluestore_bdev_devices: Option<String>,
 }
 
 /// One entry of `mon metadata`, `mgr metadata` or `mds metadata`.

@@ -107,6 +107,7 @@ fn disk_part(row: &wire::DiskRow, rows: &[wire::DiskRow], smart: Option<&SmartRe
     let assessed = smart.filter(|smart| smart.health != PartHealth::Unknown);
     let life_left = smart.and_then(|smart| smart.counters.get(&PartCounter::LifeLeftPercent));
     let wear = life_left.map(|left| format!(", {left} % of its life left")).unwrap_or_default();
+    let volume_counts = [row.db, row.wal, row.journals].into_iter().flatten().filter_map(positive_number);
     HardwarePart {
         model: known_text(row.model.as_ref()).unwrap_or_default(),
         serial: known_text(row.serial.as_ref()),
@@ -115,6 +116,7 @@ fn disk_part(row: &wire::DiskRow, rows: &[wire::DiskRow], smart: Option<&SmartRe
         text: assessed.map_or("health not told", |smart| &smart.assessment).to_owned() + &wear,
         size: row.size.and_then(|size| size.0).filter(|size| *size > 0.0).map(|size| size as u64),
         osds: osds_on_disk(row),
+        osd_databases_and_logs: volume_counts.reduce(u64::saturating_add),
         path: Some(row.devpath.0.clone()),
         is_foreign: !is_own_hardware(row),
     }
@@ -144,7 +146,7 @@ mod tests {
 
     #[test]
     fn a_disk_has_its_serial_as_key_and_lists_its_osds() {
-        let two = r#"[{"devpath":"/dev/sdb","serial":"S1","model":"MZ7","osdid":"3",
+        let two = r#"[{"devpath":"/dev/sdb","serial":"S1","model":"MZ7","osdid":"3","db":2,"wal":1,
             "osdid-list":["3","4"],"size":960197124096},{"devpath":"/dev/vda","serial":"unknown","osdid":-1,
             "osdid-list":null,"health":"UNKNOWN","wearout":"N/A","model":"unknown"}]"#;
         let seen = inventory_from_json(two, "[]");
@@ -154,6 +156,7 @@ mod tests {
         let (key, vda) = seen.find_disk("/dev/vda").expect("it is listed");
         assert_eq!((key.slot.as_str(), vda.good, vda.serial.as_ref()), ("vda", None, None));
         assert!(vda.osds.is_empty());
+        assert_eq!((sdb.osd_databases_and_logs, vda.osd_databases_and_logs), (Some(3), None));
     }
 
     #[test]

@@ -43,7 +43,8 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
             Err(Wait::Disk(DiskWait::DiskUnknown { .. }))
                 if is_in_place_repair_under_way(case) && !known.osds.is_empty() => {}
             // Its OSD was destroyed for the swap. That must not hide a second disk that fails meanwhile.
-            Err(Wait::Disk(DiskWait::NoOsdOn { .. })) if matches!(case.phase, Phase::HandedOver { .. }) => {}
+            Err(Wait::Disk(DiskWait::NoOsdOn { .. } | DiskWait::DiskOsdsUnknown { .. }))
+                if matches!(case.phase, Phase::HandedOver { .. }) => {}
             Err(wait) => return Err(wait),
         }
     }

@@ -13,6 +13,7 @@ use pitlane_model::observed::{HardwarePart, PartInventory, PartKind};
 use pitlane_model::seen::Seen;
 use pitlane_model::wait::{AccessWait, CephWait, DiskWait, ReadingSource, Wait};
 
+use super::disk_osds::NodeOsds;
 use crate::view::{DecisionView, find_disk_serial, has_vanished, is_same_part_name, last_monitor_readings};
 
 /// How old the parts list may be. It is read once a minute, and disks keep their names while the machine runs.
@@ -21,7 +22,7 @@ const INVENTORY_AGE_MAX: Duration = Duration::from_secs(150);
 /// An identified disk and the OSDs on it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct OsdDisk {
-    /// The OSDs on the disk; there is at least one.
+    /// The OSDs whose data, database or log is on the disk; there is at least one.
     pub osds: BTreeSet<OsdId>,
     /// For the technician: name, model, serial, as far as they are known.
     pub text: String,
@@ -53,14 +54,18 @@ pub(crate) fn check_osds_up(disk: &OsdDisk, view: &DecisionView) -> Result<(), W
     if down.is_empty() { Ok(()) } else { Err(CephWait::OsdsDown { osds: down }.into()) }
 }
 
-/// Finds the disk in the running system's parts list, which says which OSDs are on which disk.
-fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wait> {
+fn listed_parts<'a>(key: &FaultKey, view: &DecisionView<'a>) -> Result<&'a PartInventory, Wait> {
     let listed = match view.seen.inventory.get(&key.node) {
         Some(lists) => &lists.proxmox,
         None => &Seen::NotAsked,
     };
     let cannot_see = |why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Inventory, why });
-    let parts = listed.fresh_value(view.now, INVENTORY_AGE_MAX).map_err(cannot_see)?;
+    listed.fresh_value(view.now, INVENTORY_AGE_MAX).map_err(cannot_see)
+}
+
+/// Finds the disk in the running system's parts list.
+fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wait> {
+    let parts = listed_parts(key, view)?;
 
     let (serial, part) = match find_disk_known_only_by_wwn(key, parts, view)? {
         Some(known) => match parts.parts.iter().find(|(_, part)| part.identity.wwn == known.identity.wwn) {
@@ -79,10 +84,11 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
     if part.identity.is_ambiguous {
         return Err(disks_alike_wait(key));
     }
-    check_osds_on_node(key, &part.osds, view)?;
+    let osds = NodeOsds::from_view(&key.node, view)?.find_on_listed_disk(key, part, parts)?;
+    check_osds_on_node(key, &osds, view)?;
 
     let text = describe_listed_disk(key, serial, part);
-    Ok(OsdDisk { osds: part.osds.clone(), text, serial: part.serial.clone(), has_vanished: false })
+    Ok(OsdDisk { osds, text, serial: part.serial.clone(), has_vanished: false })
 }
 
 fn find_listed_disk_by_name_or_serial<'a>(
@@ -176,7 +182,8 @@ fn find_unlisted_disk(
         // An OSD id is used again, so it may belong to a healthy disk by now.
         .filter(|disk| listed.parts.values().all(|part| part.osds.is_disjoint(&disk.osds)))
         .ok_or_else(|| DiskWait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() })?;
-    check_osds_on_node(key, &disk.osds, view)?;
+    let osds = NodeOsds::from_view(&key.node, view)?.find_on_vanished_disk(disk, listed);
+    check_osds_on_node(key, &osds, view)?;
 
     let known = [
         disk.model.clone(),
@@ -186,7 +193,7 @@ fn find_unlisted_disk(
         disk.device.as_ref().map(|path| format!("last seen as {path}")),
     ];
     let text = format!("the missing disk ({})", known.into_iter().flatten().collect::<Vec<_>>().join(", "));
-    Ok(OsdDisk { osds: disk.osds.clone(), text, serial: disk.serial.clone(), has_vanished: true })
+    Ok(OsdDisk { osds, text, serial: disk.serial.clone(), has_vanished: true })
 }
 
 /// Checks that the disk has OSDs, and with Ceph that each belongs to this node's host.
@@ -194,7 +201,7 @@ fn check_osds_on_node(key: &FaultKey, osds: &BTreeSet<OsdId>, view: &DecisionVie
     if osds.is_empty() {
         return Err(DiskWait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() }.into());
     }
-    osds.iter().try_for_each(|osd| find_disk_by_osd(key, *osd, view).map(drop))
+    osds.iter().try_for_each(|osd| check_osd_on_node(key, *osd, view))
 }
 
 /// Finds a disk by path, name or serial number, or by its controller, which is how some exporters name an NVMe drive.
@@ -217,15 +224,38 @@ fn find_disk_slot_and_part<'a>(parts: &'a PartInventory, name: &str) -> Option<(
     }
 }
 
-/// Finds the disk by its OSD. Ceph knows the OSD's host even if the disk has become unreadable.
+/// Finds the disk with the OSD's data. Ceph knows the OSD's host and devices even if the disk has become unreadable.
 fn find_disk_by_osd(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<OsdDisk, Wait> {
+    check_osd_on_node(key, osd, view)?;
+    let node_osds = NodeOsds::from_view(&key.node, view)?;
+
+    let mut osds = BTreeSet::new();
+    match listed_parts(key, view) {
+        Ok(listed) => {
+            for disk in listed.parts.values().filter(|part| part.osds.contains(&osd)) {
+                osds.extend(node_osds.find_on_listed_disk(key, disk, listed)?);
+            }
+        }
+        Err(wait) if !node_osds.has_all_devices() => return Err(wait),
+        // If unknown, Ceph's word is enough: it has the disks of every OSD.
+        Err(_) => {}
+    }
+    if osds.is_empty() {
+        osds = node_osds.find_on_data_disk_of(osd);
+    }
+    check_osds_on_node(key, &osds, view)?;
+
+    Ok(OsdDisk { osds, text: format!("the disk of OSD {osd}"), serial: None, has_vanished: false })
+}
+
+fn check_osd_on_node(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<(), Wait> {
     let unknown = || Wait::Disk(DiskWait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() });
     let host = view.crush_host(&key.node)?.ok_or_else(unknown)?;
     let osd_row = view.ceph_status()?.osds.get(&osd).ok_or_else(unknown)?;
     if &osd_row.host != host {
         return Err(DiskWait::DiskElsewhere { osd, host: osd_row.host.clone() }.into());
     }
-    Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}"), serial: None, has_vanished: false })
+    Ok(())
 }
 
 #[cfg(test)]

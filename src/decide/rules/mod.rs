@@ -7,6 +7,7 @@ pub(crate) mod case_history;
 pub mod cluster_needs;
 pub(crate) mod cluster_stop;
 pub(crate) mod consent;
+mod disk_osds;
 pub(crate) mod disk_service;
 pub(crate) mod disks;
 pub(crate) mod drain_plan;

@@ -21,6 +21,9 @@ pub struct CephView {
     /// The number of placement groups in each state, such as `active+clean+scrubbing`.
     pub pgs: BTreeMap<String, u64>,
     pub osds: BTreeMap<OsdId, Osd>,
+    /// The disks that each OSD used at its last start. An OSD that reports none has no entry.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub osd_devices: BTreeMap<OsdId, Vec<OsdDevice>>,
     /// Cluster-wide flags.
     pub flags: BTreeSet<String>,
     /// Flags on host buckets: `node2` → {`noout`}.
@@ -152,6 +155,27 @@ pub struct Osd {
     /// The device class, such as `ssd` or `hdd`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub class: Option<String>,
+}
+
+/// A disk with an OSD's data, database or log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OsdDevice {
+    /// The kernel's name, such as `sdb`. It may pass on to another disk once the OSD has stopped.
+    pub name: String,
+    /// Ceph's ID of the disk, such as `VENDOR_MODEL_SERIAL`.
+    pub id: Option<String>,
+    pub has_data: bool,
+}
+
+impl OsdDevice {
+    pub fn has_serial(&self, serial: &str) -> bool {
+        let model = self.id.as_deref().and_then(|id| id.strip_suffix(serial));
+        model.is_some_and(|model| model.is_empty() || model.ends_with('_'))
+    }
+
+    pub fn has_path(&self, path: Option<&str>) -> bool {
+        path.and_then(|path| path.strip_prefix("/dev/")) == Some(self.name.as_str())
+    }
 }
 
 /// A metadata server. Proxmox names it after its node; with any other name, its machine is unknown.

@@ -87,9 +87,12 @@ pub struct HardwarePart {
     /// The bytes of a disk or memory module, or the number of processors; `None` for other parts.
     #[serde(default)]
     pub size: Option<u64>,
-    /// OSDs on this disk.
+    /// The OSDs whose data is on this disk.
     #[serde(default)]
     pub osds: BTreeSet<OsdId>,
+    /// How many databases and logs of OSDs are on this disk, if any. Proxmox does not say whose they are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub osd_databases_and_logs: Option<u64>,
     /// The device path in the running system, such as `/dev/sdb`.
     #[serde(default)]
     pub path: Option<String>,

@@ -33,7 +33,7 @@ pub use alarms::{AlarmsView, MissedPolls};
 pub use backup_source::{BackupDatastore, BackupListOrigin, BackupListing, BackupSource};
 pub use capabilities::{HA_SERVICES, HA_WORKER_SERVICE, MigrationNetwork, NetworkAndServices, NodeCapabilities};
 pub use ceph::{
-    CephHealthCheck, CephPool, CephView, FilesystemSettings, MetadataServer, OkToStop, Osd, PoolKind,
+    CephHealthCheck, CephPool, CephView, FilesystemSettings, MetadataServer, OkToStop, Osd, OsdDevice, PoolKind,
     is_host_level_or_above,
 };
 pub use directory::{FileSystemUsage, StorageDirectory};

@@ -16,6 +16,7 @@ pub enum DiskWait {
     DiskUnknown { node: NodeName, disk: String },
     DisksAlike { node: NodeName, disk: String },
     NoOsdOn { node: NodeName, disk: String },
+    DiskOsdsUnknown { node: NodeName, disk: String },
     DiskElsewhere { osd: OsdId, host: HostName },
     DisksNeeded { osds: Vec<OsdId>, bad_pgs: u64 },
     OsdMissing { osds: Vec<OsdId> },
@@ -36,6 +37,10 @@ impl ToMessage for DiskWait {
             }
             Self::NoOsdOn { node, disk } => message!(
                 "disk {disk} of {node} carries no OSD (a boot mirror, or local storage); a person has to decide"
+            ),
+            Self::DiskOsdsUnknown { node, disk } => message!(
+                "disk {disk} of {node} holds databases or logs of OSDs, and Ceph does not say of which; a person has \
+                 to decide"
             ),
             Self::DiskElsewhere { osd, host } => message!("OSD {osd} is on {host}, another host"),
             Self::DisksNeeded { osds, bad_pgs } => {
@@ -61,6 +66,9 @@ impl Reason for DiskWait {
                 "replace it manually and [pitlane cancel {case}], or [pitlane drain {node}] to empty the \
                  node first"
             ),
+            Self::DiskOsdsUnknown { node, .. } => message!(
+                "find its OSDs with ceph-volume lvm list on {node}, and [pitlane drain {node}] before it is replaced"
+            ),
             Self::DiskElsewhere { .. } => message!("correct the alert's node label, or the OSD's host in CRUSH"),
             Self::OsdMissing { .. } => message!("bring it up, or make a new OSD on the new disk; ceph osd tree"),
             Self::ServedInPlace { node } => message!("to switch it off, [pitlane drain {node}] first"),
@@ -72,6 +80,7 @@ impl Reason for DiskWait {
             Self::DiskUnknown { .. }
             | Self::DisksAlike { .. }
             | Self::NoOsdOn { .. }
+            | Self::DiskOsdsUnknown { .. }
             | Self::DiskElsewhere { .. }
             | Self::DisksNeeded { .. }
             | Self::OsdMissing { .. }
@@ -82,9 +91,10 @@ impl Reason for DiskWait {
     fn key_suffix(&self) -> Option<String> {
         match self {
             Self::OsdMissing { osds } | Self::DisksNeeded { osds, .. } => Some(format!("{osds:?}")),
-            Self::DiskUnknown { disk, .. } | Self::DisksAlike { disk, .. } | Self::NoOsdOn { disk, .. } => {
-                Some(disk.clone())
-            }
+            Self::DiskUnknown { disk, .. }
+            | Self::DisksAlike { disk, .. }
+            | Self::NoOsdOn { disk, .. }
+            | Self::DiskOsdsUnknown { disk, .. } => Some(disk.clone()),
             Self::DiskElsewhere { .. } | Self::ServedInPlace { .. } => None,
         }
     }

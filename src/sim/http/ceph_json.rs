@@ -303,12 +303,19 @@ pub(super) fn render_osd_metadata(view: &CephView) -> Value {
     view.osds
         .iter()
         .map(|(id, osd)| {
-            json!({
+            let devices = view.osd_devices.get(id).map(Vec::as_slice).unwrap_or_default();
+            let names: Vec<&str> = devices.iter().map(|device| device.name.as_str()).collect();
+            let mut row = json!({
                 "id": id, "hostname": machine(&osd.host), "ceph_version_short": osd.version,
                 // Proxmox's schema requires these, and pitlane reads none of them.
                 "ceph_version": "", "ceph_release": "", "front_addr": "", "back_addr": "", "mem_total_kb": 0,
                 "mem_swap_kb": 0, "osd_data": "", "osd_objectstore": "bluestore",
-            })
+            });
+            if let Some(data) = devices.iter().find(|device| device.has_data) {
+                row["devices"] = json!(names.join(","));
+                row["bluestore_bdev_devices"] = json!(data.name);
+            }
+            row
         })
         .collect()
 }

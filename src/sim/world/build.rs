@@ -412,6 +412,7 @@ impl SimClusterBuilder {
             noout_gone: BTreeMap::new(),
             versions: BTreeMap::new(),
             mds: BTreeMap::new(),
+            osd_devices: BTreeMap::new(),
             mds_follows: BTreeMap::new(),
             standby_replay: BTreeSet::new(),
             stopped_mons: BTreeSet::new(),

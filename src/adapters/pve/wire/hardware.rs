@@ -26,6 +26,10 @@ pub(crate) struct DiskRow {
     pub osdid: Option<PerlInt>,
     #[serde(rename = "osdid-list")]
     pub osdids: Option<Vec<PerlInt>>,
+    /// How many databases of OSDs the disk holds. Like logs and journals, they add nothing to `osdids`.
+    pub db: Option<PerlInt>,
+    pub wal: Option<PerlInt>,
+    pub journals: Option<PerlInt>,
 }
 
 /// A row of `/nodes/N/network`.

@@ -24,7 +24,8 @@ impl NodeMonitor {
         let serial = unshared_serial(disk);
         let exact = listed().find(|(id, part)| {
             (!part.identity.has_shared_serial && serial.is_some_and(|serial| serial.eq_ignore_ascii_case(&id.name)))
-                || !disk.osds.is_disjoint(&part.osds)
+                // A disk with the databases of several OSDs is not the disk with the data of one of them.
+                || (!disk.osds.is_empty() && disk.osds.is_subset(&part.osds))
         });
         let similar = listed().filter(|(_, part)| {
             serial.zip(unshared_serial(part)).is_some_and(|(own, other)| is_same_disk_serial(own, other))

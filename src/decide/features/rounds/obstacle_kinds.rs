@@ -180,6 +180,7 @@ fn classify_disk_wait(reason: &DiskWait) -> ObstacleKind {
         DiskWait::DiskUnknown { .. }
         | DiskWait::DisksAlike { .. }
         | DiskWait::NoOsdOn { .. }
+        | DiskWait::DiskOsdsUnknown { .. }
         | DiskWait::DiskElsewhere { .. }
         | DiskWait::DisksNeeded { .. }
         | DiskWait::OsdMissing { .. }

@@ -11,7 +11,7 @@ mod view;
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{HostName, NodeName, OsdId};
-use pitlane_model::observed::{CephHealthCheck, CephPool, CephView};
+use pitlane_model::observed::{CephHealthCheck, CephPool, CephView, OsdDevice};
 use pitlane_model::time::{Time, age_at, time_after};
 
 use super::{PartitionKind, SimActor, SimCluster, SimNodeState};
@@ -60,6 +60,9 @@ pub struct SimCeph {
     /// The Ceph version of each OSD that does not run the default release.
     #[serde(default)]
     pub versions: BTreeMap<OsdId, String>,
+    /// The disks of the OSDs that report theirs.
+    #[serde(default)]
+    pub osd_devices: BTreeMap<OsdId, Vec<OsdDevice>>,
     /// The metadata servers by node. An active one has the name of its file system, and a standby has `None`.
     #[serde(default)]
     pub mds: BTreeMap<NodeName, Option<String>>,

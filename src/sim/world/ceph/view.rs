@@ -73,6 +73,7 @@ impl SimCluster {
             checks: self.health_checks(ceph),
             pgs: ceph.reported_pg_states.clone(),
             osds: ceph.osds.iter().map(|(id, o)| (*id, self.observed_osd(ceph, *id, o))).collect(),
+            osd_devices: ceph.osd_devices.clone(),
             flags: ceph.flags.keys().cloned().collect(),
             host_flags: all_host_flags(ceph),
             pools: ceph.pools.iter().map(|placed| placed.pool.clone()).collect(),

@@ -68,8 +68,9 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
             let unproved = |wait: Wait| Wait::Alarm(AlarmWait::QuietButUnproved { why: wait.to_string() });
             match find_faulty_disk(key, context.view) {
                 // The monitor notices if such a disk drops off, so its reading below is enough.
-                Err(Wait::Disk(DiskWait::NoOsdOn { .. } | DiskWait::DisksAlike { .. }))
-                    if context.view.rules.monitor.proxmox => {}
+                Err(Wait::Disk(
+                    DiskWait::NoOsdOn { .. } | DiskWait::DiskOsdsUnknown { .. } | DiskWait::DisksAlike { .. },
+                )) if context.view.rules.monitor.proxmox => {}
                 // The same holds for a disk behind a RAID controller, which only the BMC sees.
                 Err(Wait::Disk(DiskWait::DiskUnknown { .. })) if is_disk_monitored_by_bmc(key, context.view.seen) => {}
                 disk => check_osds_up(&disk.map_err(unproved)?, context.view).map_err(unproved)?,

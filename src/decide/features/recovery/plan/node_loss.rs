@@ -112,7 +112,12 @@ pub(crate) fn save_cluster_layout(
     setup.votes = Some(layout.votes);
     // If unknown, what is recorded stays.
     if let Ok(ceph) = view.ceph_status() {
-        setup.ceph = Some(CephView { checks: BTreeMap::new(), pgs: BTreeMap::new(), ..ceph.clone() });
+        setup.ceph = Some(CephView {
+            checks: BTreeMap::new(),
+            pgs: BTreeMap::new(),
+            osd_devices: BTreeMap::new(),
+            ..ceph.clone()
+        });
     }
 }
 
