@@ -18,8 +18,11 @@ pub(crate) fn format_start_of_list<T: fmt::Display>(items: impl IntoIterator<Ite
     let mut items = items.into_iter().fuse();
     let named: Vec<String> = items.by_ref().take(LISTED_MAX).map(|item| item.to_string()).collect();
     let more = items.count().saturating_add(omitted);
-    match named.as_slice() {
-        _ if more > 0 => format!("{} and {more} more", named.join(", ")),
+    if more > 0 { format!("{} and {more} more", named.join(", ")) } else { join_all_names(&named) }
+}
+
+fn join_all_names(names: &[String]) -> String {
+    match names {
         [] => "none".to_owned(),
         [one] => one.clone(),
         [first @ .., last] => format!("{} and {last}", first.join(", ")),
@@ -41,8 +44,10 @@ pub fn format_guest_ids(ids: &[GuestId]) -> String {
 }
 
 /// Formats `OSD 3 and OSD 4`.
-pub(crate) fn format_osd_ids<'a>(ids: impl IntoIterator<Item = &'a OsdId>) -> String {
-    format_list(ids.into_iter().map(|id| format!("OSD {id}")))
+/// Names them all, however many: a dozen OSDs may share one disk, and each has to be replaced with it.
+pub fn format_osd_ids<'a>(ids: impl IntoIterator<Item = &'a OsdId>) -> String {
+    let named: Vec<String> = ids.into_iter().map(|id| format!("OSD {id}")).collect();
+    join_all_names(&named)
 }
 
 /// Formats `OSD 3 is` or `OSDs 3 and 4 are`.
@@ -99,5 +104,11 @@ mod tests {
     #[test]
     fn a_name_is_not_capitalized() {
         assert_eq!(["pve2 may lack", "not pve2"].map(capitalize_first), ["pve2 may lack", "Not pve2"]);
+    }
+
+    #[test]
+    fn a_long_list_of_osds_is_not_cut() {
+        let osds: Vec<OsdId> = (0..12).map(OsdId).collect();
+        assert!(format_osd_ids(&osds).ends_with("OSD 10 and OSD 11"));
     }
 }

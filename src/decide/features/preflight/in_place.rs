@@ -9,7 +9,7 @@ use pitlane_model::ids::OsdId;
 use pitlane_model::observed::ShutdownState;
 use pitlane_model::plan::Plan;
 use pitlane_model::seen::UnseenReason;
-use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::text::words::{format_count, format_list, format_osd_ids};
 use pitlane_model::verdict::{CheckName, Verdict};
 use pitlane_model::wait::{
     AccessWait, CephWait, ClusterWait, DiskWait, FlagWait, MaintenanceWait, ReadingSource, Wait,
@@ -88,7 +88,7 @@ fn in_place_plan(case: &Case, disks: &InPlaceRepair, verdict: &Verdict, view: &D
 
 fn evaluate_disks(disks: &Result<InPlaceRepair, Wait>) -> Result<CheckResult, Wait> {
     match disks {
-        Ok(disks) => Ok(CheckResult::new(format!("{} on {}", describe_osds(&disks.osds), format_list(&disks.disks)))),
+        Ok(disks) => Ok(CheckResult::new(format!("{} on {}", format_osd_ids(&disks.osds), format_list(&disks.disks)))),
         Err(unknown @ Wait::Access(AccessWait::CannotSee { .. })) => Err(unknown.clone()),
         Err(wait) => {
             let mut result = CheckResult::new(wait.to_string());
@@ -180,7 +180,7 @@ fn evaluate_osds_ok_to_stop(
     let answer = context.view.osds_ok_to_stop(context.node, serviced_osds)?;
     let mut result = CheckResult::new(format!(
         "{} together, {} placement groups examined",
-        describe_osds(serviced_osds),
+        format_osd_ids(serviced_osds),
         answer.ok_pgs + answer.bad_pgs
     ));
     if !answer.ok {
@@ -209,8 +209,4 @@ fn evaluate_remaining_copies(
         }
     }
     Ok(result)
-}
-
-fn describe_osds(ids: &BTreeSet<OsdId>) -> String {
-    format_list(ids.iter().map(|id| format!("OSD {id}")))
 }

@@ -188,7 +188,11 @@ fn add_newly_failed_disks(context: &mut CaseContext) {
         }
         return;
     }
-    let disks: Vec<String> = found.disks.difference(&known.disks).cloned().collect();
+    let mut disks: Vec<String> = found.disks.difference(&known.disks).cloned().collect();
+    if disks.is_empty() {
+        // A known disk has turned out to hold more OSDs.
+        disks.extend(found.osds.difference(&known.osds).map(|osd| format!("OSD {osd}")));
+    }
     context.record_event(DiskEvent::DisksAdded { disks });
     if let Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } = &mut context.case.phase {
         osds.extend(&found.osds);

@@ -12,7 +12,7 @@ use pitlane_model::owed::undo_commands::commands_to_undo;
 use pitlane_model::rules::Policy;
 use pitlane_model::step::WorkOrder;
 use pitlane_model::text::sanitize::{join_into_one_line, truncate_line};
-use pitlane_model::text::words::format_list;
+use pitlane_model::text::words::{format_list, format_osd_ids};
 use pitlane_model::time::format_in_days;
 use pitlane_model::wait::Wait;
 
@@ -134,7 +134,7 @@ fn describe_precautions(context: &CaseContext) -> Result<Vec<String>, Wait> {
         Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. }
         | Phase::Proving { handover: Handover::InPlace { osds, .. }, .. } => {
             let disks = format_list(case.in_place.iter().flat_map(|parts| &parts.disks));
-            let osds = format_list(osds.iter().map(|osd| format!("OSD {osd}")));
+            let osds = format_osd_ids(osds);
             return Ok(vec![
                 format!("{node} still runs its guests: do NOT switch it off."),
                 format!("To be replaced: {disks}, with {osds}."),
