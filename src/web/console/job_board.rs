@@ -9,7 +9,7 @@ use pitlane_model::message::Message;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::rules::ProofCheck;
 use pitlane_model::state::ProofCheckStatus;
-use pitlane_model::text::words::format_list;
+use pitlane_model::text::words::{format_list, format_osd_ids};
 use pitlane_model::time::{Period, Time, time_after};
 use pitlane_model::wait::{ApprovalWait, Wait};
 
@@ -87,14 +87,17 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
             "PLEASE WAIT",
             html! { "pitlane checks the repair. If the server is off, switch it on." },
         ),
-        Phase::HandedOver { handover: Handover::InPlace { .. }, .. } => match &case_view.safe_to_pull {
+        Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } => match &case_view.safe_to_pull {
             Some(pull) => {
                 let disks =
                     case_view.case.in_place.as_ref().map(|served| format_list(&served.disks)).unwrap_or_default();
                 safe(
                     pull,
                     "TAKE OUT THE DISK",
-                    html! { b { "Only " (disks) " of " (node) "." } " Leave the server on: it stays in service." },
+                    html! {
+                        b { "Only " (disks) " of " (node) "." } " This affects " (format_osd_ids(osds)) "."
+                        " Leave the server on: it stays in service."
+                    },
                 )
             }
             None => no("it is not known which disk it is"),

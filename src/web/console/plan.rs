@@ -9,7 +9,7 @@ use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::plan::{
     AffectedGuest, GuestFate, MoveMethod, NodeMemoryChange, Plan, PlanEffect, PlannedMigration, RestartPause,
 };
-use pitlane_model::text::words::format_list;
+use pitlane_model::text::words::{format_list, format_osd_ids};
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::{CephWait, GuestWait, Wait};
@@ -70,7 +70,7 @@ fn render_moves(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Markup {
     let free = plan.ha.values().all(|nodes| Some(nodes) == choices);
     html! {
         @if !plan.in_place.is_empty() {
-            p { "The node stays in service, and no guest moves. Taken out while it runs: OSD " (format_list(&plan.in_place)) "." }
+            p { "The node stays in service, and no guest moves. Taken out while it runs: " (format_osd_ids(&plan.in_place)) "." }
             @if !plan.disks.is_empty() { p { "To be replaced: " (format_list(&plan.disks)) "." } }
         }
         @if !effect.guests.is_empty() {
