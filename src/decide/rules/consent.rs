@@ -5,7 +5,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::plan::{MoveMethod, Plan};
 use pitlane_model::rules::{AutomationMode, ContainerPolicy, Policy, Rules};
-use pitlane_model::wait::{ExitNodeWait, Wait};
+use pitlane_model::wait::{CephWait, ExitNodeWait, Wait};
 
 use crate::view::{DecisionView, Reading};
 
@@ -23,7 +23,7 @@ pub(crate) fn is_reviewed_by_person(case: Option<&Case>, policy: &Policy, rules:
 pub(crate) fn needs_consent(plan: &Plan, policy: &Policy, view: &DecisionView) -> Result<bool, Wait> {
     // Only a person can tell whether a guest uses the zone that loses its exit.
     let loses_exit = plan.warnings.iter().any(|wait| matches!(wait, Wait::ExitNode(ExitNodeWait::LastExitNode { .. })));
-    if loses_exit || !plan.stops.is_empty() {
+    if loses_exit || has_dead_ceph_daemons(plan) || !plan.stops.is_empty() {
         return Ok(true);
     }
 
@@ -32,6 +32,11 @@ pub(crate) fn needs_consent(plan: &Plan, policy: &Policy, view: &DecisionView) -
     let by_ha = plan.ha.keys().filter_map(|id| Some((*id, guests.get(id)?.kind)));
     let mut running = by_pitlane.map(|planned| (planned.guest, planned.kind)).chain(by_ha);
     Ok(running.any(|(id, kind)| needs_consent_to_move(id, kind, policy, view)))
+}
+
+/// Whether the node leaves a Ceph that is degraded already. Neither a policy nor a rolling update approves that.
+pub(crate) fn has_dead_ceph_daemons(plan: &Plan) -> bool {
+    plan.warnings.iter().any(|wait| matches!(wait, Wait::Ceph(CephWait::OwnDaemonsDown { .. })))
 }
 
 /// A running container restarts when it moves. A guest with a local hook script does not start where that is missing,

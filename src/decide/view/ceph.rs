@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::rules::CephSetup;
@@ -100,7 +100,7 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Returns the OSDs of the case's node that should be up and in, but are not. OSDs that were already out before the
-    /// drain do not count.
+    /// drain do not count, nor do those that may stay dead.
     ///
     /// # Errors
     /// Ceph cannot be observed.
@@ -108,7 +108,7 @@ impl<'a> DecisionView<'a> {
         let Some(host) = self.crush_host(&case.node)? else { return Ok(Vec::new()) };
         let missing = self.ceph_status()?.osds_on_host(host).filter(|(id, osd)| {
             let works = osd.up && osd.r#in;
-            !works && (osd.r#in || !case.parts.osds_out_before_drain.contains(id))
+            !works && !may_osd_stay_dead(case, **id) && (osd.r#in || !case.parts.osds_out_before_drain.contains(id))
         });
         Ok(missing.map(|(id, _)| *id).collect())
     }
@@ -129,14 +129,21 @@ impl<'a> DecisionView<'a> {
 
     /// Checks that the placement groups are clean, but tolerates copies that are missing on other hosts. If this node's
     /// OSDs are all up and another host's are down, waiting would not help, and keeping noout on this node would
-    /// protect nothing.
+    /// protect nothing. The same holds for the copies on the node's own OSDs that may stay dead.
     ///
     /// # Errors
     /// Some placement groups are not clean, or Ceph cannot be observed.
-    pub(crate) fn ensure_pgs_clean_for_node(&self, node: &NodeName) -> Result<(), Wait> {
-        // If unknown, all placement groups must be clean.
-        let Ok(Some(own)) = self.crush_host_unless_split(node) else { return self.ensure_pgs_clean() };
+    pub(crate) fn ensure_pgs_clean_for_return(&self, case: &Case) -> Result<(), Wait> {
         let ceph = self.ceph_status()?;
+        let is_working = |id: &OsdId| ceph.osds.get(id).is_some_and(|osd| osd.up && osd.r#in);
+        let keeps_dead_osd =
+            case.parts.osds_down_before_drain.iter().any(|id| may_osd_stay_dead(case, *id) && !is_working(id));
+        if keeps_dead_osd && ceph.unclean_pg_counts_by_state().keys().all(|state| is_serving_io(state)) {
+            return Ok(());
+        }
+
+        // If unknown, all placement groups must be clean.
+        let Ok(Some(own)) = self.crush_host_unless_split(&case.node) else { return self.ensure_pgs_clean() };
         let missing: BTreeSet<&HostName> =
             ceph.osds.values().filter(|osd| !(osd.up && osd.r#in)).map(|osd| &osd.host).collect();
         let of_others = !missing.is_empty() && !missing.contains(own);
@@ -218,6 +225,14 @@ impl<'a> DecisionView<'a> {
     }
 }
 
+/// Only the health checks wait for an OSD that was down before the drain, and only until a person gives it up or cancels
+/// the work. The node then returns as it left.
+fn may_osd_stay_dead(case: &Case, osd: OsdId) -> bool {
+    let is_repair_over = case.parts.osds_given_up.is_some()
+        || matches!(case.phase, Phase::Proving { cancelled: Some(_), .. } | Phase::GivingBack { .. });
+    is_repair_over && case.parts.osds_down_before_drain.contains(&osd)
+}
+
 /// Returns the wait for daemons whose machine is unknown.
 pub(crate) fn unknown_daemon_host_wait<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
     let why = format!("it does not say on which host {kind} {} runs", format_list(names));
@@ -232,9 +247,19 @@ pub(crate) fn is_stuck_undersized(state: &str) -> bool {
     ["active", "undersized"].iter().all(|word| words.contains(word)) && words.iter().all(|word| SETTLED.contains(word))
 }
 
+/// Whether a placement group in this state is active, and at worst lacks copies or is getting new ones.
+pub(crate) fn is_serving_io(state: &str) -> bool {
+    const SETTLED: [&str; 5] = ["active", "clean", "undersized", "degraded", "remapped"];
+    const REBUILDING: [&str; 6] =
+        ["recovering", "recovery_wait", "forced_recovery", "backfilling", "backfill_wait", "forced_backfill"];
+    const ROUTINE: [&str; 4] = ["scrubbing", "deep", "snaptrim", "snaptrim_wait"];
+    let words: Vec<&str> = state.split('+').collect();
+    words.contains(&"active")
+        && words.iter().all(|word| SETTLED.contains(word) || REBUILDING.contains(word) || ROUTINE.contains(word))
+}
+
 #[cfg(test)]
 mod tests {
-    use pitlane_model::case::Phase;
     use pitlane_model::observation::Observed;
     use pitlane_model::observed::Osd;
     use pitlane_model::seen::Seen;

@@ -22,7 +22,7 @@ use std::time::Duration;
 
 pub(crate) use arrivals::{ArrivalCause, GuestArrival, MemoryDemand, ResourceNeed};
 pub(crate) use attendance::is_stop_unattended;
-pub(crate) use ceph::{HostFlagOwner, is_stuck_undersized, unknown_daemon_host_wait};
+pub(crate) use ceph::{HostFlagOwner, is_serving_io, is_stuck_undersized, unknown_daemon_host_wait};
 pub(crate) use clock::{is_clock_trusted, is_date_missed, is_time_unknown};
 pub(crate) use correlate::{AlarmStorm, latest_period_start};
 pub(crate) use faults::{DerivedFaults, count_firings_in_window, has_own_alert, whole_seconds};

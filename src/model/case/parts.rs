@@ -34,9 +34,13 @@ pub struct CaseHardware {
     /// The host's OSDs when the drain began. A machine that was reinstalled under its old name has different ones.
     #[serde(default)]
     pub osds: BTreeSet<OsdId>,
-    /// OSDs anywhere in the cluster that were already out when the drain began. The case does not wait for them.
+    /// OSDs anywhere in the cluster that were already out when the drain began, except `osds_down_before_drain`. The
+    /// case does not wait for them.
     #[serde(rename = "osds_out", default, skip_serializing_if = "BTreeSet::is_empty")]
     pub osds_out_before_drain: BTreeSet<OsdId>,
+    /// The node's OSDs that were down when the drain began, and whose copies Ceph still lacked.
+    #[serde(rename = "osds_down", default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub osds_down_before_drain: BTreeSet<OsdId>,
     /// Storages that were active on the node when the drain began.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub storages: BTreeSet<String>,

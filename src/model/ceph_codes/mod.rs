@@ -75,11 +75,15 @@ pub fn health_impact(code_name: &str, muted: bool, harmless_codes: &BTreeSet<Str
     }
     let impact = match find_health_code(code_name) {
         Some(code) => code.impact,
-        // OSD_HOST_DOWN, OSD_RACK_DOWN and so on: one for each type of CRUSH bucket.
-        None if code_name.starts_with("OSD_") && code_name.ends_with("_DOWN") => HealthImpact::Danger,
+        None if is_code_for_down_osds(code_name) => HealthImpact::Danger,
         None => HealthImpact::No,
     };
     if muted && impact == HealthImpact::No { HealthImpact::Warning } else { impact }
+}
+
+/// `OSD_DOWN`, and one code for each type of CRUSH bucket: `OSD_HOST_DOWN`, `OSD_RACK_DOWN` and so on.
+pub fn is_code_for_down_osds(code_name: &str) -> bool {
+    code_name.starts_with("OSD_") && code_name.ends_with("_DOWN")
 }
 
 /// What an operator can do about a health code.

@@ -55,10 +55,15 @@ pub enum CephWait {
     OsdsDown {
         osds: Vec<OsdId>,
     },
-    /// The OSDs are down and out, and every placement group is clean without them.
+    /// All that is down in Ceph is on the node that is to leave. The daemons have names such as `osd.2`.
+    OwnDaemonsDown {
+        node: NodeName,
+        daemons: Vec<String>,
+    },
     PgsMisplaced {
         count: u64,
     },
+    /// The OSDs are down and out, and every placement group is clean without them.
     OsdsDead {
         osds: Vec<OsdId>,
     },
@@ -105,6 +110,9 @@ impl ToMessage for CephWait {
                 message!("the OSDs of {node} are in several CRUSH hosts ({})", format_list(hosts))
             }
             Self::OsdsDown { osds } => message!("{} down or out", format_osds_with_is_or_are(osds)),
+            Self::OwnDaemonsDown { node, daemons } => {
+                message!("Ceph already runs without {} of {node}; its data stays available", format_list(daemons))
+            }
             Self::OsdsDead { osds } => message!(
                 "{} dead and out, and Ceph has healed without {}",
                 format_osds_with_is_or_are(osds),
@@ -150,6 +158,7 @@ impl Reason for CephWait {
                  apart"
             ),
             Self::OsdsDown { .. } => message!("bring them back first"),
+            Self::OwnDaemonsDown { .. } => message!("repair the node soon; until then Ceph has less redundancy"),
             Self::OsdsDead { .. } => {
                 message!("replace the disks, or take the OSDs out of the cluster; the drain need not wait for that")
             }
@@ -176,6 +185,7 @@ impl Reason for CephWait {
             | Self::HostUnknown { .. }
             | Self::HostSplit { .. }
             | Self::OsdsDown { .. }
+            | Self::OwnDaemonsDown { .. }
             | Self::NotOkToStop { .. }
             | Self::NoPgsCounted { .. }
             | Self::TooFewCopies { .. }
@@ -187,6 +197,7 @@ impl Reason for CephWait {
         match self {
             Self::CephHealth { code, .. } => Some(code.clone()),
             Self::NoStandbyMds { filesystems } => Some(format!("{filesystems:?}")),
+            Self::OwnDaemonsDown { daemons, .. } => Some(daemons.join(",")),
             Self::OsdsDown { osds } | Self::OsdsDead { osds } => Some(format!("{osds:?}")),
             Self::TooFewCopies { pool, .. } | Self::NoSpareCopy { pool, .. } => Some(pool.clone()),
             Self::CephNoQuorum { .. }

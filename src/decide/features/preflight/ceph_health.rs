@@ -1,6 +1,6 @@
 //! Checks that Ceph is reachable, has quorum, is clean, and has only harmless health warnings. It uses health codes and
 //! PG states, because the overall status says little: after an automatic "out", a cluster with a dead host is
-//! HEALTH_OK.
+//! HEALTH_OK. What the node's own dead daemons explain only warns.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
-use crate::rules::cluster_needs::ensure_no_undeclared_ceph;
+use crate::rules::cluster_needs::{DeadDaemons, ensure_no_undeclared_ceph, find_excused_daemons};
 use crate::view::unknown_daemon_host_wait;
 
 pub(super) fn check_ceph_health(context: &CheckContext) -> VerdictCheck {
@@ -30,6 +30,10 @@ pub(super) fn check_ceph_health(context: &CheckContext) -> VerdictCheck {
 
 /// Ceph's health as it is, whether or not the node could leave.
 pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Result<CheckResult, Wait> {
+    evaluate_present_health(context, None)
+}
+
+fn evaluate_present_health(context: &CheckContext, excused: Option<&DeadDaemons>) -> Result<CheckResult, Wait> {
     let ceph = context.view.ceph_status()?;
     let mut result = CheckResult::new(format!(
         "{} of {} monitors, {} OSDs, {} health codes",
@@ -39,20 +43,26 @@ pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Res
         ceph.checks.len()
     ));
 
-    add_ceph_health_code_findings(context, ceph, &[], &mut result);
-    if let Err(unclean) = context.view.ensure_pgs_clean() {
-        result.add_blocker(unclean);
+    if let Some(daemons) = excused {
+        let expected: Vec<&str> =
+            ceph.checks.keys().map(String::as_str).filter(|code| daemons.is_cause_of(code)).collect();
+        result.add_warning(daemons.to_warning(context.node));
+        add_ceph_health_code_findings(context, ceph, &expected, &mut result);
+    } else {
+        add_ceph_health_code_findings(context, ceph, &[], &mut result);
+        if let Err(unclean) = context.view.ensure_pgs_clean() {
+            result.add_blocker(unclean);
+        }
+        let missing = ceph.missing_osds();
+        if !missing.is_empty() {
+            result.add_blocker(CephWait::OsdsDown { osds: missing });
+        }
     }
+
     if let count @ 1.. = ceph.count_misplaced_pgs() {
         result.add_warning(CephWait::PgsMisplaced { count });
     }
-
-    // Include the node's own OSDs: if its host is already down, every other Ceph check would pass.
-    let missing = ceph.missing_osds();
     let dead = ceph.harmless_down_osds();
-    if !missing.is_empty() {
-        result.add_blocker(CephWait::OsdsDown { osds: missing });
-    }
     if !dead.is_empty() {
         result.add_warning(CephWait::OsdsDead { osds: dead });
     }
@@ -61,7 +71,8 @@ pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Res
 }
 
 fn evaluate_ceph_health(context: &CheckContext) -> Result<CheckResult, Wait> {
-    let mut result = evaluate_ceph_health_with_all_nodes(context)?;
+    let excused = find_excused_daemons(context.node, context.view)?;
+    let mut result = evaluate_present_health(context, excused.as_ref())?;
     let ceph = context.view.ceph_status()?;
     evaluate_ceph_managers(context, ceph, &mut result)?;
     match context.view.count_monitors_without_node(context.node) {

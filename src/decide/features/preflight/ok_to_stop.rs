@@ -9,7 +9,7 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
-use crate::rules::cluster_needs::ensure_pools_keep_min_size;
+use crate::rules::cluster_needs::{ensure_pools_keep_min_size, find_excused_daemons};
 
 pub(super) fn check_ok_to_stop(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::OkToStop;
@@ -49,7 +49,10 @@ fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait>
     }
     if !stop.ok {
         result.add_blocker(CephWait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs });
-    } else if stop.ok_pgs == 0 && has_missing_osd(&osds, ceph) {
+    } else if stop.ok_pgs == 0
+        && has_missing_osd(&osds, ceph)
+        && find_excused_daemons(context.node, context.view)?.is_none()
+    {
         // Ceph approves OSDs that are down. For OSDs that run, Ceph 20 may count nothing although all is well.
         result.add_blocker(CephWait::NoPgsCounted { host: host.clone() });
     } else {

@@ -7,7 +7,9 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
-use crate::rules::cluster_needs::{CopyMargin, copies_left_without_host};
+use crate::rules::cluster_needs::{
+    CopyMargin, copies_left_without_host, find_excused_daemons, max_copies_on_other_hosts,
+};
 use crate::view::Reading;
 
 pub(super) fn check_redundancy(context: &CheckContext) -> VerdictCheck {
@@ -24,7 +26,13 @@ pub(super) fn check_redundancy(context: &CheckContext) -> VerdictCheck {
 fn evaluate_redundancy(context: &CheckContext) -> Result<CheckResult, Wait> {
     let ceph = context.view.ceph_status()?;
     let host = context.view.crush_host(context.node)?;
-    let left = |pool: &CephPool| copies_left_without_host(ceph, pool, host);
+    let has_dead_daemons = find_excused_daemons(context.node, context.view)?.is_some();
+    let left = |pool: &CephPool| {
+        let left_if_clean = copies_left_without_host(ceph, pool, host);
+        // With dead daemons the verdict accepts undersized pools, whose size overstates their copies.
+        if has_dead_daemons { left_if_clean.min(max_copies_on_other_hosts(ceph, pool, host)) } else { left_if_clean }
+    };
+
     let mut result = CheckResult::new(format_list(
         ceph.pools.iter().map(|pool| format!("{} keeps {} of {} copies", pool.name, left(pool), pool.size)),
     ));

@@ -123,6 +123,7 @@ fn classify_ceph_wait(reason: &CephWait) -> ObstacleKind {
         | CephWait::OsdsDown { .. }
         | CephWait::PgsMisplaced { .. }
         | CephWait::OsdsDead { .. }
+        | CephWait::OwnDaemonsDown { .. }
         | CephWait::NotOkToStop { .. }
         | CephWait::NoPgsCounted { .. }
         | CephWait::NoSpareCopy { .. } => ObstacleKind::Temporary,

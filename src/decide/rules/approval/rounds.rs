@@ -6,11 +6,16 @@ use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::rounds::{PlannedDowntime, Round};
 use pitlane_model::rules::rounds::StandingApproval;
 
+use crate::rules::consent::has_dead_ceph_daemons;
 use crate::view::{DecisionView, Reading};
 
 /// Derives an approval of a node's drain plan from the approval of its round. Returns `None` if the plan causes a kind
-/// of downtime that was not approved for the round.
+/// of downtime that was not approved for the round, or if Ceph daemons of the node are down.
 pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
+    if has_dead_ceph_daemons(plan) {
+        return None;
+    }
+
     let round = view.state.round.as_ref().filter(|_| case.belongs_to_round())?;
     // An approval to update the node in place does not cover a drain.
     let approved = round.plan.approved_plan().filter(|approved| !approved.plan.in_place.contains(&case.node))?;

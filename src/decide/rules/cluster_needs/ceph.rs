@@ -122,6 +122,15 @@ pub(crate) fn copies_left_without_host(ceph: &CephView, pool: &CephPool, host: O
     )
 }
 
+/// The most copies of one placement group that all hosts but this one can hold.
+pub(crate) fn max_copies_on_other_hosts(ceph: &CephView, pool: &CephPool, host: Option<&HostName>) -> u32 {
+    let others: BTreeSet<&HostName> =
+        ceph.osds.values().map(|osd| &osd.host).filter(|other| Some(*other) != host).collect();
+    let osd_counts =
+        others.into_iter().map(|other| count_pool_osds(ceph, pool, ceph.osds_on_host(other).map(|(id, _)| id)));
+    osd_counts.map(|count| max_copies_on_host(pool, count)).sum()
+}
+
 /// How many replicas of the pool's data remain. `osds_per_lost_host` gives, for each host that is down, the number of
 /// its OSDs that hold the pool.
 fn copies_after_host_losses(pool: &CephPool, osds_per_lost_host: impl IntoIterator<Item = u32>) -> u32 {

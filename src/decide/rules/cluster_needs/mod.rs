@@ -5,6 +5,7 @@
 //! - *The node fails*: in the recovery cards and the recovery plan, in `decide/features/recovery/plan/node_loss.rs`.
 
 pub(super) mod ceph;
+mod dead_daemons;
 mod design;
 mod exit_nodes;
 pub(super) mod quorum;
@@ -17,8 +18,9 @@ mod undeclared_ceph;
 
 pub(crate) use ceph::{
     CephStoppage, CopyMargin, copies_left_without_host, count_pool_osds, ensure_no_other_copy_is_missing,
-    ensure_pools_keep_min_size, max_copies_on_host, stoppages_by_failed_node,
+    ensure_pools_keep_min_size, max_copies_on_host, max_copies_on_other_hosts, stoppages_by_failed_node,
 };
+pub(crate) use dead_daemons::{DeadDaemons, find_excused_daemons};
 pub use design::ClusterDesign;
 pub(crate) use exit_nodes::find_lost_exits;
 use pitlane_model::ids::NodeName;

@@ -54,8 +54,8 @@ pub(crate) fn compare_plan_with_approval(context: &mut CaseContext, plan: &mut P
     }
 }
 
-/// The warnings that describe the present state of other nodes, or follow from it. Any other new warning asks for a new
-/// approval at once.
+/// The warnings that describe the present state of Ceph or of other nodes, or follow from it. Any other new warning asks
+/// for a new approval at once.
 fn may_pass_before_date(warning: &Wait) -> bool {
     matches!(
         warning,
@@ -68,6 +68,7 @@ fn may_pass_before_date(warning: &Wait) -> bool {
         ) | Wait::Ceph(
             CephWait::CephHealth { .. }
                 | CephWait::OsdsDead { .. }
+                | CephWait::OwnDaemonsDown { .. }
                 | CephWait::NoSpareCopy { .. }
                 | CephWait::CephMixedVersions { .. }
         ) | Wait::Flag(FlagWait::ForeignFlag { .. } | FlagWait::ForeignNoout { .. } | FlagWait::NooutForgotten { .. })

@@ -223,7 +223,7 @@ fn wait_for_clean_ceph(context: &mut CaseContext) -> Result<(), Wait> {
         if !down.is_empty() {
             return Err(Wait::Ceph(CephWait::OsdsDown { osds: down }));
         }
-        context.view.ensure_pgs_clean_for_node(&context.case.node)
+        context.view.ensure_pgs_clean_for_return(&context.case)
     })();
 
     // Unreachable, like the missing debt below: the caller is in this phase, and owes noout.

@@ -170,7 +170,7 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
         ProofCheck::OsdsUp => check_host_osds_up(context)?,
         ProofCheck::PgsClean => {
             if view.has_ceph() {
-                view.ensure_pgs_clean_for_node(&case.node).map_err(|wait| match wait {
+                view.ensure_pgs_clean_for_return(case).map_err(|wait| match wait {
                     unclean @ Wait::Ceph(CephWait::PgsUnclean { .. }) => ProofFailure::Elsewhere(unclean.to_string()),
                     unknown => ProofFailure::Unseen(unknown),
                 })?;

@@ -37,6 +37,7 @@ use crate::features::preflight::{
 };
 use crate::rules::approval::approval_from_round;
 use crate::rules::case_history::recurring_faults;
+use crate::rules::cluster_needs::find_excused_daemons;
 use crate::rules::consent::{is_reviewed_by_person, needs_consent};
 use crate::rules::drain_plan::PlanWithProblems;
 use crate::rules::unknown_domain::needs_approval;
@@ -289,6 +290,15 @@ fn resolve_approval(context: &mut CaseContext, plan: &Plan) -> Option<PlanApprov
         .or_else(|| approval_from_round(&context.case, plan, context.view))
 }
 
+/// Records the dead OSDs that the verdict has excused.
+fn record_dead_osds(context: &mut CaseContext) -> Result<(), Wait> {
+    if context.view.has_ceph() && context.case.in_place.is_none() {
+        let excused = find_excused_daemons(&context.case.node, context.view)?;
+        context.case.parts.osds_down_before_drain = excused.into_iter().flat_map(|dead| dead.osds).collect();
+    }
+    Ok(())
+}
+
 /// Records the OSDs that must be there when the node is back. If the case starts a second drain, the first list is
 /// kept.
 fn record_expected_osds(context: &mut CaseContext) -> Result<(), Wait> {
@@ -299,8 +309,9 @@ fn record_expected_osds(context: &mut CaseContext) -> Result<(), Wait> {
     if let Some(host) = context.view.crush_host(&context.case.node)? {
         context.case.parts.osds = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
     }
+    let awaited = &context.case.parts.osds_down_before_drain;
     context.case.parts.osds_out_before_drain =
-        ceph.osds.iter().filter(|(_, osd)| !osd.r#in).map(|(id, _)| *id).collect();
+        ceph.osds.iter().filter(|(id, osd)| !osd.r#in && !awaited.contains(*id)).map(|(id, _)| *id).collect();
     Ok(())
 }
 
@@ -322,6 +333,7 @@ pub(crate) fn record_health_baseline(context: &mut CaseContext) -> Result<(), Wa
     record_description(context)?;
     record_guest_bridges(context)?;
     journal_parts_baseline(context);
+    record_dead_osds(context)?;
     record_expected_osds(context)?;
     record_active_storages(context)
 }

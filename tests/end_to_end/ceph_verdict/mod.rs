@@ -4,11 +4,13 @@
 //! The lab has three hosts with two OSDs and a monitor each, and managers on the first two. All checks share it,
 //! because it takes half a minute to start, and each leaves it healthy.
 
+mod dead_osds;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane::model::api::views::VerdictWithPlan;
-use pitlane::model::ids::{HostName, NodeName, OsdId};
+use pitlane::model::ids::{NodeName, OsdId};
 use pitlane::model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
 use pitlane::model::wait::{AccessWait, CephWait, ReadingSource, Wait};
 use pitlane::sim::SimCluster;
@@ -320,19 +322,20 @@ impl CephVerdictFixture {
         let ceph = self.ceph_admin(&["osd", "ok-to-stop", "4", "5"]);
         assert_eq!((&ceph["ok_to_stop"], &ceph["num_ok_pgs"]), (&json!(true), &json!(0)), "{ceph}");
 
-        let empty = Wait::Ceph(CephWait::NoPgsCounted { host: HostName::from("pve3") });
-        let predicate = |v: &Verdict| reasons_of_check(v, CheckName::OkToStop).contains(&empty);
-        let verdict = self.wait_for_verdict_while_healthy("pve3", "a yes about nothing is none", predicate).await;
+        // The simulated Proxmox still lists pve3 as online.
+        let daemons = ["osd.4", "osd.5", "mon.pve3"].map(str::to_owned).to_vec();
+        let warning = Wait::Ceph(CephWait::OwnDaemonsDown { node: NodeName::from("pve3"), daemons });
+        let predicate = |v: &Verdict| reasons_of_check(v, CheckName::CephHealth).contains(&warning);
+        self.wait_for_verdict_while_healthy("pve3", "a warning of its dead daemons", predicate).await;
+
+        let alone = Wait::Ceph(CephWait::MonQuorumAtRisk { left: 1, monitors: 3 });
+        let predicate = |v: &Verdict| reasons_of_check(v, CheckName::CephHealth).contains(&alone);
+        let verdict = self.wait_for_verdict_while_healthy("pve1", "the monitors' majority", predicate).await;
         assert_eq!(down_osds_in_verdict(&verdict), [4, 5].map(OsdId), "{verdict:?}");
         let said = describe_reasons(&verdict);
-        assert!(said.contains("Ceph's ok-to-stop passed for pve3 but counted no placement group"), "{said}");
         assert!(said.contains("OSD_HOST_DOWN: 1 host (2 osds) down (muted)"), "{said}");
         let codes = health_codes(&verdict);
         assert!(codes.contains(&"OSD_HOST_DOWN") && codes.contains(&"MON_DOWN"), "{codes:?}");
-        // Another node may not leave either, because the monitors would lose their majority.
-        let alone = Wait::Ceph(CephWait::MonQuorumAtRisk { left: 1, monitors: 3 });
-        let predicate = |v: &Verdict| reasons_of_check(v, CheckName::CephHealth).contains(&alone);
-        assert!(!self.wait_for_verdict_while_healthy("pve1", "the monitors' majority", predicate).await.is_clear());
     }
 
     /// Returns a verdict that was given while Ceph said HEALTH_OK. A dead host goes on raising new codes for a minute or
