@@ -1,10 +1,11 @@
-//! A guest that another task has locked, or that a recovery is still working on, is left alone.
+//! A guest that another task has locked, that awaits its backup, or that a recovery is working on, is left alone.
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::wait::{DrainWait, Wait};
+use pitlane_model::wait::{DrainWait, GuestWait, Wait};
 
 use super::RuleScope;
 use super::intent::{ActionKind, Intent};
+use crate::rules::backup_queue::find_pending_backup;
 use crate::rules::guest_locks::guest_locked_wait;
 use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
@@ -29,8 +30,19 @@ fn ensure_unlocked(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
             return Err(guest_locked_wait(*id, guest, lock, view));
         }
         ensure_no_recovery_holds_guest(*id, intent.kind, view)?;
+        if may_wait_for_backup(intent) && find_pending_backup(*id, view)?.is_some() {
+            return Err(GuestWait::BackupRunning { node: guest.node.clone() }.into());
+        }
     }
     Ok(())
+}
+
+/// A job may take hours. That is too long for a guest that is down, or whose node has a failing part.
+fn may_wait_for_backup(intent: &Intent) -> bool {
+    if intent.kind == ActionKind::Evacuate {
+        return intent.case.is_none_or(|case| case.faults.is_empty());
+    }
+    matches!(intent.kind, ActionKind::Return | ActionKind::Failback)
 }
 
 /// Between the jobs of its recovery, a guest has no lock in Proxmox. A return also waits until the recovery has seen

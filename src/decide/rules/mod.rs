@@ -2,6 +2,7 @@
 //! which node is off. They read the view, and neither send nor journal anything.
 
 pub(crate) mod approval;
+pub(crate) mod backup_queue;
 pub(crate) mod capacity;
 pub(crate) mod case_history;
 pub mod cluster_needs;

@@ -19,7 +19,7 @@ use crate::features::cases::{
     abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, does_case_rely_on_approval,
     escalate_to_drain_if_required, initial_in_place_state, is_queueable, leaked_silences, observe_arrivals,
     observe_guests, observe_silence, prepare_phase, release_noout_for_healing, report_passed_deadlines,
-    reset_soak_timer, run_phase, set_or_escalate_wait, withdraw_approval_from_trial, withdraw_case_approval_if_old,
+    reset_soak_timer, run_phase, set_or_escalate_wait, warn_of_missed_backups, withdraw_approval_from_trial, withdraw_case_approval_if_old,
 };
 use crate::features::customers::inform_customers;
 use crate::features::notices::{add_fault_notices, add_quorum_notices, add_self_health_notices, save_needs};
@@ -208,6 +208,7 @@ impl<'a> ClusterTurn<'a> {
                 }
             }
 
+            warn_of_missed_backups(context);
             inform_customers(context, &mut self.decision);
             if let Some(round) = &mut self.rounds.running {
                 update_round_from_case(round, context);

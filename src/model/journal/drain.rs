@@ -7,7 +7,7 @@ use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::observed::PartSource;
 use crate::plan::MoveMethod;
 use crate::rates::DrainTimes;
-use crate::text::words::{format_count, format_list};
+use crate::text::words::{format_count, format_guest_ids, format_list};
 use crate::time::Period;
 use crate::wait::Wait;
 
@@ -128,6 +128,11 @@ pub enum DrainEvent {
         name: String,
         node: NodeName,
     },
+    /// The guests leave `node` while its backup job may have them in its queue.
+    MayMissBackup {
+        node: NodeName,
+        guests: Vec<GuestId>,
+    },
     GuestGone {
         guest: GuestId,
         name: String,
@@ -204,6 +209,10 @@ impl ToMessage for DrainEvent {
             Self::MovedByOthers { guest, name, node } => message!(
                 "Guest {guest} ({name}) was moved to {node} by somebody else; it is moved back with the others at \
                  the end."
+            ),
+            Self::MayMissBackup { node, guests } => message!(
+                "Warning: {} may miss the backup that runs on {node}, because the move cannot wait. Check the job's log.",
+                format_guest_ids(guests)
             ),
             Self::GuestGone { guest, name } => {
                 message!("Guest {guest} ({name}) no longer exists and is skipped.")

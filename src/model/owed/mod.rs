@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::alert::silence::DesiredSilence;
 use super::fault::FaultKey;
-use super::ids::{GuestId, HostName, NodeName, TicketRef};
+use super::ids::{GuestId, HostName, NodeName, TicketRef, Upid};
 use super::json::pairs;
 use super::observed::{GuestKind, LocateTarget, PowerState};
 use super::step::StepId;
@@ -62,6 +62,9 @@ pub struct Owed {
     /// VMs that were paused when they were last seen away from home.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub paused_before_return: BTreeSet<GuestId>,
+    /// For each guest, the last backup job that the journal says it may miss.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub backups_at_risk: BTreeMap<GuestId, Upid>,
     /// Set if the case's node went offline or rebooted during `GivingBack`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recheck: Option<NodeRecheck>,

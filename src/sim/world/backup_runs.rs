@@ -37,7 +37,8 @@ impl SimCluster {
             by_node.entry(guest.node.clone()).or_default().push_back(*id);
         }
 
-        for (node, waiting) in by_node {
+        for (node, mut waiting) in by_node {
+            waiting.make_contiguous().sort_unstable();
             // Proxmox names a guest in the task only if it is the only one.
             let named = (waiting.len() == 1).then(|| waiting[0]);
             let secs = secs_per_guest * waiting.len() as u64;

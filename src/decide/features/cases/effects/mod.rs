@@ -35,6 +35,7 @@ pub(super) use holds::work_order::{
 pub(super) use holds::work_order_warning::warn_on_work_order;
 pub(crate) use moves::arrivals::observe_arrivals;
 pub(super) use moves::arrivals::track_migrations;
+pub(crate) use moves::missed_backups::warn_of_missed_backups;
 pub(super) use return_home::cpu_compatibility::ensure_ha_failback_is_compatible;
 pub(super) use return_home::failed_returns::ensure_no_return_has_failed;
 pub(crate) use return_home::failed_returns::try_accept_failed_returns;

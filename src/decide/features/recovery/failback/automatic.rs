@@ -20,6 +20,7 @@ use super::stopped_guests::give_up_if_stranded;
 use crate::features::recovery::plan::RecoveryFacts;
 use crate::gate::{ClearedActions, Intent, ScriptPurpose, check_intent};
 use crate::rules::approval::ApprovalRule;
+use crate::rules::backup_queue::find_pending_backup;
 use crate::view::Reading;
 
 pub(super) enum MigrationEnd {
@@ -168,9 +169,11 @@ fn store_next_migration(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
-    // A guest whose backup runs lets the others go first, and then waits for its end.
-    let is_backed_up =
-        |guest: &GuestId| cluster.guests.get(guest).is_some_and(|row| row.lock.as_deref() == Some("backup"));
+    // A guest whose backup runs or is queued lets the others go first, and then waits for its end.
+    let is_backed_up = |guest: &GuestId| {
+        cluster.guests.get(guest).is_some_and(|row| row.lock.as_deref() == Some("backup"))
+            || find_pending_backup(*guest, facts.view).is_known_and("the gate asks again", |job| job.is_some())
+    };
     let Some(index) = outage.failback.waiting.iter().position(|guest| !is_backed_up(guest)) else { return };
     let guest = outage.failback.waiting[index];
     let planned = plan_migration(guest, outage, cluster, facts);
