@@ -8,6 +8,7 @@ use pitlane_model::recovery::GuestRecoveryInfo;
 use super::facts::RecoveryFacts;
 use super::second_outage::apply_earlier_recovery;
 use crate::rules::capacity::memory_use_to_save;
+use crate::rules::guest_locks::may_run_only_for_backup;
 
 /// Combines the saved recovery info with the resource list. The list is newer, but a node that is shutting down lists
 /// its guests as stopped.
@@ -31,12 +32,14 @@ pub(crate) fn guest_info_at_outage_start(
         matches!(case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. })
             || case.owed.guests.get(&id).is_some_and(|debt| debt.at.is_shut_down_by_plan())
     });
+    let is_running = listed_guest.power == PowerState::Running
+        && !may_run_only_for_backup(listed_guest.kind, listed_guest.lock.as_deref());
 
     GuestRecoveryInfo {
         node: listed_guest.node.clone(),
         ha: listed_guest.ha,
         memory_used: memory_use_to_save(listed_guest, &facts.view.rules.packing).max(recovery_info.memory_used),
-        was_running: listed_guest.power == PowerState::Running || (recovery_info.was_running && !meant_off),
+        was_running: is_running || (recovery_info.was_running && !meant_off),
         ..recovery_info
     }
 }

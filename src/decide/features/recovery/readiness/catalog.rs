@@ -31,6 +31,7 @@ use crate::features::recovery::plan::{
     save_cluster_layout,
 };
 use crate::rules::capacity::memory_use_to_save;
+use crate::rules::guest_locks::may_run_only_for_backup;
 use crate::rules::placement::storages::inactive_storages;
 use crate::view::{DecisionView, LastReading, Reading};
 
@@ -298,6 +299,9 @@ fn updated_guest_info(
         record_added_disks(&mut recovery_info, old, &catalog.cluster);
         record_volume_origins(&mut recovery_info, old, &catalog.cluster);
 
+        if may_run_only_for_backup(listed.kind, listed.lock.as_deref()) {
+            recovery_info.was_running &= old.was_running;
+        }
         // A guest that stopped because its storage is gone still counts as one that should run.
         let was_running = recovery_info.was_running
             || (old.was_running && old.has_disk_on(&inactive_storages(&listed.node, cluster)));
