@@ -35,6 +35,7 @@ pub(crate) mod planned_work;
 pub(crate) mod planner_input;
 pub(crate) mod replication;
 pub(crate) mod residents;
+pub(crate) mod return_obstacles;
 pub(crate) mod shared_budgets;
 pub(crate) mod targets;
 pub(crate) mod time_box;

@@ -97,7 +97,7 @@ impl ToMessage for TargetWait {
                 name_guests(guests)
             ),
             Self::HomeIsOlder { node, guests } => message!(
-                "{} will run on a newer Proxmox, and cannot come back to {node} while running",
+                "{} will be on a newer Proxmox, and cannot come back until {node} is upgraded",
                 name_guests(guests)
             ),
             Self::FailbackCpuMismatch { guests } => message!(

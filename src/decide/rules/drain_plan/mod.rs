@@ -1,10 +1,12 @@
 //! The plan for one node: the one that is shown, approved and carried out.
 
 mod departures;
+mod one_way_moves;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use departures::DeparturePlanner;
+use one_way_moves::avoid_one_way_moves;
 use pitlane_model::case::Case;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
@@ -200,6 +202,7 @@ fn build_plan(
             placement = place_guests(&request, view)?;
         }
     }
+    let placement = avoid_one_way_moves(placement, &request, node, case, view)?;
     let guests_to_read = room_making_guests_needing_details(node, &placement, view)?;
 
     let stuck_guests = request.going.iter().filter(|(_, departure)| **departure == GuestDeparture::Stuck);

@@ -19,6 +19,7 @@ use super::replicas::{
 use super::replication_jobs::replication_jobs_of;
 use crate::rules::capacity::disk_bytes_by_storage;
 use crate::rules::placement::packages::find_older_package;
+use crate::rules::placement::proxmox_version::would_drop_guest_identity;
 use crate::rules::placement::storages::find_volume_of_unknown_size;
 use crate::rules::placement::{
     ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement, find_uncertain_requirements, find_unmet_requirement,
@@ -208,6 +209,14 @@ impl<'a> MigrationTargets<'a> {
 
     /// Returns why the migration would fail, or the guest would not run on the node.
     pub(crate) fn why_node_is_unfit(&self, node: &NodeName) -> Option<MigrationObstacle> {
+        if let Some(why) = self.detail.refused.get(node)
+            && let Some(source) = self.needs.source_machine
+            && let Some(target) = self.node_offer(node).and_then(|offer| offer.machine)
+            && would_drop_guest_identity(&source.version, &target.version)
+        {
+            let remedy = format!("update {node}: it runs Proxmox {}, older than {}", target.version, source.version);
+            return Some(MigrationObstacle::new(why, remedy));
+        }
         if let Some(why) = self.detail.refused.get(node).cloned().or_else(|| self.why_replication_excludes_node(node)) {
             return Some(MigrationObstacle::new(why, ""));
         }

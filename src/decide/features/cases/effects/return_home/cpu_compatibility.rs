@@ -19,7 +19,7 @@ use crate::rules::ha::{is_failback_disabled, is_waiting_for_recovery_node, would
 use crate::rules::placement::host_processor::{
     describe_cpu_features, is_host_cpu_passed_through, missing_cpu_features,
 };
-use crate::rules::placement::proxmox_version::describe_proxmox_version_conflict;
+use crate::rules::placement::proxmox_version::{describe_proxmox_version_conflict, would_drop_guest_identity};
 use crate::view::Reading;
 
 /// Records what the guest's return depends on, as soon as it is observed: whether it uses the host's processor, whether
@@ -142,6 +142,20 @@ fn find_home_conflict(
     Ok((!missing.is_empty()).then(|| format!("lacks {}", describe_cpu_features(&missing))))
 }
 
+/// Whether Proxmox rules out the case's node, which is too old for the identity that the guest got on its present one.
+fn is_refused_for_identity(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
+    let view = context.view;
+    let home = &context.case.node;
+    let source = view.node_capabilities(&guest.node, home).if_known("Proxmox refuses the migration itself");
+    let target = view.node_capabilities(home, home).if_known("Proxmox refuses the migration itself");
+    let Some((source, target)) = source.zip(target) else { return false };
+
+    would_drop_guest_identity(&source.version, &target.version)
+        && view
+            .guest_detail(id)
+            .is_known_and("Proxmox refuses the migration itself", |it| it.refused.contains_key(home))
+}
+
 /// Checks that HA maintenance may end, because HA then migrates its guests back live without asking. If one would meet
 /// an incompatible node, maintenance is kept until a person has HA stop that guest or ends the maintenance by hand. A
 /// guest that is merely down still counts, because HA restarts guests that should run.
@@ -167,7 +181,7 @@ pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<
         let rules = context.view.ha_rules()?;
         let brings = rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
             && !is_failback_disabled(id, rules);
-        if brings && home_has_older_packages(context, guest, debt) {
+        if brings && (home_has_older_packages(context, guest, debt) || is_refused_for_identity(context, id, guest)) {
             return Err(WorkWait::HaFailbackToOlder { guest: id, node: node.clone() }.into());
         }
         if brings && let Some(why) = why_live_return_is_incompatible(context, id, guest, debt)? {
