@@ -142,8 +142,8 @@ fn format_cause_of_work(case: &Case) -> Message {
 fn format_changes_in_force(case: &Case) -> Message {
     let mut guests_by_place: BTreeMap<String, Vec<GuestId>> = BTreeMap::new();
     for (id, debt) in &case.owed.guests {
-        let at = if case.owed.running_again.contains(id) { &GuestLocation::Home } else { &debt.at };
-        guests_by_place.entry(describe_place(at, &debt.home)).or_default().push(*id);
+        let at = case.owed.present_location(*id, debt);
+        guests_by_place.entry(describe_place(&at, &debt.home)).or_default().push(*id);
     }
     let places: Vec<String> =
         guests_by_place.iter().map(|(place, guests)| format!("{} {place}", format_list(guests))).collect();

@@ -18,7 +18,7 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::{
     abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, does_case_rely_on_approval,
     escalate_to_drain_if_required, initial_in_place_state, is_queueable, leaked_silences, observe_arrivals,
-    observe_guests, observe_silence, prepare_phase, release_noout_for_healing, report_passed_deadlines,
+    observe_guests, observe_silence, prepare_phase, record_guests_found_elsewhere, release_noout_for_healing, report_passed_deadlines,
     reset_soak_timer, run_phase, set_or_escalate_wait, warn_of_missed_backups, withdraw_approval_from_trial, withdraw_case_approval_if_old,
 };
 use crate::features::customers::inform_customers;
@@ -215,6 +215,7 @@ impl<'a> ClusterTurn<'a> {
             }
         }
 
+        self.cases.iter_mut().for_each(record_guests_found_elsewhere);
         self.actions.end_leaked_silences(leaked_silences(self.view, &self.cases), self.view);
     }
 

@@ -62,6 +62,10 @@ pub struct Owed {
     /// VMs that were paused when they were last seen away from home.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub paused_before_return: BTreeSet<GuestId>,
+    /// The present nodes of guests that others have moved. Their debts keep the earlier node, whose tasks tell the
+    /// return who moved or stopped them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub found_elsewhere: BTreeMap<GuestId, NodeName>,
     /// For each guest, the last backup job that the journal says it may miss.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub backups_at_risk: BTreeMap<GuestId, Upid>,
@@ -203,6 +207,20 @@ impl GuestDebt {
 }
 
 impl Owed {
+    /// Where the guest was last seen, for display and for printed commands.
+    pub fn present_location(&self, id: GuestId, debt: &GuestDebt) -> GuestLocation {
+        match (self.found_elsewhere.get(&id), &debt.at) {
+            (Some(node), _) if *node == debt.home => GuestLocation::Home,
+            (Some(node), GuestLocation::Stays { why, .. }) => {
+                GuestLocation::Stays { node: Some(node.clone()), why: why.clone() }
+            }
+            (Some(node), _) => GuestLocation::Away { node: node.clone() },
+            (None, GuestLocation::Away { .. }) => debt.at.clone(),
+            (None, _) if self.running_again.contains(&id) => GuestLocation::Home,
+            (None, recorded) => recorded.clone(),
+        }
+    }
+
     pub fn is_settled(&self) -> bool {
         self.work_order.is_none() && self.is_settled_except_work_order()
     }

@@ -43,7 +43,10 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
             ),
         });
     }
-    lines.extend(others.into_iter().map(|(guest, debt)| command_to_return_guest(guest, debt)));
+    for (guest, debt) in others {
+        let at = owed.present_location(guest, debt);
+        lines.push(command_to_return_guest(guest, &GuestDebt { at, ..debt.clone() }));
+    }
     for target in owed.locate.keys() {
         lines.push(format!("# switch off the locate LED of {name} ({target}) at its BMC"));
     }

@@ -24,8 +24,8 @@ pub(crate) use deadlines::{abort_if_late, report_passed_deadlines};
 pub(super) use effects::{hold_silence, keep_flags_set_after_handover, release_silence};
 pub(crate) use effects::{
     leaked_silences, newest_owed_silence_step_time, observe_arrivals, observe_guests, observe_silence,
-    plan_guest_reads, release_noout_for_healing, try_abandon_locate_leds, try_accept_failed_returns,
-    warn_of_missed_backups,
+    plan_guest_reads, record_guests_found_elsewhere, release_noout_for_healing, try_abandon_locate_leds,
+    try_accept_failed_returns, warn_of_missed_backups,
 };
 pub(crate) use in_place::{escalate_to_drain, escalate_to_drain_if_required, initial_in_place_state};
 pub(crate) use inventory::accept_parts_difference;

@@ -33,8 +33,8 @@ pub(super) use holds::work_order::{
     close_work_order, is_ticket_open_again, note_cancellation_on_work_order, open_work_order, work_order_status,
 };
 pub(super) use holds::work_order_warning::warn_on_work_order;
-pub(crate) use moves::arrivals::observe_arrivals;
 pub(super) use moves::arrivals::track_migrations;
+pub(crate) use moves::arrivals::{observe_arrivals, record_guests_found_elsewhere};
 pub(crate) use moves::missed_backups::warn_of_missed_backups;
 pub(super) use return_home::cpu_compatibility::ensure_ha_failback_is_compatible;
 pub(super) use return_home::failed_returns::ensure_no_return_has_failed;

@@ -87,6 +87,25 @@ pub(crate) fn observe_arrivals(context: &mut CaseContext, is_paused: bool) {
     }
 }
 
+/// Notes the guests that are not on the node that their debt names.
+pub(crate) fn record_guests_found_elsewhere(context: &mut CaseContext) {
+    // If unknown, what is recorded stays.
+    let Ok(cluster) = context.view.cluster() else { return };
+    let owed = &mut context.case.owed;
+
+    owed.found_elsewhere.clear();
+    for (id, debt) in &owed.guests {
+        let recorded = match &debt.at {
+            GuestLocation::Away { node } | GuestLocation::Stays { node: Some(node), .. } => node,
+            GuestLocation::OnNode | GuestLocation::ShutDown | GuestLocation::Home => &debt.home,
+            GuestLocation::Leaving { .. } | GuestLocation::Returning { .. } | GuestLocation::Stays { .. } => continue,
+        };
+        if let Some(guest) = cluster.guests.get(id).filter(|guest| &guest.node != recorded) {
+            owed.found_elsewhere.insert(*id, guest.node.clone());
+        }
+    }
+}
+
 /// Records the arrival of a guest that is listed on a node other than its home node.
 fn record_arrival(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
     let arrived = match &debt.at {
