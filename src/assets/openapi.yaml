@@ -664,6 +664,7 @@ components:
         condition: {enum: [failed, cluster-stopped, out, disk-change, not-seen, waits, watched, in-service]}
         case: {type: [integer, "null"]}
         actor: {enum: [operator, technician, pitlane, nobody]}
+        out_cause: {enum: [ha-maintenance, unused-by-ha, osds-down, ceph-flag], description: Why an online node counts as out although no case has taken it out}
         unreachable_guests: {type: array, description: The guests on a node that is offline and does not count as failed yet, items: {type: integer}}
         needs:
           type: array

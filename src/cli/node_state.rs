@@ -43,6 +43,9 @@ pub(crate) fn format_failures_and_needs(status: &ServiceStatus) -> Message {
     for situation in status.nodes.iter().filter(|situation| situation.is_missing_from_quorum().is_none()) {
         let node = &situation.node;
         out.extend(situation.failure.iter().map(|failure| format_failure(node, failure)));
+        if let Some(cause) = situation.out_cause {
+            out.push(message!("{}, so it counts as out.\n  To do: {}\n", cause.describe(node), cause.remedy(node)));
+        }
         out.push(format_needs(situation, false));
         if situation.actor == NextActor::Technician {
             out.push(message!("When the work on {node} is done: [pitlane done {node}]\n"));

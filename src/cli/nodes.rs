@@ -2,7 +2,7 @@
 
 use pitlane_model::api::views::NodeSummary;
 use pitlane_model::message::{Message, message};
-use pitlane_model::node_state::{NextActor, NodeCondition};
+use pitlane_model::node_state::{NextActor, NodeCondition, NodeSituation};
 
 use super::assessment::format_cluster_stop;
 use super::client::ServiceClient;
@@ -47,14 +47,14 @@ pub(crate) fn format_node_table(nodes: &[NodeSummary]) -> String {
             NextActor::Nobody => "-".to_owned(),
             actor => actor.to_string(),
         };
-        let state = describe_condition(node.situation.condition).to_owned();
+        let state = describe_condition(&node.situation).to_owned();
         rows.add_row([node.name.to_string(), state, guests, case, actor]);
     }
     render_table(rows)
 }
 
-fn describe_condition(condition: NodeCondition) -> &'static str {
-    match condition {
+fn describe_condition(situation: &NodeSituation) -> &'static str {
+    match situation.condition {
         NodeCondition::Failed => "failed",
         NodeCondition::ClusterStopped => "cluster stop",
         NodeCondition::Out => "in maintenance",
@@ -62,6 +62,7 @@ fn describe_condition(condition: NodeCondition) -> &'static str {
         NodeCondition::NotSeen => "not reachable",
         NodeCondition::Waits => "drain pending",
         NodeCondition::Watched => "fault suspected",
+        NodeCondition::InService if situation.out_cause.is_some() => "counts as out",
         NodeCondition::InService => "in service",
     }
 }

@@ -31,7 +31,11 @@ pub(crate) async fn show_status(client: &ServiceClient, printer: Printer) -> Cli
 fn format_nodes(mut summaries: Vec<NodeSummary>) -> String {
     let all = summaries.len();
     if all > LISTED_NODES_MAX {
-        summaries.retain(|node| node.situation.condition != NodeCondition::InService || node.case.is_some());
+        summaries.retain(|node| {
+            node.situation.condition != NodeCondition::InService
+                || node.situation.out_cause.is_some()
+                || node.case.is_some()
+        });
     }
     let table = if summaries.is_empty() { String::new() } else { nodes::format_node_table(&summaries) };
     match all - summaries.len() {

@@ -37,6 +37,7 @@ use super::step::{AttemptLog, Step};
 use super::text::words::format_guest_ids;
 use super::time::{Period, Time};
 use super::verdict::Verdict;
+use super::wait::NodeOutCause;
 
 /// All stored data that a decision needs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -277,6 +278,9 @@ pub struct DisplayState {
     /// What the assessment takes from the turn itself.
     #[serde(skip)]
     pub lost_quorum: Option<LostQuorum>,
+    /// Why nodes count as out that are online, and that no case has taken out.
+    #[serde(skip)]
+    pub out_causes: BTreeMap<NodeName, NodeOutCause>,
     pub faults: Vec<Fault>,
     /// The faults that closed cases have handled. A fault is listed for as long as it remains stored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -192,7 +192,12 @@ fn every_api_route_is_in_the_openapi_file() {
 async fn overview_case_and_fleet_agree_on_who_needs_a_person() {
     let verdict = |reasons: &[&Wait]| Wait::Check(CheckWait::verdict(reasons.iter().copied().cloned().collect()));
     let backup = Wait::Guest(GuestWait::BackupRunning { node: "pve2".into() });
-    let budget = Wait::Budget(BudgetWait::NodesOut { out: ["pve3".into()].into(), max: 1, maintenances: Vec::new() });
+    let budget = Wait::Budget(BudgetWait::NodesOut {
+        out: ["pve3".into()].into(),
+        max: 1,
+        maintenances: Vec::new(),
+        causes: Vec::new(),
+    });
     let quorum = Wait::Cluster(ClusterWait::QuorumAtRisk { votes_left: 1, votes_total: 3 });
     for (wait, needed) in [
         (verdict(&[&quorum]), true),

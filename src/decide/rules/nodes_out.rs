@@ -1,39 +1,52 @@
 //! Which nodes are out, for any reason: offline, fenced, in maintenance, flagged, with OSDs down, or held by a case.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::HaNodeState;
-use pitlane_model::wait::{BudgetWait, OtherMaintenance, Wait};
+use pitlane_model::wait::{BudgetWait, NodeOutCause, OtherMaintenance, Wait};
 
 use crate::rules::cluster_needs::spare_nodes::is_off_on_purpose;
-use crate::view::{ConversionResult, DecisionView, HostFlagOwner};
+use crate::view::{ConversionResult, DecisionView, HostFlagOwner, Reading};
 
 /// The nodes that are observed to be out of service, for any reason.
 ///
 /// # Errors
 /// The cluster, HA or Ceph is not observed.
 pub(crate) fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
+    Ok(nodes_out_with_causes(view)?.into_keys().collect())
+}
+
+/// The nodes that count as out although they are online and no case has taken them out.
+pub(crate) fn explain_nodes_out(view: &DecisionView) -> BTreeMap<NodeName, NodeOutCause> {
+    let mut out = nodes_out_with_causes(view).if_known("the causes are only shown").unwrap_or_default();
+    out.retain(|_, cause| *cause != NodeOutCause::Offline);
+    out.retain(|node, _| !view.active_cases.iter().any(|case| &case.node == node && case.is_holding_node()));
+    out
+}
+
+fn nodes_out_with_causes(view: &DecisionView) -> Result<BTreeMap<NodeName, NodeOutCause>, Wait> {
     view.nodes_out.get_or_init(|| find_nodes_out(view)).clone()
 }
 
-fn find_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
+fn find_nodes_out(view: &DecisionView) -> Result<BTreeMap<NodeName, NodeOutCause>, Wait> {
     let cluster = view.cluster()?;
     let members = &cluster.nodes;
     let offline = members.iter().filter(|(_, row)| !row.online);
-    let mut out: BTreeSet<NodeName> = offline.map(|(name, _)| name.clone()).collect();
+    let mut out: BTreeMap<_, _> = offline.map(|(name, _)| (name.clone(), NodeOutCause::Offline)).collect();
 
     let ha = view.ha_status()?;
     let away = |state: HaNodeState| !matches!(state, HaNodeState::Online | HaNodeState::Unknown);
-    out.extend(
-        ha.nodes
-            .iter()
-            // HA keeps listing nodes that were removed from the cluster.
-            .filter(|(name, n)| members.contains_key(*name) && (n.maintenance_requested || away(n.state)))
-            .map(|(name, _)| name.clone()),
-    );
-    out.retain(|node| !is_off_on_purpose(node, cluster, view));
+    // HA keeps listing nodes that were removed from the cluster.
+    for (name, node) in ha.nodes.iter().filter(|(name, _)| members.contains_key(*name)) {
+        if node.maintenance_requested {
+            out.entry(name.clone()).or_insert(NodeOutCause::HaMaintenance);
+        } else if away(node.state) {
+            out.entry(name.clone()).or_insert(NodeOutCause::UnusedByHa);
+        }
+    }
+    out.retain(|node, _| !is_off_on_purpose(node, cluster, view));
 
     if view.has_ceph() {
         let ceph = view.ceph_status()?;
@@ -45,7 +58,7 @@ fn find_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
             // show any data that is still missing.
             let down = ceph.osds_on_host(host).any(|(_, osd)| !osd.up && osd.r#in);
             if down || flagged {
-                out.insert(name.clone());
+                out.entry(name.clone()).or_insert(if down { NodeOutCause::OsdsDown } else { NodeOutCause::CephFlag });
             }
         }
     }
@@ -78,7 +91,8 @@ pub(crate) fn check_nodes_out_budget(node: &NodeName, view: &DecisionView) -> Re
 /// The wait for a budget of `max` nodes that the nodes `out` have used up.
 pub(crate) fn nodes_out_wait(out: Vec<NodeName>, max: u32, view: &DecisionView) -> Wait {
     let maintenances: Option<Vec<_>> = out.iter().map(|node| find_maintenance(node, view)).collect();
-    BudgetWait::NodesOut { out, max, maintenances: maintenances.unwrap_or_default() }.into()
+    let causes = explain_nodes_out(view).into_iter().filter(|(node, _)| out.contains(node)).collect();
+    BudgetWait::NodesOut { out, max, maintenances: maintenances.unwrap_or_default(), causes }.into()
 }
 
 /// `None` if no case has taken the node out, or if it has failed.
@@ -88,7 +102,8 @@ fn find_maintenance(node: &NodeName, view: &DecisionView) -> Option<OtherMainten
         matches!(case.phase, Phase::Stranded { .. } | Phase::HandedOver { handover: Handover::Died { .. }, .. });
     let is_with_people = matches!(case.phase, Phase::HandedOver { claim: None, cancelled: None, .. });
     let awaits_done = is_with_people && case.active_helper_work().is_none() && case.conversation.hold().is_none();
-    (!has_failed).then(|| OtherMaintenance { node: node.clone(), case: case.id, awaits_done })
+    let is_removed = view.cluster().is_known_and("only the advice differs", |it| !it.nodes.contains_key(node));
+    (is_removed || !has_failed).then(|| OtherMaintenance { node: node.clone(), case: case.id, awaits_done, is_removed })
 }
 
 #[cfg(test)]

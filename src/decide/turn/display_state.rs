@@ -8,6 +8,7 @@ use pitlane_model::wait::{Wait, WorkWait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now, proof_check_results};
+use crate::rules::nodes_out::explain_nodes_out;
 use crate::rules::part_places::find_part_place;
 use crate::rules::time_box::compute_time_box;
 use crate::view::DecisionView;
@@ -26,6 +27,7 @@ pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, 
     decision.display.unplaced = view.derived.unplaced.first.clone();
     decision.display.unplaced_more = view.derived.unplaced.more.clone();
     decision.display.alerts_unseen = view.alert_visibility_problems();
+    decision.display.out_causes = explain_nodes_out(view);
 
     let mut safe = BTreeMap::new();
     for context in contexts {

@@ -51,7 +51,7 @@ use pitlane_model::rules::{AlarmsSetup, FaultResponse, Policy, Rules};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::wait::{AccessWait, ApprovalWait, ClusterWait, DrainWait, ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ApprovalWait, ClusterWait, DrainWait, NodeOutCause, ReadingSource, Wait};
 pub(crate) use reading::{ConversionResult, LastReading, Reading};
 pub(crate) use request_expiry::refusal_message_if_expired;
 pub(crate) use resolve::{MemberMatch, find_member};
@@ -83,7 +83,7 @@ pub(crate) struct DecisionView<'a> {
     /// The work whose stored approval is too old to start anything.
     pub unattended_work: BTreeSet<WorkKey>,
     /// A cache for `crate::rules::nodes_out`, because every waiting case asks for these.
-    pub nodes_out: OnceCell<Result<BTreeSet<NodeName>, Wait>>,
+    pub nodes_out: OnceCell<Result<BTreeMap<NodeName, NodeOutCause>, Wait>>,
     /// A cache for the same reason.
     alarming_nodes: OnceCell<BTreeSet<NodeName>>,
     /// A cache, because the faults of targets are asked for every guest.

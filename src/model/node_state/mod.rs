@@ -18,6 +18,7 @@ use crate::case::{Case, Phase};
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::need::PagedNeed;
 use crate::turn_snapshot::TurnSnapshot;
+use crate::wait::NodeOutCause;
 
 /// The state of one node, and who has to act on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,6 +32,9 @@ pub struct NodeSituation {
     /// The guests on a node that is offline and does not count as failed yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreachable_guests: Vec<GuestId>,
+    /// Why the node counts as out, if its condition does not say so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub out_cause: Option<NodeOutCause>,
     /// What operators have to do, most urgent first.
     pub needs: Vec<OperatorNeed>,
     pub actor: NextActor,
@@ -158,8 +162,11 @@ impl TurnSnapshot {
         };
         let is_offline = condition == NodeCondition::NotSeen && is_online == Some(false);
         let unreachable_guests = if is_offline { self.list_guests_on(node) } else { Vec::new() };
+        let seems_in_service =
+            matches!(condition, NodeCondition::InService | NodeCondition::Waits | NodeCondition::Watched);
+        let out_cause = if seems_in_service { self.display.out_causes.get(node).copied() } else { None };
         let case = case.map(|case| case.id);
-        NodeSituation { node: node.clone(), condition, case, failure, unreachable_guests, needs, actor }
+        NodeSituation { node: node.clone(), condition, case, failure, unreachable_guests, out_cause, needs, actor }
     }
 
     fn list_guests_on(&self, node: &NodeName) -> Vec<GuestId> {

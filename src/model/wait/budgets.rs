@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::reason::{CaseArgument, Reason};
 use super::shared_texts::HARM_OF_TWO_NODES_OUT;
-use super::{OtherMaintenance, ResolvedBy};
+use super::{NodeOutCause, OtherMaintenance, ResolvedBy};
 use crate::calendar::CalendarClosure;
 use crate::ids::{BudgetName, ClusterName, NodeName};
 use crate::message::{JoinMessages, Message, ToMessage, display_as_message, message};
@@ -21,6 +21,9 @@ pub enum BudgetWait {
         /// The cases of these nodes. Empty unless every one of them is out for maintenance.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         maintenances: Vec<OtherMaintenance>,
+        /// Why those of them count as out that are online, and that no case has taken out.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        causes: Vec<(NodeName, NodeOutCause)>,
     },
     SharedBudgetSpent {
         budget: BudgetName,
@@ -75,6 +78,11 @@ impl ToMessage for BudgetWait {
     fn to_message(&self) -> Message {
         match self {
             Self::NodesOut { maintenances, .. } if !maintenances.is_empty() => Message::from(format_list(maintenances)),
+            Self::NodesOut { out, max, causes, .. } if !causes.is_empty() => message!(
+                "already out: {} (at most {max} at once), because {}",
+                format_list(out),
+                format_list(causes.iter().map(|(node, cause)| cause.describe(node)))
+            ),
             Self::NodesOut { out, max, .. } => message!("already out: {} (at most {max} at once)", format_list(out)),
             Self::SharedBudgetSpent { budget, out, max } => message!(
                 "budget {budget}: already out: {} (at most {max} at once)",
@@ -108,6 +116,10 @@ impl Reason for BudgetWait {
         match self {
             Self::NodesOut { maintenances, .. } if !maintenances.is_empty() => {
                 maintenances.iter().map(OtherMaintenance::remedy).join_messages("; or ")
+            }
+            Self::NodesOut { causes, .. } if !causes.is_empty() => {
+                let remedies = causes.iter().map(|(node, cause)| cause.remedy(node)).join_messages("; ");
+                message!("{remedies}; or raise budgets.nodes_out_max")
             }
             Self::NodesOut { .. } => message!(
                 "wait until it is back, or raise budgets.nodes_out_max; list nodes that are meant to be off in \

@@ -16,6 +16,9 @@ pub struct OtherMaintenance {
     pub case: CaseId,
     /// The case goes on when a person reports the work as done.
     pub awaits_done: bool,
+    /// The node is not a member of the cluster.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_removed: bool,
 }
 
 impl fmt::Display for OtherMaintenance {
@@ -26,8 +29,10 @@ impl fmt::Display for OtherMaintenance {
 
 impl OtherMaintenance {
     pub(super) fn remedy(&self) -> Message {
-        let Self { node, case, awaits_done } = self;
-        if *awaits_done {
+        let Self { node, case, awaits_done, is_removed } = self;
+        if *is_removed {
+            message!("{node} has left the cluster; if it will not join again: [pitlane cancel {case} --gone]")
+        } else if *awaits_done {
             message!("when the work on {node} is done: [pitlane done {node}]")
         } else {
             message!("{node} has to be back first: [pitlane show {case}]")
@@ -82,14 +87,16 @@ mod tests {
 
     fn second_drain_wait(maintenances: Vec<OtherMaintenance>) -> Wait {
         let quorum = ClusterWait::QuorumAtRisk { votes_left: 1, votes_total: 3 };
-        let budget = BudgetWait::NodesOut { out: vec!["pve3".into()], max: 1, maintenances };
+        let budget = BudgetWait::NodesOut { out: vec!["pve3".into()], max: 1, maintenances, causes: Vec::new() };
         CheckWait::verdict(vec![quorum.into(), budget.into()]).into()
     }
 
     #[test]
     fn an_obstacle_that_outlasts_the_other_maintenance_is_shown_beside_it() {
-        let maintenances = vec![OtherMaintenance { node: "pve3".into(), case: CaseId(1), awaits_done: true }];
-        let budget: Wait = BudgetWait::NodesOut { out: vec!["pve3".into()], max: 1, maintenances }.into();
+        let maintenances =
+            vec![OtherMaintenance { node: "pve3".into(), case: CaseId(1), awaits_done: true, is_removed: false }];
+        let budget: Wait =
+            BudgetWait::NodesOut { out: vec!["pve3".into()], max: 1, maintenances, causes: Vec::new() }.into();
         let quorum: Wait = ClusterWait::QuorumAtRisk { votes_left: 1, votes_total: 3 }.into();
         let own_node: Wait = ClusterWait::PitlaneOnNode { node: "pve2".into(), command: None }.into();
 
@@ -99,8 +106,12 @@ mod tests {
 
     #[test]
     fn a_waiting_case_names_the_other_maintenance_and_keeps_its_keys() {
-        let planned =
-            second_drain_wait(vec![OtherMaintenance { node: "pve3".into(), case: CaseId(1), awaits_done: true }]);
+        let planned = second_drain_wait(vec![OtherMaintenance {
+            node: "pve3".into(),
+            case: CaseId(1),
+            awaits_done: true,
+            is_removed: false,
+        }]);
         assert_eq!(planned.to_string(), "cannot be drained now: pve3 is in maintenance (case 1)");
         assert_eq!(planned.remedy(), "when the work on pve3 is done: pitlane done pve3");
 

@@ -146,7 +146,12 @@ fn every_wait_says_who_resolves_it() {
 #[test]
 fn a_verdict_is_resolved_by_the_most_important_of_its_reasons() {
     let backup = || Wait::Guest(GuestWait::BackupRunning { node: "pve2".into() });
-    let budget = Wait::Budget(BudgetWait::NodesOut { out: vec!["pve3".into()], max: 1, maintenances: Vec::new() });
+    let budget = Wait::Budget(BudgetWait::NodesOut {
+        out: vec!["pve3".into()],
+        max: 1,
+        maintenances: Vec::new(),
+        causes: Vec::new(),
+    });
     let unread = Wait::Access(AccessWait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::NotAsked });
     for (reasons, expected) in [
         (vec![backup()], ResolvedBy::Time),

@@ -47,6 +47,9 @@ pub(crate) fn node_state_mark_and_label(node_summary: &NodeSummary, is_seen: boo
             (StatusMark::Unknown, "Unknown")
         }
         NodeCondition::InService if find_firing_fault(node_summary).is_some() => (StatusMark::Warning, "Alert fires"),
+        NodeCondition::InService if node_summary.situation.out_cause.is_some() => {
+            (StatusMark::Warning, "Counts as out")
+        }
         NodeCondition::InService => (StatusMark::Good, "In service"),
         NodeCondition::Out => {
             (StatusMark::Working, choose_text_by_case_phase(node_summary, "Draining", "Returning", "In maintenance"))

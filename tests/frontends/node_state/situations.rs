@@ -206,7 +206,12 @@ pub fn awaiting_approval() -> TurnSnapshot {
 
 /// Announced work whose case waits for pve1, which is with the technician. The customer has given these answers.
 pub fn answered_while_another_node_is_out(choices: &[AnswerChoice]) -> TurnSnapshot {
-    let wait = Wait::Budget(BudgetWait::NodesOut { out: vec!["pve1".into()], max: 1, maintenances: Vec::new() });
+    let wait = Wait::Budget(BudgetWait::NodesOut {
+        out: vec!["pve1".into()],
+        max: 1,
+        maintenances: Vec::new(),
+        causes: Vec::new(),
+    });
     let mut turn = with_dated_case(Phase::new_preparing(noon()), wait);
     add_case(&mut turn, "pve1", "new board", handed_over(), Wait::Repair(RepairWait::Technician));
     let letter = letter_to("bakery");
