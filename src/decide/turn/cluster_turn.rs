@@ -215,7 +215,6 @@ impl<'a> ClusterTurn<'a> {
             }
         }
 
-        self.cases.iter_mut().for_each(record_guests_found_elsewhere);
         self.actions.end_leaked_silences(leaked_silences(self.view, &self.cases), self.view);
     }
 
@@ -230,7 +229,9 @@ impl<'a> ClusterTurn<'a> {
     pub(crate) fn into_decision(mut self) -> DecidedTurn {
         save_attendance(self.list_approved_work(), &self.attended, self.view, &mut self.decision);
 
-        let Self { view, cases, mut rounds, outages, mut decision, mut actions, is_service, .. } = self;
+        let Self { view, mut cases, mut rounds, outages, mut decision, mut actions, is_service, .. } = self;
+        // A command that only looks advances no case, and shows the guests too.
+        cases.iter_mut().for_each(record_guests_found_elsewhere);
         fill_display_state(&cases, view, &mut decision);
         let stored_cases: BTreeMap<CaseId, &Case> = view.state.cases.iter().map(|case| (case.id, case)).collect();
         for context in cases {

@@ -2,6 +2,7 @@ use pitlane_model::alert::silence::{ListedSilence, SilenceMark, SilenceRules, Si
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::{GuestDetail, GuestKind, HaService, HaView, PowerState, PveTask};
+use pitlane_model::owed::undo_commands::commands_to_undo;
 use pitlane_model::owed::{FailedMigrations, GuestDebt, GuestLocation};
 use pitlane_model::plan::{MoveMethod, PlannedMigration};
 use pitlane_model::rules::{HelperSetup, Rules};
@@ -13,6 +14,8 @@ use pitlane_model::wait::{DrainWait, Wait};
 use super::evacuate::evacuate_guests;
 use super::holds::flags::keep_node_in_ha_maintenance;
 use super::holds::silence::leaked_silences;
+use super::moves::arrivals::record_guests_found_elsewhere;
+use super::moves::guest::{record_guest_debt, set_guest_location};
 use super::moves::move_retries::assess_move_and_record_failure;
 use super::moves::slots::MigrationSlots;
 use crate::features::case_context::CaseContext;
@@ -33,6 +36,26 @@ fn observed_with_tasks(tasks: Vec<PveTask>) -> Observed {
     seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with_tasks(tasks), secs_after_noon(NOW)));
     add_surveys(&mut seen);
     seen
+}
+
+#[test]
+fn the_printed_return_of_a_guest_starts_from_its_present_node() {
+    let state = StoredState::default();
+    let rules = test_rules();
+    let seen = observed_with_tasks(Vec::new());
+    let view = DecisionView::new(&state, &seen, &rules);
+    let first_target = GuestLocation::Away { node: "pve1".into() };
+
+    for (home, expected) in [("pve3", "/nodes/pve2/qemu/7/migrate"), ("pve2", "/nodes/pve2/qemu/7/status/start")] {
+        let mut context = CaseContext::new(&view, case_in_phase(draining_phase(NOW, empty_test_plan())));
+        record_guest_debt(&mut context, GUEST, &running_vm_on(home), &home.into());
+        set_guest_location(&mut context, GUEST, first_target.clone());
+        record_guests_found_elsewhere(&mut context);
+
+        let commands = commands_to_undo(&home.into(), &context.case.owed).join("\n");
+        assert!(commands.contains(expected), "{commands}");
+        assert_eq!(context.case.owed.guests[&GUEST].at, first_target, "the return reads that node's tasks");
+    }
 }
 
 #[test]
