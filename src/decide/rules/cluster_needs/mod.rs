@@ -8,6 +8,7 @@ pub(super) mod ceph;
 mod dead_daemons;
 mod design;
 mod exit_nodes;
+mod metadata_servers;
 pub(super) mod quorum;
 pub(super) mod quorum_device;
 pub(super) mod replicated_storage;
@@ -23,6 +24,7 @@ pub(crate) use ceph::{
 pub(crate) use dead_daemons::{DeadDaemons, find_excused_daemons};
 pub use design::ClusterDesign;
 pub(crate) use exit_nodes::find_lost_exits;
+pub(crate) use metadata_servers::forecast_metadata_failover;
 use pitlane_model::ids::NodeName;
 use pitlane_model::wait::Wait;
 pub(crate) use quorum::{VoteCount, find_quorum_server_on, votes_left_without_node};
@@ -49,6 +51,11 @@ pub(crate) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Res
         return Ok(None);
     }
     ensure_no_undeclared_ceph(node, view)?;
-    let needs = [ceph::obstacle_to_power_off, quorum::obstacle_to_power_off, served_storage::obstacle_to_power_off];
+    let needs = [
+        ceph::obstacle_to_power_off,
+        quorum::obstacle_to_power_off,
+        served_storage::obstacle_to_power_off,
+        metadata_servers::obstacle_to_power_off,
+    ];
     needs.into_iter().find_map(|need| need(node, view).transpose()).transpose()
 }
