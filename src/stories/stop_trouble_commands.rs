@@ -1,6 +1,6 @@
 //! Script events for the troubles that a stop or a start of the whole cluster meets.
 //!
-//! - `backup-job 600 of 101 102`: each node backs up its guests in this order, for 600 s each; `human ends backups`.
+//! - `backup-job 600 of 101 102`: each node backs up its guests by ascending ID, for 600 s each; `human ends backups`.
 //! - `helper-lacks-backup-stop`
 //! - `human pauses 101`; `human starts 101` resumes it.
 //! - `human creates 960 on pve1 [onboot]`: a stopped VM on a local disk.
