@@ -18,8 +18,9 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::{
     abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, does_case_rely_on_approval,
     escalate_to_drain_if_required, initial_in_place_state, is_queueable, leaked_silences, observe_arrivals,
-    observe_guests, observe_silence, prepare_phase, record_guests_found_elsewhere, release_noout_for_healing, report_passed_deadlines,
-    reset_soak_timer, run_phase, set_or_escalate_wait, warn_of_missed_backups, withdraw_approval_from_trial, withdraw_case_approval_if_old,
+    observe_guests, observe_silence, prepare_phase, record_guests_found_elsewhere, release_noout_for_healing,
+    report_passed_deadlines, reset_soak_timer, run_phase, set_or_escalate_wait, warn_of_missed_backups,
+    withdraw_approval_from_trial, withdraw_case_approval_if_old,
 };
 use crate::features::customers::inform_customers;
 use crate::features::notices::{add_fault_notices, add_quorum_notices, add_self_health_notices, save_needs};
