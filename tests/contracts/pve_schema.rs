@@ -9,7 +9,8 @@ use serde_json::Value;
 /// The schema is that of 9.2. `pve_9_3.rs` tests the calls that are newer.
 fn calls_of_version_9_2() -> Vec<UntypedCall> {
     let mut calls = calls_without_sdn(PveMajorVersion::Nine);
-    calls.retain(|call| !["set_node_maintenance", "probe_node_maintenance"].contains(&call.name));
+    let newer = ["set_node_maintenance", "probe_node_maintenance", "san_status", "multipath_status"];
+    calls.retain(|call| !newer.contains(&call.name));
     calls
 }
 

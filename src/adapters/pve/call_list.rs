@@ -153,6 +153,7 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         ]);
     }
     if nine {
+        all.extend([example!(san_status(), AUDIT_CLUSTER), example!(multipath_status(), AUDIT_CLUSTER)]);
         all.push(example!(set_node_maintenance(NODE, true), SWITCH_MAINTENANCE));
         all.push(example!(probe_node_maintenance(NODE), SWITCH_MAINTENANCE));
         all.extend([example!(migration_preconditions(lxc), MIGRATE_GUEST), example!(ha_rules(), AUDIT_CLUSTER)]);

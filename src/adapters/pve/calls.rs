@@ -44,6 +44,14 @@ pub fn cluster_status() -> PveCall<ClusterStatusResponse> {
 pub fn cluster_resources() -> PveCall<Vec<ResourceRow>> {
     PveCall::get(&["cluster", "resources"])
 }
+/// Counts each node's paths to each LUN. A member older than 9.3 answers 501.
+pub(crate) fn san_status() -> PveCall<SanStatusResponse> {
+    PveCall::get(&["cluster", "san", "status"])
+}
+/// The same call, where some versions of Proxmox's storage library have it.
+pub(crate) fn multipath_status() -> PveCall<SanStatusResponse> {
+    PveCall::get(&["cluster", "multipath", "status"])
+}
 /// Lists the running and recent tasks of all members.
 pub(crate) fn cluster_tasks() -> PveCall<Vec<TaskRow>> {
     PveCall::get(&["cluster", "tasks"])

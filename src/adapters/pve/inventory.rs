@@ -17,6 +17,7 @@ use super::monitor::disk_list::{
     check_disk_count, identify_disk, is_own_hardware, known_text, name_disks, osds_on_disk,
 };
 use super::monitor::smart::SmartReport;
+use super::storage_paths::{add_storage_paths, has_san_status};
 use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, views::is_flag_set, wire};
 
 pub(super) async fn read_inventory(
@@ -55,7 +56,10 @@ async fn fetch_part_lists(
         check_disk_count(node, &disks.value)?;
         let rows = name_disks(&disks.value).map(|(name, row)| (name, row.clone())).collect();
         let scan = pve.disk_health.scan_disks(node, &rows, &route, now, scan_until).await?;
-        let inventory = inventory_from_rows(&disks.value, &scan.reports, &network.value, &status.value);
+        let mut inventory = inventory_from_rows(&disks.value, &scan.reports, &network.value, &status.value);
+        if status.value.version().is_some_and(has_san_status) {
+            add_storage_paths(&mut inventory, pve, node, &route).await;
+        }
         Ok::<_, PortError>((inventory, scan.started_at))
     };
     // A hanging storage must not prevent the parts from being read.

@@ -51,6 +51,7 @@ mod requirements;
 mod setup;
 mod sign_in;
 pub mod snapshot;
+mod storage_paths;
 mod survey;
 mod task_log;
 mod token_expiry;

@@ -96,7 +96,7 @@ fn device_name(row: &DiskRow) -> String {
     sanitize_name(row.devpath.rsplit('/').next().unwrap_or_default())
 }
 
-fn number_name(name: String, number: usize) -> String {
+pub(in crate::pve) fn number_name(name: String, number: usize) -> String {
     if number == 1 { name } else { format!("{name}#{number}") }
 }
 

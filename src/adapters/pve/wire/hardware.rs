@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::{PerlBool, PerlInt, PerlStat, PerlString};
+use super::{PerlBool, PerlInt, PerlMap, PerlStat, PerlString};
 
 /// A row of `/nodes/N/disks/list`. A value that Proxmox could not read is the text `unknown`, not a missing field.
 #[derive(Debug, Clone, Deserialize)]
@@ -30,6 +30,28 @@ pub(crate) struct DiskRow {
     pub db: Option<PerlInt>,
     pub wal: Option<PerlInt>,
     pub journals: Option<PerlInt>,
+}
+
+/// The response of `/cluster/san/status`.
+#[derive(Debug, Clone, Deserialize)]
+pub(crate) struct SanStatusResponse {
+    pub luns: Vec<LunRow>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub(crate) struct LunRow {
+    pub wwid: PerlString,
+    /// The nodes that have the LUN, or should have it.
+    #[serde(default)]
+    pub nodes: PerlMap<RawLunPaths>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub(crate) struct RawLunPaths {
+    /// It is `unknown` if the node has not reported for three minutes, or its multipathd does not answer.
+    pub state: Option<PerlString>,
+    #[serde(rename = "paths-active")]
+    pub paths_active: Option<PerlInt>,
 }
 
 /// A row of `/nodes/N/network`.

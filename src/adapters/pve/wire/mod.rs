@@ -31,7 +31,7 @@ pub(crate) use disk_health::{SmartAttributeRow, SmartResponse, ZfsDeviceRow, Zfs
 pub use guest::{GuestRow, RawConfigValue, RawGuestConfig};
 pub(crate) use ha::HaStatusRow;
 pub use ha::{HaGroupRow, HaResourceRow, HaRuleRow, ManagerStatusResponse, RawServiceStatus};
-pub(crate) use hardware::{DiskRow, MachineRow, NetworkRow};
+pub(crate) use hardware::{DiskRow, MachineRow, NetworkRow, SanStatusResponse};
 pub use lenient::{PerlBool, PerlInt, PerlList, PerlMap, PerlShortString, PerlStat, PerlString};
 pub use migrate::{PreconditionsResponse, RawTargetObstacles};
 pub use node::{BackupRow, NodeStatusResponse, NodeTimeResponse, ReplicationJobRow, ServiceRow, StorageConfigRow};

@@ -318,6 +318,10 @@ fn find_lost_paths(
 
     let was = before.parts.values().filter(|part| is_path(part)).count();
     let is = current.parts.values().filter(|part| is_path(part)).count();
+    if is == 0 && current.unseen.contains_key(&key.kind) {
+        // The comparison waits for a missing part whose kind could not be read.
+        return Some(PartDifference::Gone);
+    }
     (1..was).contains(&is).then_some(PartDifference::FewerPaths { was, is })
 }
 

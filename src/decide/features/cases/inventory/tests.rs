@@ -93,6 +93,9 @@ fn a_lun_may_vanish_as_a_whole_but_may_not_lose_paths() {
         assert!(compare(paths, Some("600a")).is_empty(), "{paths}");
     }
     assert!(compare(2, None).is_empty(), "virtual media with one serial number are no paths");
+
+    let unread = PartInventory { unseen: [(PartKind::Disk, "no report".to_owned())].into(), ..listed(0, None) };
+    assert_eq!(differences_text(PartSource::Proxmox, &listed(4, Some("600a")), &unread).len(), 1);
 }
 
 #[test]
