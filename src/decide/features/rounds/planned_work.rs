@@ -95,12 +95,12 @@ fn wait_behind_newer_case(case: &Case, newer: &Case, view: &DecisionView) -> Wai
     }
 }
 
-/// Says in the plan how the round goes around each node's planned maintenance. `is_new_proxmox_release` means that
-/// running VMs cannot move from an updated node to another one.
+/// Says in the plan how the round goes around each node's planned maintenance. `one_way_guests` names the kinds of
+/// guest that cannot move from an updated node to another one.
 pub(super) fn add_planned_work_warnings(
     plan: &mut RoundPlan,
     round: &Round,
-    is_new_proxmox_release: bool,
+    one_way_guests: Option<&str>,
     view: &DecisionView,
 ) {
     let calendar = view.rules.rounds.calendar_for(&round.file).for_display().flatten();
@@ -133,9 +133,12 @@ pub(super) fn add_planned_work_warnings(
         plan.warnings.push(format!("{node}: case {id} {text}"));
 
         let may_begin_before_date = timeline.first().is_none_or(|slot| slot.begins < date.begins);
-        if is_new_proxmox_release && may_begin_before_date && !is_updated_first {
+        if let Some(guests) = one_way_guests
+            && may_begin_before_date
+            && !is_updated_first
+        {
             plan.warnings.push(format!(
-                "{node}: VMs that leave it for case {id} cannot return from the newer Proxmox while they run; update \
+                "{node}: {guests} that leave it for case {id} cannot return from the newer Proxmox; update \
                  the cluster after that maintenance, or move them back later"
             ));
             plan.needs_person.insert(format!("a new Proxmox release around the maintenance of {node}"));

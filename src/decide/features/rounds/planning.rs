@@ -41,7 +41,7 @@ use super::versions::{
 use crate::features::preflight::{find_staged_network_changes, verdict_and_plan};
 use crate::rules::cluster_needs::is_off_on_purpose;
 use crate::rules::own_guest::find_guest_running_pitlane;
-use crate::rules::placement::proxmox_version::is_older_release;
+use crate::rules::placement::proxmox_version::{is_older_release, would_drop_guest_identity};
 use crate::view::{DecisionView, Reading};
 
 /// The number of nodes whose guests are read in one observation. Each node costs several hundred API calls.
@@ -205,8 +205,8 @@ pub(super) fn plan_round(context: &mut RoundContext) -> Result<(), Wait> {
         add_multi_mds_filesystems(&mut plan, view)?;
         plan.warnings.extend(ceph_order_warnings(round, &changing, view)?);
     }
-    let is_new_release = find_new_proxmox_release(&plan, &all).is_some();
-    add_planned_work_warnings(&mut plan, round, is_new_release, view);
+    let one_way_guests = describe_one_way_guests(&plan, &all);
+    add_planned_work_warnings(&mut plan, round, one_way_guests, view);
     add_precedent_warnings(&mut plan, round, view)?;
     if file.refresh && round.preparation.pass.is_none() {
         plan.warnings
@@ -340,17 +340,23 @@ fn plan_work_common_to_all_nodes(
         plan.refusals.push(format!("{}; {}", Wait::Ha(HaWait::HaDisarmed), Wait::Ha(HaWait::HaDisarmed).remedy()));
     }
 
-    if let Some(new) = find_new_proxmox_release(&plan, software_by_node) {
-        plan.warnings.push(format!("running VMs cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));
+    if let Some(guests) = describe_one_way_guests(&plan, software_by_node)
+        && let Some(new) = plan.packages.get(PROXMOX_PACKAGE)
+    {
+        plan.warnings.push(format!("{guests} cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));
     }
 
     Ok(plan)
 }
 
-/// The version of Proxmox that the plan installs, if some node has an older major or minor release.
-fn find_new_proxmox_release(plan: &RoundPlan, software_by_node: &[(NodeName, &NodeSoftware)]) -> Option<String> {
+/// The kinds of guest that cannot move from an updated node back to one that is not updated yet, if any.
+fn describe_one_way_guests(plan: &RoundPlan, software_by_node: &[(NodeName, &NodeSoftware)]) -> Option<&'static str> {
+    let new = plan.packages.get(PROXMOX_PACKAGE)?;
     let mut installed = software_by_node.iter().filter_map(|(_, software)| software.packages.get(PROXMOX_PACKAGE));
-    plan.packages.get(PROXMOX_PACKAGE).filter(|new| installed.any(|old| is_older_release(old, new))).cloned()
+    if installed.clone().any(|old| would_drop_guest_identity(new, old)) {
+        return Some("VMs and containers");
+    }
+    installed.any(|old| is_older_release(old, new)).then_some("running VMs")
 }
 
 /// Describes how a node's software differs from that of the first node.
