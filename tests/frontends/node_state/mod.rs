@@ -12,6 +12,7 @@ use pitlane::model::request::RequestKind;
 use pitlane::model::rules::AutomationMode;
 use pitlane::model::seen::PortError;
 use pitlane::model::turn_snapshot::TurnSnapshot;
+use pitlane::model::wait::NodeOutCause;
 use pitlane::ports::StorePort as _;
 use served_turn::ServedTurn;
 use situations::*;
@@ -270,4 +271,15 @@ async fn a_nodes_page_says_when_its_backups_were_read() {
 async fn the_status_tab_is_not_green_while_a_skipped_guest_is_down() {
     let page = ServedTurn::start(guest_skipped(), SERIAL).await.page("operate", "/news").await;
     assert_says(&page, &["Skipped and still down: 101 (web)."], &["class=\"call ok\""]);
+}
+
+#[tokio::test]
+async fn status_says_why_a_node_without_a_case_counts_as_out() {
+    let mut turn = quiet();
+    turn.display.out_causes.insert("pve2".into(), NodeOutCause::HaMaintenance);
+    let served = ServedTurn::start(turn, SERIAL).await;
+
+    let expected = ["is in HA maintenance mode, so it counts as out", "node-maintenance disable pve2"];
+    assert_says(&served.command("status").await, &expected, &[]);
+    assert_eq!(served.api_json("/api/v1/status").await["nodes"][1]["out_cause"], "ha-maintenance");
 }
