@@ -62,6 +62,9 @@ pub(super) fn read_guest_detail(
             .map(|(node, why)| match why {
                 SimTargetObstacle::Storage(storage) => (node, format!("storage {storage} is not available there")),
                 SimTargetObstacle::Unmapped(keys) => (node, format!("device {} is not mapped there", keys.join(", "))),
+                SimTargetObstacle::NoGuestUids => {
+                    (node, "Proxmox rules it out (guest-identity-unsupported)".to_owned())
+                }
             })
             .collect(),
     };

@@ -33,6 +33,9 @@ pub struct SimGuestHardware {
     /// How busy the guest's vCPUs are while it runs; `None` if it is idle.
     #[serde(default)]
     pub load_percent: Option<u32>,
+    /// Whether the guest has a `uid`, which it gets when it migrates to a node that knows them.
+    #[serde(default)]
+    pub has_uid: bool,
 }
 
 const IDLE_LOAD_PERCENT: u32 = 2;

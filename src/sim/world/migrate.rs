@@ -43,6 +43,8 @@ pub enum SimTargetObstacle {
     Storage(String),
     /// The keys of the mapped resources that the node lacks, such as `hostpci0`.
     Unmapped(Vec<String>),
+    /// The node is too old for the guest's `uid`.
+    NoGuestUids,
 }
 
 impl SimCluster {
@@ -204,6 +206,8 @@ impl SimCluster {
                 found.not_allowed.push((other.clone(), SimTargetObstacle::Storage(storage.clone())));
             } else if !unmapped.is_empty() {
                 found.not_allowed.push((other.clone(), SimTargetObstacle::Unmapped(unmapped)));
+            } else if g.hardware.has_uid && !self.nodes[other].has_guest_uids() {
+                found.not_allowed.push((other.clone(), SimTargetObstacle::NoGuestUids));
             } else if blocks.is_empty() {
                 found.allowed.push(other.clone());
             }

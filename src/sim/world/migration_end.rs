@@ -36,6 +36,9 @@ impl SimCluster {
             return self.end_task(task_index, "migration problems");
         }
         self.move_guest_config(id, &call.target);
+        if let Some(guest) = self.guests.get_mut(&id) {
+            guest.hardware.has_uid = self.nodes[&call.target].has_guest_uids();
+        }
         if migration.fault == Some(MigrationFault::StoppedAtTarget) {
             self.set_run_state(id, SimRunState::Stopped);
             self.set_lock(id, None);

@@ -162,6 +162,10 @@ impl SimNode {
         self.version.split('.').map_while(|number| number.parse::<u32>().ok()).ge(release.iter().copied())
     }
 
+    pub(crate) fn has_guest_uids(&self) -> bool {
+        self.runs_at_least(&[9, 2, 33])
+    }
+
     pub(crate) fn uptime_secs(&self, now: Time) -> u64 {
         // A running node never reports zero, which stands for missing statistics.
         if self.is_powered() { age_at(now, self.since).as_secs().max(1) } else { 0 }

@@ -60,13 +60,7 @@ impl SimApiCall<'_> {
         // object as its value.
         let mut obstacles: Map<String, Value> =
             checks.allowed.iter().map(|node| (node.to_string(), json!({}))).collect();
-        obstacles.extend(checks.not_allowed.iter().map(|(node, why)| {
-            let why = match why {
-                SimTargetObstacle::Storage(storage) => json!({ "unavailable_storages": [storage] }),
-                SimTargetObstacle::Unmapped(keys) => json!({ "unavailable-resources": keys }),
-            };
-            (node.to_string(), why)
-        }));
+        obstacles.extend(target_obstacles_json(checks));
         self.add_ha_blocks(&mut obstacles, id, checks);
         let disks = guest.map(|guest| self.local_disk_rows(guest)).unwrap_or_default();
         let devices = guest.iter().flat_map(|guest| {
@@ -92,8 +86,8 @@ impl SimApiCall<'_> {
     }
 
     fn lxc_preconditions_json(&self, id: GuestId, checks: &SimPreconditions) -> Value {
-        // For a container, Proxmox does not check the storages. It lists a node only if HA's rules block it.
-        let mut blocked = Map::new();
+        // For a container, Proxmox does not check the storages. It lists only the nodes that have an obstacle.
+        let mut blocked = target_obstacles_json(checks);
         self.add_ha_blocks(&mut blocked, id, checks);
         let preconditions = json!({
             "running": u8::from(checks.running), "allowed-nodes": checks.allowed, "not-allowed-nodes": blocked,
@@ -241,4 +235,16 @@ fn upid_response(task: Upid) -> CallResult {
 /// Returns a device's configuration key: `hostpci0` for `hostpci0 (a description)`.
 fn device_config_key(device: &str) -> &str {
     device.split_whitespace().next().unwrap_or(device)
+}
+
+fn target_obstacles_json(checks: &SimPreconditions) -> Map<String, Value> {
+    let rows = checks.not_allowed.iter().map(|(node, why)| {
+        let why = match why {
+            SimTargetObstacle::Storage(storage) => json!({ "unavailable_storages": [storage] }),
+            SimTargetObstacle::Unmapped(keys) => json!({ "unavailable-resources": keys }),
+            SimTargetObstacle::NoGuestUids => json!({ "guest-identity-unsupported": { "required-version": "9.2.33" } }),
+        };
+        (node.to_string(), why)
+    });
+    rows.collect()
 }

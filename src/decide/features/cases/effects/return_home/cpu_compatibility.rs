@@ -143,17 +143,24 @@ fn find_home_conflict(
 }
 
 /// Whether Proxmox rules out the case's node, which is too old for the identity that the guest got on its present one.
-fn is_refused_for_identity(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
+fn is_refused_for_identity(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<bool, Wait> {
     let view = context.view;
     let home = &context.case.node;
+    if let Err(unread) = view.node_survey(home)
+        && unread.needs_detailed_read()
+    {
+        return Err(unread);
+    }
+
     let source = view.node_capabilities(&guest.node, home).if_known("Proxmox refuses the migration itself");
     let target = view.node_capabilities(home, home).if_known("Proxmox refuses the migration itself");
-    let Some((source, target)) = source.zip(target) else { return false };
+    let Some((source, target)) = source.zip(target) else { return Ok(false) };
+    if !would_drop_guest_identity(&source.version, &target.version) {
+        return Ok(false);
+    }
 
-    would_drop_guest_identity(&source.version, &target.version)
-        && view
-            .guest_detail(id)
-            .is_known_and("Proxmox refuses the migration itself", |it| it.refused.contains_key(home))
+    // Proxmox does not say where a locked guest may go, such as one that is being backed up.
+    Ok(guest.lock.is_some() || view.guest_detail(id)?.refused.contains_key(home))
 }
 
 /// Checks that HA maintenance may end, because HA then migrates its guests back live without asking. If one would meet
@@ -181,7 +188,7 @@ pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<
         let rules = context.view.ha_rules()?;
         let brings = rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
             && !is_failback_disabled(id, rules);
-        if brings && (home_has_older_packages(context, guest, debt) || is_refused_for_identity(context, id, guest)) {
+        if brings && (home_has_older_packages(context, guest, debt) || is_refused_for_identity(context, id, guest)?) {
             return Err(WorkWait::HaFailbackToOlder { guest: id, node: node.clone() }.into());
         }
         if brings && let Some(why) = why_live_return_is_incompatible(context, id, guest, debt)? {
