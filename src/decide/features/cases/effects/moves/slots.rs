@@ -38,6 +38,13 @@ impl MigrationSlots {
             }
         }
 
+        // A failback gives way to a drain, but finishes the migration that it has begun.
+        for outage in &context.view.state.outages {
+            if let Some(migration) = &outage.failback.current {
+                slots.occupy_slots(&migration.job.node, &outage.node);
+            }
+        }
+
         // Add the moves that other cases started in this turn. This case's own are already in its debts.
         for (guest, arrival) in context.view.cleared_arrivals.borrow().iter() {
             if let ArrivalCause::Migration { from } = &arrival.cause
