@@ -147,7 +147,7 @@ fn with_guests_off(mut concern: Concern, case: &Case) -> Concern {
     // pitlane's own migrations have a target. A guest that leaves without one is moved by HA, or was asked to shut down.
     let is_off = |id: &GuestId, debt: &GuestDebt| match debt.at {
         Leaving { to: None, .. } => !debt.ha || case.guest_choices.shut_down.contains(id),
-        _ => debt.at == ShutDown,
+        _ => debt.at == ShutDown && !case.owed.running_again.contains(id),
     };
     let ran = case.owed.guests.iter().filter(|(_, debt)| debt.power_to_restore == PowerState::Running);
     let off: Vec<GuestId> = ran.filter(|(id, debt)| is_off(id, debt)).map(|(id, _)| *id).collect();

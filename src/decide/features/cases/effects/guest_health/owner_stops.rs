@@ -25,7 +25,7 @@ const START_TASK_KINDS: [&str; 2] = ["qmstart", "vzstart"];
 /// If a node is still up this long after stopping all its guests, a person stopped them on purpose.
 const NODE_SHUTDOWN_MAX: Duration = Duration::from_secs(300);
 
-/// Records once that the owner stopped the guest, while it is still on the node where that happened. pitlane itself
+/// Records once that the owner stopped the guest, while it is still on the node where that happened. This case
 /// stops guests only on their home node.
 pub(crate) fn record_owner_stop(
     context: &mut CaseContext,
@@ -52,6 +52,10 @@ fn keep_stopped_if_person_stopped_it(
     debt: &GuestDebt,
     node: &NodeName,
 ) -> Result<(), Wait> {
+    if is_shut_down_by_other_case(context, id, node) {
+        return Ok(());
+    }
+
     match was_stopped_by_person(context, id, node) {
         Some(true) => keep_guest_stopped(context, id, debt, node),
         Some(false) => {}
@@ -59,6 +63,13 @@ fn keep_stopped_if_person_stopped_it(
         None => return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into()),
     }
     Ok(())
+}
+
+/// Whether the drain of the node that the guest visits has shut it down. That task looks like the owner's.
+fn is_shut_down_by_other_case(context: &CaseContext, id: GuestId, node: &NodeName) -> bool {
+    let others = context.view.active_cases.iter().filter(|case| case.id != context.case.id && case.node == *node);
+    let mut debts = others.filter_map(|case| case.owed.guests.get(&id));
+    debts.any(|debt| debt.at.is_shut_down_by_plan() && debt.power_to_restore == PowerState::Running)
 }
 
 /// Records that the owner stopped the guest on the node where it was last seen, before somebody moved it.
