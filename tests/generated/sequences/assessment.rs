@@ -7,6 +7,7 @@ use std::time::Duration;
 use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind, NextActor};
 use pitlane_model::ids::GuestId;
 use pitlane_model::notice::{Notice, NoticeId, NoticeUrgency};
+use pitlane_model::recovery::GuestRestore;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_sim::SimCluster;
@@ -36,6 +37,9 @@ impl AssessmentWatch {
         let now = teller.now();
         if turn.turn_at == Time::MIN || !turn.is_loop_alive(now) {
             self.unnoticed_since.clear();
+            // A turn that crashes shows no assessment, so the cause of its pages is not known. They must not pass for
+            // those of the next turn, which may run in the same second and after their answer.
+            self.known_notices.extend(teller.store.recorded_notices().into_iter().map(|notice| notice.id));
             return;
         }
         let assessment = turn.assessment_at(now);
@@ -118,6 +122,13 @@ fn is_on_dead_node(world: &SimCluster, id: GuestId) -> bool {
     node.is_some_and(|node| node.state == SimNodeState::Off { clean: false })
 }
 
+/// Whether the guest was recovered on another node, which has gone down since. That is an outage of its own.
+fn has_lost_its_new_node(restore: &GuestRestore, world: &SimCluster) -> bool {
+    let Some(guest) = world.guests.get(&restore.recovery_info.guest) else { return false };
+    let Some(recovered_at) = restore.recovered_at() else { return false };
+    guest.node != restore.recovery_info.node && world.nodes[&guest.node].since > recovered_at
+}
+
 /// The state of what the page is about. The page stands for as long as that stays the same. `None` if the cause is
 /// gone.
 fn describe_cause(page: &Notice, teller: &StoryRunner, turn: &TurnSnapshot) -> Option<String> {
@@ -132,7 +143,8 @@ fn describe_cause(page: &Notice, teller: &StoryRunner, turn: &TurnSnapshot) -> O
         "fault" | "storm" => (!alarms.is_empty()).then(|| format!("{alarms:?}")),
         "outage" => {
             let outages = turn.state.outages.iter().filter(|outage| Some(&outage.node) == page.node.as_ref());
-            let hit: Vec<_> = outages.flat_map(|outage| &outage.lines).map(|line| line.recovery_info.guest).collect();
+            let lines = outages.flat_map(|outage| &outage.lines).filter(|line| !has_lost_its_new_node(line, &world));
+            let hit: Vec<_> = lines.map(|line| line.recovery_info.guest).collect();
             let down: Vec<_> = down.iter().filter(|id| hit.contains(id)).collect();
             (!down.is_empty()).then(|| format!("{down:?} down"))
         }
