@@ -11,8 +11,8 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::time::age_at;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::{
-    AlarmWait, ApprovalWait, BudgetWait, CheckWait, ClusterWait, CustomerWait, DrainWait, MaintenanceWait, RepairWait,
-    RoundWait, Wait,
+    AlarmWait, ApprovalWait, BudgetWait, CheckWait, ClusterWait, CustomerWait, DrainWait, MaintenanceWait, ProofDelay,
+    RepairWait, RoundWait, Wait,
 };
 
 use super::SequenceProperty;
@@ -23,6 +23,7 @@ const QUIET_PERIOD_SECS: u64 = 240;
 /// A round over five nodes finishes within this many quiet periods.
 const PERIODS_MAX: usize = 20;
 const TIMEOUT_NOTICED_WITHIN: Duration = Duration::from_secs(30);
+const IMMINENT_WITHIN: Duration = Duration::from_secs(600);
 
 pub(super) async fn check_endless_waits(run: &mut SequenceRun<'_>) -> Result<(), String> {
     run_until_stable(run).await?;
@@ -55,7 +56,7 @@ pub(super) async fn check_endless_waits(run: &mut SequenceRun<'_>) -> Result<(),
 async fn run_until_stable(run: &mut SequenceRun<'_>) -> Result<(), String> {
     for _ in 0..PERIODS_MAX {
         let before = run.teller.store.last_journal_sequence().await.map_err(|why| why.to_string())?;
-        let awaits_timeout = is_silent_node_within_timeout(run);
+        let awaits_timeout = is_silent_node_within_timeout(run) || is_round_behind_imminent_work(run);
         run.run_for(QUIET_PERIOD_SECS).await?;
         if !awaits_timeout && before == run.teller.store.last_journal_sequence().await.map_err(|why| why.to_string())? {
             return Ok(());
@@ -75,6 +76,18 @@ fn is_silent_node_within_timeout(run: &SequenceRun<'_>) -> bool {
     })
 }
 
+/// A round lets planned work go first that is about to begin. It is judged when that work has begun.
+fn is_round_behind_imminent_work(run: &SequenceRun<'_>) -> bool {
+    let now = run.teller.now();
+    let snapshot = run.turn_snapshot();
+    let wait = snapshot.state.round.as_ref().and_then(|round| round.wait.as_ref());
+    let Some(Wait::Round(RoundWait::OtherCaseFirst { case: first, .. })) = wait else { return false };
+
+    let blocker = snapshot.state.cases.iter().find(|case| case.id == *first);
+    let date = blocker.and_then(|case| case.schedule.pending_date());
+    date.is_some_and(|date| date.begins > now && age_at(date.begins, now) <= IMMINENT_WITHIN)
+}
+
 fn has_known_end(wait: Option<&Wait>) -> bool {
     match wait {
         Some(Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons })) => {
@@ -85,6 +98,8 @@ fn has_known_end(wait: Option<&Wait>) -> bool {
             Wait::Customer(CustomerWait::Scheduled { .. })
                 | Wait::Round(RoundWait::FirstSoak { .. })
                 | Wait::Repair(RepairWait::Soaking { .. })
+                // An alert that outlasts its time limit sends the node back to the technician.
+                | Wait::Repair(RepairWait::Unproved { delay: Some(ProofDelay::AlertEnding), .. })
                 | Wait::Cluster(ClusterWait::NodeBooting { .. })
                 | Wait::Alarm(AlarmWait::Unconfirmed { .. })
                 | Wait::Budget(BudgetWait::DailyDrainLimit { .. })
