@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use pitlane_model::api::views::{VerdictOutcome, VerdictWithPlan};
+use pitlane_model::case::schedule::find_acting_case;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::{GuestId, HostName, NodeName};
 use pitlane_model::seen::{PortError, UnseenReason};
@@ -43,6 +44,10 @@ pub(super) async fn check_agreement(run: &mut SequenceRun<'_>) -> Result<BTreeMa
         );
         // The loop already counts a migration that it orders in this turn, which `check` could not know.
         if migrating_after.difference(&migrating_before).any(|(_, source)| *source == case.node) {
+            continue;
+        }
+        // `check` describes the case that acts on the node, and not the planned work that it has overtaken.
+        if find_acting_case(&before.state.cases, &case.node).is_some_and(|acting| acting.id != case.id) {
             continue;
         }
         let unchanged = |old: &Case| (old.id, &old.origin, &old.phase) == (case.id, &case.origin, &case.phase);
