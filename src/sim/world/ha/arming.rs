@@ -118,6 +118,10 @@ impl SimCluster {
             if !service.defers_disarming() {
                 service.node = guest.node.clone();
             }
+            // The LRM reports success for a guest that runs, whoever has started it, and forgets its failed starts.
+            if guest.is_active() {
+                self.ha.failed_starts.remove(id);
+            }
 
             let is_requested_off = self.ha.resources.get(id).is_some_and(|resource| resource.requested == "stopped");
             if service.state == SimHaServiceState::Stopped && is_requested_off && guest.is_active() {
