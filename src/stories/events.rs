@@ -130,6 +130,8 @@ impl StoryRunner {
                 self.ports.lock_cluster().machine_suspended += parse_number(secs)?;
                 Ok(())
             }
+            ["store", "snapshot"] => self.take_store_snapshot(),
+            ["store", "rolls", "back"] => self.roll_store_back(),
             ["node-state", node] => self.remark_node_state(node),
             ["page", node] => self.remark_power_off_status(node),
             ["status"] => self.remark_case_waits().await,

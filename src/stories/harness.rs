@@ -26,6 +26,7 @@ use crate::cluster_stop::StopProgress;
 use crate::crash_injection::{CrashInjector, CrashingPorts};
 use crate::script::{EventTime, ScriptEvent, StoryEnd, StoryScript};
 use crate::setup::build_cluster_and_rules;
+use crate::store_snapshot::{StoreSnapshot, has_store_snapshot};
 use crate::story_store::{StoryStore, story_runtime};
 use crate::{customers, restore_script, unreported_guests};
 
@@ -46,6 +47,7 @@ impl LoopMetrics for NoMetrics {
 pub struct StoryRunner {
     pub ports: SimulatedPorts,
     pub store: Arc<StoryStore>,
+    pub(crate) store_snapshot: Option<StoreSnapshot>,
     pub crashes: Arc<CrashInjector>,
     pub rules: Rules,
     pub reconciler: Reconciler,
@@ -120,7 +122,7 @@ impl StoryRunner {
         let (world, rules) = build_cluster_and_rules(script)?;
         let began = world.now;
         let ports = SimulatedPorts::new(world);
-        let store = StoryStore::new(&ports);
+        let store = if has_store_snapshot(script) { StoryStore::in_memory(&ports) } else { StoryStore::new(&ports) };
         let alerts_missed = Arc::default();
         let customers = customers::MockCustomers::from_script(script)?;
         let reconciler = Reconciler::new(
@@ -132,6 +134,7 @@ impl StoryRunner {
         Ok(Self {
             ports,
             store,
+            store_snapshot: None,
             crashes,
             rules,
             reconciler,

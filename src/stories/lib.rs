@@ -42,6 +42,7 @@ mod safety_facts;
 pub mod script;
 pub mod setup;
 mod stop_trouble_commands;
+mod store_snapshot;
 pub mod story_store;
 mod unreported_guests;
 mod update_schedules;

@@ -20,7 +20,7 @@ use pitlane_sim::world::stop_rules::SimStopOrder;
 
 use crate::harness::StoryRunner;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct GivenApprovals {
     people: BTreeMap<SimWork, BTreeSet<Person>>,
     complete: BTreeSet<SimWork>,

@@ -37,7 +37,7 @@ pub struct StoryStore {
 
 /// The resources that the store needs for as long as the story runs.
 enum StoreBackend {
-    Memory,
+    Memory(SqlStore),
     File(TempDir),
     Database { _lease: Arc<dyn Lease>, _server: Arc<TestDatabase> },
 }
@@ -69,8 +69,16 @@ impl StoryStore {
     }
 
     pub fn in_memory(ports: &SimulatedPorts) -> Arc<Self> {
-        let inner = Arc::new(SqlStore::in_memory(Arc::new(ports.clone())));
-        Arc::new(Self::from_backend(inner, StoreBackend::Memory))
+        Self::from_memory(SqlStore::in_memory(Arc::new(ports.clone())))
+    }
+
+    pub(crate) fn copy_if_in_memory(&self, ports: &SimulatedPorts) -> Option<Arc<Self>> {
+        let StoreBackend::Memory(store) = &self.backend else { return None };
+        store.copy_if_in_memory(Arc::new(ports.clone())).map(Self::from_memory)
+    }
+
+    fn from_memory(store: SqlStore) -> Arc<Self> {
+        Arc::new(Self::from_backend(Arc::new(store.clone()), StoreBackend::Memory(store)))
     }
 
     fn from_backend(inner: Arc<dyn FullStore>, backend: StoreBackend) -> Self {

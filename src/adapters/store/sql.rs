@@ -242,7 +242,7 @@ pub(super) fn box_work<T: Send + 'static>(
 
 /// A database that holds one cluster's rows.
 #[async_trait]
-pub(super) trait SqlDatabase: Send + Sync + 'static {
+pub(super) trait SqlDatabase: Any + Send + Sync + 'static {
     /// Implements `run_transaction`.
     async fn run_boxed_work(&self, mode: TransactionMode, operation: &'static str, work: BoxedWork) -> BoxedResult;
 

@@ -1,5 +1,6 @@
 //! An in-memory SQLite store with the same tables, for commands that only look, and for tests that need no disk.
 
+use std::any::Any;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -36,6 +37,13 @@ impl SqlStore {
         Self::from_memory(connect::open_in_memory().expect("SQLite works in memory"), clock)
     }
 
+    /// An independent copy. `None` if this store is not in memory, or SQLite cannot copy it.
+    pub fn copy_if_in_memory(&self, clock: Arc<dyn Clock>) -> Option<Self> {
+        let database: &dyn Any = self.database();
+        let source = database.downcast_ref::<InMemoryDatabase>()?.conn.lock_ignoring_poison();
+        Some(Self::from_memory(copy_database(&source).ok()?, clock))
+    }
+
     fn from_memory(conn: Connection, clock: Arc<dyn Clock>) -> Self {
         Self::new(
             InMemoryDatabase {
@@ -68,14 +76,16 @@ pub fn copy_store_into_memory(dir: &Path, clock: Arc<dyn Clock>) -> Result<SqlSt
         Err(StoreError::SchemaTooOld { found: 0, .. }) => return Ok(SqlStore::in_memory(clock)),
         source => source?,
     };
-    let failed = |error| connect::classify_open_error(&file, error);
-    let mut copy = connect::open_in_memory().map_err(failed)?;
-    // One step copies everything, and so sees one state of the store.
-    let backup = Backup::new(&source, &mut copy).map_err(failed)?;
-    backup.run_to_completion(i32::MAX, Duration::from_millis(50), None).map_err(failed)?;
-    drop(backup);
+    let mut copy = copy_database(&source).map_err(|error| connect::classify_open_error(&file, error))?;
     upgrade_to_latest_schema(&mut copy, &file)?;
     Ok(SqlStore::from_memory(copy, clock))
+}
+
+fn copy_database(source: &Connection) -> rusqlite::Result<Connection> {
+    let mut copy = connect::open_in_memory()?;
+    // One step copies everything, and so sees one state of the store.
+    Backup::new(source, &mut copy)?.run_to_completion(i32::MAX, Duration::from_millis(50), None)?;
+    Ok(copy)
 }
 
 #[async_trait]
