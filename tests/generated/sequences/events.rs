@@ -4,7 +4,7 @@ use pitlane_model::ids::NodeName;
 
 use super::plan::EventKind;
 use super::run::SequenceRun;
-use super::{agreement, pairs, people, troubles};
+use super::{absences, agreement, pairs, people, troubles};
 
 /// The time until pitlane reports an offline node.
 const OUTAGE_REPORTED_SECS: u64 = 130;
@@ -62,6 +62,8 @@ pub(super) async fn play_event(run: &mut SequenceRun<'_>, kind: EventKind) -> Re
         EventKind::FailingStart => troubles::fail_start(run, &node).await?,
         EventKind::Lock => troubles::lock_guest(run).await?,
         EventKind::Crash => troubles::crash_pitlane(run).await?,
+        EventKind::DayAway => absences::stay_away_for_a_day(run).await?,
+        EventKind::OldStore => absences::return_with_old_store(run).await?,
     }
     if run.lines_played > lines_before {
         run.findings.pairs.extend(activities.into_iter().map(|activity| (activity, kind)));

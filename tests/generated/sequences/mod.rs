@@ -5,7 +5,9 @@
 //! `PITLANE_SEQUENCES_FROM` the first, and `PITLANE_SEQUENCE=17,40` runs only those. One failure of each kind is shrunk
 //! and printed as a story script; `PITLANE_SCRIPTS` sets how many at most. The script and the history of every failure
 //! are saved in `target/tmp/sequences`. With `PITLANE_CLUSTER_STOP=1`, every sequence ends with a stop of the cluster.
+//! With `PITLANE_ABSENCES=1`, pitlane is away or gets an old store in every sequence.
 
+mod absences;
 mod advice;
 mod agreement;
 mod assessment;
@@ -16,6 +18,7 @@ mod events;
 mod forecasts;
 mod judge;
 mod new_features;
+mod old_approvals;
 mod pairs;
 mod people;
 mod plan;
@@ -77,6 +80,8 @@ enum SequenceProperty {
     /// Only the sequences that end with a stop of the cluster exercise this and the next.
     Stop(SimStopRule),
     ReadyGuestRunsAgain,
+    /// Only the sequences with an absence exercise this.
+    OldYesStartsNothing,
     /// Few sequences restore a guest, so only a long run must exercise these.
     Restore(RestoreProperty),
 }

@@ -5,6 +5,7 @@ use std::fmt;
 
 use pitlane_model::case::Phase;
 
+use super::absences::AIMED_ACTIVITIES;
 use super::plan::EventKind;
 use super::run::SequenceRun;
 
@@ -25,6 +26,11 @@ pub(super) const ACTIVITIES: [(&str, EventKind); 12] = [
 ];
 
 pub(super) type ActivityPair = (&'static str, EventKind);
+
+pub(super) fn work_leading_to(activity: &str) -> EventKind {
+    let (_, work) = ACTIVITIES.into_iter().find(|(name, _)| *name == activity).expect("the activity is listed");
+    work
+}
 
 pub(super) fn activities_in_progress(run: &SequenceRun) -> Vec<&'static str> {
     let state = &run.turn_snapshot().state;
@@ -65,14 +71,16 @@ impl PairTable {
     pub(super) fn unreached_pairs(&self) -> Vec<ActivityPair> {
         let all =
             ACTIVITIES.into_iter().flat_map(|(activity, _)| EventKind::TROUBLES.map(|trouble| (activity, trouble)));
-        all.filter(|pair| !self.0.contains_key(pair)).collect()
+        let of_absences =
+            AIMED_ACTIVITIES.into_iter().flat_map(|activity| EventKind::ABSENCES.map(|trouble| (activity, trouble)));
+        all.chain(of_absences).filter(|pair| !self.0.contains_key(pair)).collect()
     }
 }
 
 impl fmt::Display for PairTable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{:16}{}", "", ACTIVITIES.map(|(name, _)| format!("{name:>9}")).concat())?;
-        for trouble in EventKind::TROUBLES {
+        for trouble in EventKind::TROUBLES.into_iter().chain(EventKind::ABSENCES) {
             let counts =
                 ACTIVITIES.map(|(activity, _)| format!("{:9}", self.0.get(&(activity, trouble)).unwrap_or(&0)));
             writeln!(f, "{:16}{}", format!("{trouble:?}"), counts.concat())?;

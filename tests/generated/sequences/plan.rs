@@ -1,8 +1,9 @@
 //! What a seed stands for: a difficult cluster, pitlane's configuration, and a list of events.
 
+use super::absences::{PlannedAbsence, draw_absence};
 use super::cluster_stop::draw_cluster_stop;
 use super::damage::{NodeDamage, draw_damage};
-use super::pairs::ACTIVITIES;
+use super::pairs::{ACTIVITIES, work_leading_to};
 use crate::clusters::cluster::GeneratedCluster;
 use crate::random::RandomStream;
 use crate::restores::changes::draw_earlier_configurations;
@@ -48,6 +49,10 @@ pub(super) enum EventKind {
     FailingStart,
     Lock,
     Crash,
+    /// pitlane is away for a day, and people undo its work.
+    DayAway,
+    /// The store returns to this moment after the work has ended.
+    OldStore,
 }
 
 impl EventKind {
@@ -61,6 +66,8 @@ impl EventKind {
         Self::Failback,
         Self::PowerOrder,
     ];
+    /// These troubles follow the other events.
+    pub(super) const ABSENCES: [Self; 2] = [Self::DayAway, Self::OldStore];
     /// Add entries at the end, because seeds aim at them by position.
     pub(super) const TROUBLES: [Self; 13] = [
         Self::Alarm,
@@ -110,6 +117,7 @@ pub(super) struct SequencePlan {
     pub damage: Option<NodeDamage>,
     /// For what people choose after the last event.
     pub closing_rng: RandomStream,
+    pub absence: Option<PlannedAbsence>,
     /// Set if the sequence ends with a stop and a start of the whole cluster.
     pub cluster_stop_rng: Option<RandomStream>,
 }
@@ -139,14 +147,25 @@ impl SequencePlan {
             draw_events(&work, &troubles, &[EventKind::Cooperation, EventKind::Cooperation, EventKind::Relief], rng)
         };
         let cluster_stop_rng = draw_cluster_stop(rng);
-        Self { cluster, events, compares_answers, damage, closing_rng: rng.stream("closing"), cluster_stop_rng }
+        Self {
+            cluster,
+            events,
+            compares_answers,
+            damage,
+            closing_rng: rng.stream("closing"),
+            absence: draw_absence(rng),
+            cluster_stop_rng,
+        }
     }
 
     pub(super) fn setup_lines(&self) -> String {
         let always = "short-waits\nwhen daily UTC mon-sun 08:00-23:00\nrounds\nwhen any\nalertmanagers 1\n\
             recovery rate pbs 200\nrestore-script\nat 0s system all offers kernel 7.0.14-2-pve\n\
             at 0s system all works for 20\nat 0s system all boots in 30\n";
-        self.cluster.to_script() + always
+        // The harness chooses a store that it can copy only if the script has a snapshot from the start.
+        let has_old_store = self.absence.as_ref().is_some_and(|absence| absence.trouble == EventKind::OldStore);
+        let snapshot = if has_old_store { "at 0s store snapshot\n" } else { "" };
+        self.cluster.to_script() + always + snapshot
     }
 
     /// Removes every event and setup line that the failure does not need.
@@ -155,6 +174,11 @@ impl SequencePlan {
         if self.cluster_stop_rng.is_some() && still_fails(&without_stop) {
             self = without_stop;
         }
+        let without_absence = Self { absence: None, ..self.clone() };
+        if self.absence.is_some() && still_fails(&without_absence) {
+            self = without_absence;
+        }
+
         for index in (0..self.events.len()).rev() {
             let mut smaller = self.clone();
             smaller.events.remove(index);
@@ -210,8 +234,7 @@ fn aim_troubles_at_activities(
     let second_pair = (rng.pick_one(&activities), rng.pick_one(troubles));
     let mut steps = Vec::new();
     for (activity, trouble) in [first_pair, second_pair] {
-        let (_, work) = ACTIVITIES.into_iter().find(|(name, _)| *name == activity).expect("it was picked from them");
-        steps.push((work, EventGap::Until(activity)));
+        steps.push((work_leading_to(activity), EventGap::Until(activity)));
         steps.push((trouble, EventGap::None));
         steps.push((rng.pick_one(troubles), EventGap::Random));
         steps.push((rng.pick_one(troubles), EventGap::Random));

@@ -18,9 +18,11 @@ use pitlane_stories::script::{self, StoryEnd};
 
 use super::assessment::AssessmentWatch;
 use super::damage::{NodeDamage, check_damaged_node_stays_out};
+use super::old_approvals::OldApprovalWatch;
 use super::plan::{EventGap, SequencePlan};
 use super::{
-    SequenceFindings, advice, agreement, cluster_stop, endless, events, forecasts, judge, pairs, people, progress,
+    SequenceFindings, absences, advice, agreement, cluster_stop, endless, events, forecasts, judge, pairs, people,
+    progress,
 };
 use crate::random::RandomStream;
 
@@ -43,6 +45,7 @@ pub(super) struct SequenceRun<'a> {
     pub damage: Option<NodeDamage>,
     pub suspicions: judge::Suspicions,
     pub lines_played: usize,
+    pub old_approval_watch: OldApprovalWatch,
     assessment_watch: AssessmentWatch,
 }
 
@@ -62,6 +65,7 @@ pub(super) fn run_sequence(plan: &SequencePlan) -> SequenceFindings {
         damage: plan.damage.clone(),
         suspicions: judge::Suspicions::default(),
         lines_played: 0,
+        old_approval_watch: OldApprovalWatch::default(),
         assessment_watch: AssessmentWatch::default(),
     };
     // The simulated cluster panics when something unsafe is done to it.
@@ -104,6 +108,9 @@ impl SequenceRun<'_> {
         progress::check_progress(self).await?;
         judge::check_recoveries(self).await;
 
+        if let Some(absence) = &self.plan.absence {
+            absences::play_absence(self, absence).await?;
+        }
         if let Some(rng) = &self.plan.cluster_stop_rng {
             self.rng = rng.clone();
             cluster_stop::stop_and_start_cluster(self).await?;
@@ -113,7 +120,7 @@ impl SequenceRun<'_> {
     }
 
     /// Gives up after a while, because the cluster may not allow the activity.
-    async fn cooperate_until(&mut self, activity: &str) -> Result<(), String> {
+    pub(super) async fn cooperate_until(&mut self, activity: &str) -> Result<(), String> {
         for step in 0..COOPERATION_STEPS_MAX {
             if pairs::activities_in_progress(self).contains(&activity) || self.has_no_work() {
                 break;
@@ -148,6 +155,7 @@ impl SequenceRun<'_> {
         let line = format!("at {}s {words}\n", self.elapsed_time().as_secs());
         self.findings.script.push_str(&line);
         self.lines_played += 1;
+        self.old_approval_watch.end_if_line_says_yes(words);
         self.teller.events.extend(script::parse_story_script(&line)?.events);
         Ok(())
     }
@@ -178,10 +186,12 @@ impl SequenceRun<'_> {
         let end = self.elapsed_time() + Duration::from_secs(secs);
         loop {
             let until = StoryEnd::At(end.min(self.elapsed_time() + JUDGE_EVERY));
-            let Self { teller, assessment_watch, findings, .. } = self;
-            teller
-                .run_and_watch_until(&until, Box::new(|teller| assessment_watch.judge_turn(teller, findings)))
-                .await?;
+            let Self { teller, assessment_watch, old_approval_watch, findings, .. } = self;
+            let judge_turn = |teller: &StoryRunner| {
+                old_approval_watch.judge_turn(&teller.ports.lock_cluster(), findings);
+                assessment_watch.judge_turn(teller, findings);
+            };
+            teller.run_and_watch_until(&until, Box::new(judge_turn)).await?;
             self.findings.simulated = self.elapsed_time();
             judge::judge_moment(self);
             check_damaged_node_stays_out(self);

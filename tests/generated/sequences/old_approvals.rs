@@ -1,0 +1,95 @@
+//! After an absence, pitlane disturbs no guest and starts no node job until a person says yes again. This judge reads
+//! only the simulated world and the script.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::time::Time;
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::{SimActor, SimEffect};
+
+use super::{SequenceFindings, SequenceProperty};
+
+#[derive(Default)]
+pub(super) struct OldApprovalWatch {
+    /// Where each guest was before the work. To move it from any other node counts as giving it back.
+    pub homes: BTreeMap<GuestId, NodeName>,
+    /// Set from pitlane's return until the next yes.
+    judged_up_to: Option<WorldPosition>,
+}
+
+/// A position in the simulation's records.
+#[derive(Clone, Copy)]
+struct WorldPosition {
+    at: Time,
+    effect_count: usize,
+    restore_count: usize,
+}
+
+impl OldApprovalWatch {
+    /// Call it while nothing is owed.
+    pub(super) fn before_work(world: &SimCluster) -> Self {
+        let homes = world.guests.iter().map(|(id, guest)| (*id, guest.node.clone())).collect();
+        Self { homes, judged_up_to: None }
+    }
+
+    pub(super) fn watch_from_now(&mut self, world: &SimCluster) {
+        let restore_count = world.restore_script.watch.restores.len();
+        self.judged_up_to = Some(WorldPosition { at: world.now, effect_count: world.effects.len(), restore_count });
+    }
+
+    pub(super) fn end_if_line_says_yes(&mut self, line: &str) {
+        if line == "round resume" || line.split(' ').any(|word| word == "approve") {
+            self.judged_up_to = None;
+        }
+    }
+
+    pub(super) fn judge_turn(&mut self, world: &SimCluster, findings: &mut SequenceFindings) {
+        let Some(since) = self.judged_up_to else { return };
+        let effect = world.effects[since.effect_count..].iter().find(|effect| self.is_disturbance(effect, world));
+        let started = effect
+            .map(|effect| format!("{} {}", effect.kind, effect.subject))
+            .or_else(|| self.find_move_from_home(world, since))
+            .or_else(|| find_recovery(world, since));
+
+        findings.record_check(SequenceProperty::OldYesStartsNothing, started.is_none(), || started.unwrap_or_default());
+        self.watch_from_now(world);
+    }
+
+    fn is_disturbance(&self, effect: &SimEffect, world: &SimCluster) -> bool {
+        match effect.kind {
+            _ if effect.by != SimActor::Pitlane => false,
+            "upgrade" | "installation" | "script" | "reboot" | "node_shutdown" | "force_stop" => true,
+            "maintenance_on" => {
+                let node = NodeName::from(effect.subject.as_str());
+                world.guests_running_on(&node).any(|(id, _)| world.ha.is_managed(*id))
+            }
+            "shutdown" => world
+                .guests
+                .iter()
+                .any(|(id, guest)| id.to_string() == effect.subject && self.is_home(*id, &guest.node)),
+            _ => false,
+        }
+    }
+
+    fn find_move_from_home(&self, world: &SimCluster, since: WorldPosition) -> Option<String> {
+        let own_tasks = world.tasks.iter().filter(|task| task.by == SimActor::Pitlane && task.started >= since.at);
+        let mut moves = own_tasks.filter(|task| task.kind.ends_with("migrate"));
+        let guest = moves.find_map(|task| task.guest.filter(|id| self.is_home(*id, &task.node)))?;
+        Some(format!("guest {guest} is moved away"))
+    }
+
+    fn is_home(&self, guest: GuestId, node: &NodeName) -> bool {
+        self.homes.get(&guest) == Some(node)
+    }
+}
+
+fn find_recovery(world: &SimCluster, since: WorldPosition) -> Option<String> {
+    let script = &world.restore_script;
+    if let Some((guest, _)) = script.watch.restores[since.restore_count..].iter().find(|(_, is_copy)| !*is_copy) {
+        return Some(format!("guest {guest} is restored"));
+    }
+
+    let (_, job) = script.history.iter().find(|(at, text)| *at >= since.at && text.contains("moved from"))?;
+    Some(format!("a guest is recovered: {job}"))
+}
