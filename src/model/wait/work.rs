@@ -120,7 +120,7 @@ impl ToMessage for WorkWait {
                 message!("{node} is back without a working {}", format_list(bridges))
             }
             Self::HaFailbackToOlder { guest, node } => message!(
-                "without maintenance HA would move guest {guest} live from newer packages to the older ones of {node}"
+                "without maintenance HA would move guest {guest} from newer packages to the older ones of {node}"
             ),
         }
     }
