@@ -103,7 +103,7 @@ impl<'a> DecisionView<'a> {
             storms: Rc::default(),
             cleared_arrivals: RefCell::default(),
             active_cases: state.cases.iter().filter(is_active).collect(),
-            unattended_work: attendance::find_unattended_work(state, now),
+            unattended_work: attendance::find_unattended_work(state, rules, now),
             nodes_out: OnceCell::new(),
             alarming_nodes: OnceCell::new(),
             draining_faults: OnceCell::new(),

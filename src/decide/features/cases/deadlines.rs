@@ -78,8 +78,9 @@ pub(crate) fn report_passed_deadlines(context: &mut CaseContext) {
         return;
     }
     let now = context.view.now;
-    // A limit that applies again after a failed check may be long over, and with it the chance to cancel in time.
-    let is_long_over = time_box.scope == TimeLimitScope::Work && time_box.is_exceeded(now);
+    // A limit that applies again after a failed check or an absence may be long over, and with it the chance to cancel in time.
+    let is_long_over =
+        (time_box.scope == TimeLimitScope::Work || context.case.has_old_approval) && time_box.is_exceeded(now);
     if !matches!(context.case.phase, Phase::GivingBack { .. }) && time_box.is_past_safe_abort(now) && !is_long_over {
         report_safe_abort_deadline_passed(context, &time_box);
     }

@@ -86,6 +86,9 @@ fn supervise_started_round_case(context: &mut RoundContext, case: &mut CaseConte
         drop(abort_case(case, stop.clone()));
         return Ok(());
     }
+    if case.case.has_old_approval {
+        ensure_not_halted(&context.round)?;
+    }
     if case.case.active_helper_work().is_none() || gap == JobGap::FailedInPlace {
         return Ok(());
     }

@@ -16,7 +16,7 @@ pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView)
         return None;
     }
 
-    let round = view.state.round.as_ref().filter(|_| case.belongs_to_round())?;
+    let round = view.state.round.as_ref().filter(|_| case.belongs_to_round() && !case.has_old_approval)?;
     // An approval to update the node in place does not cover a drain.
     let approved = round.plan.approved_plan().filter(|approved| !approved.plan.in_place.contains(&case.node))?;
 

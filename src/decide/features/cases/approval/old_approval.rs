@@ -3,6 +3,8 @@
 use pitlane_model::attendance::WorkKey;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::journal::PlanEvent;
+use pitlane_model::observed::{ClusterSnapshot, PowerState};
+use pitlane_model::owed::GuestLocation;
 use pitlane_model::wait::Wait;
 
 use super::withdraw_approval;
@@ -29,14 +31,27 @@ pub(crate) fn withdraw_case_approval_if_old(context: &mut CaseContext) -> Result
         return Ok(false);
     }
 
+    let cluster = context.view.cluster()?;
     withdraw_approval(&mut context.case);
     context.case.has_old_approval = true;
     if matches!(context.case.phase, Phase::Preparing { .. } | Phase::Draining { .. }) {
+        forget_undone_moves(&mut context.case, cluster);
         context.record_event(PlanEvent::ApprovalTooOld);
         context.case.phase = Phase::new_preparing(context.view.now);
         context.case.wait = None;
     }
     Ok(true)
+}
+
+/// A guest that counts as on its way would be missing from the new plan.
+fn forget_undone_moves(case: &mut Case, cluster: &ClusterSnapshot) {
+    for (id, debt) in &mut case.owed.guests {
+        let Some(guest) = cluster.guests.get(id) else { continue };
+        let runs_at_home = guest.node == debt.home && guest.power == PowerState::Running && guest.lock.is_none();
+        if runs_at_home && matches!(debt.at, GuestLocation::Leaving { .. }) {
+            debt.at = GuestLocation::OnNode;
+        }
+    }
 }
 
 /// A short gap or a pause counts too, if the cluster shows that people have undone the drain during it.
