@@ -14,7 +14,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;
     match kind {
         Evacuate | Shutdown | MoveBack | Restart | Return | Failback => RuleScope::Checked(ensure_unlocked),
-        HaEvacuate | HaReturn => RuleScope::Exempt("HA tries again until the lock is gone"),
+        HaReturn => RuleScope::Checked(ensure_no_backup_is_pending),
+        HaEvacuate => RuleScope::Exempt("HA tries again until the lock is gone"),
         UndoStop | ClusterShutdown | ForceStop => {
             RuleScope::Exempt("the guest's own node is asked, because the cluster's list shows a lock for too long")
         }
@@ -30,8 +31,14 @@ fn ensure_unlocked(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
             return Err(guest_locked_wait(*id, guest, lock, view));
         }
         ensure_no_recovery_holds_guest(*id, intent.kind, view)?;
-        if may_wait_for_backup(intent) && find_pending_backup(*id, view)?.is_some() {
-            return Err(GuestWait::BackupRunning { node: guest.node.clone() }.into());
+    }
+    if may_wait_for_backup(intent) { ensure_no_backup_is_pending(intent, view) } else { Ok(()) }
+}
+
+fn ensure_no_backup_is_pending(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    for (id, _) in &intent.guests {
+        if let Some(job) = find_pending_backup(*id, view)? {
+            return Err(GuestWait::BackupRunning { node: job.node }.into());
         }
     }
     Ok(())
@@ -39,7 +46,8 @@ fn ensure_unlocked(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
 
 /// A job may take hours. That is too long for a guest that is down, or whose node has a failing part.
 fn may_wait_for_backup(intent: &Intent) -> bool {
-    if intent.kind == ActionKind::Evacuate {
+    // A guest that is shut down now would be off for the whole job, because the moves wait.
+    if matches!(intent.kind, ActionKind::Evacuate | ActionKind::Shutdown) {
         return intent.case.is_none_or(|case| case.faults.is_empty());
     }
     matches!(intent.kind, ActionKind::Return | ActionKind::Failback)

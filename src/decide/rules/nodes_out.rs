@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::case::{Handover, Phase};
+use pitlane_model::case::{Case, Handover, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::HaNodeState;
 use pitlane_model::wait::{BudgetWait, NodeOutCause, OtherMaintenance, Wait};
@@ -22,8 +22,13 @@ pub(crate) fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeNam
 pub(crate) fn explain_nodes_out(view: &DecisionView) -> BTreeMap<NodeName, NodeOutCause> {
     let mut out = nodes_out_with_causes(view).if_known("the causes are only shown").unwrap_or_default();
     out.retain(|_, cause| *cause != NodeOutCause::Offline);
-    out.retain(|node, _| !view.active_cases.iter().any(|case| &case.node == node && case.is_holding_node()));
+    out.retain(|node, _| !view.active_cases.iter().any(|case| has_taken_node_out(case, node)));
     out
+}
+
+/// A drain that waits for a new approval keeps its flags.
+fn has_taken_node_out(case: &Case, node: &NodeName) -> bool {
+    &case.node == node && (case.is_holding_node() || case.owed.maintenance.is_some() || case.owed.noout.is_some())
 }
 
 fn nodes_out_with_causes(view: &DecisionView) -> Result<BTreeMap<NodeName, NodeOutCause>, Wait> {
@@ -97,7 +102,7 @@ pub(crate) fn nodes_out_wait(out: Vec<NodeName>, max: u32, view: &DecisionView) 
 
 /// `None` if no case has taken the node out, or if it has failed.
 fn find_maintenance(node: &NodeName, view: &DecisionView) -> Option<OtherMaintenance> {
-    let case = view.active_cases.iter().find(|case| &case.node == node && case.is_holding_node())?;
+    let case = view.active_cases.iter().find(|case| has_taken_node_out(case, node))?;
     let has_failed =
         matches!(case.phase, Phase::Stranded { .. } | Phase::HandedOver { handover: Handover::Died { .. }, .. });
     let is_with_people = matches!(case.phase, Phase::HandedOver { claim: None, cancelled: None, .. });

@@ -20,9 +20,10 @@ pub(super) fn save_attendance(
     let is_current =
         |at| view.is_cluster_watched_continuously_since(at) && age_at(view.now, at) < ATTENDANCE_STORED_EVERY.0;
 
-    let entries = approved.into_iter().map(|work| match stored.attended_at.get(&work) {
-        Some(at) if is_current(*at) || !attended.contains(&work) => (work, *at),
-        _ => (work, view.now),
+    let entries = approved.into_iter().filter_map(|work| match stored.attended_at.get(&work) {
+        Some(at) if is_current(*at) || !attended.contains(&work) => Some((work, *at)),
+        None if view.unattended_work.contains(&work) && !attended.contains(&work) => None,
+        _ => Some((work, view.now)),
     });
     let attendance = Attendance { attended_at: entries.collect() };
 

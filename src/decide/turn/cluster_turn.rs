@@ -17,10 +17,10 @@ use super::turn_interval::next_turn_interval;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{
     abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, does_case_rely_on_approval,
-    escalate_to_drain_if_required, initial_in_place_state, is_queueable, leaked_silences, observe_arrivals,
-    observe_guests, observe_silence, prepare_phase, record_guests_found_elsewhere, release_noout_for_healing,
-    report_passed_deadlines, reset_soak_timer, run_phase, set_or_escalate_wait, warn_of_missed_backups,
-    withdraw_approval_from_trial, withdraw_case_approval_if_old,
+    drop_undone_debts, escalate_to_drain_if_required, initial_in_place_state, is_queueable, leaked_silences,
+    observe_arrivals, observe_guests, observe_silence, prepare_phase, record_guests_found_elsewhere,
+    release_noout_for_healing, report_passed_deadlines, reset_soak_timer, run_phase, set_or_escalate_wait,
+    warn_of_missed_backups, withdraw_approval_from_trial, withdraw_case_approval_if_old,
 };
 use crate::features::customers::inform_customers;
 use crate::features::notices::{add_fault_notices, add_quorum_notices, add_self_health_notices, save_needs};
@@ -77,16 +77,17 @@ impl<'a> ClusterTurn<'a> {
 
     /// Withdraws the approvals of work that pitlane has not followed. Call it before the requests, which may bring new
     /// ones. A turn that cannot see the cluster attends to nothing.
-    pub(crate) fn withdraw_old_approvals(&mut self, may_advance: impl Fn(&Case) -> bool) {
+    pub(crate) fn withdraw_old_approvals(&mut self, may_judge: impl Fn(&Case) -> bool) {
         let Self { view, cases, rounds, outages, decision, attended, is_service, .. } = self;
         if view.cluster().is_err() {
             return;
         }
 
         let mut is_round_old = *is_service && view.unattended_work.contains(&WorkKey::of_running_round());
-        for context in cases.iter_mut().filter(|context| may_advance(&context.case)) {
+        for context in cases.iter_mut().filter(|context| may_judge(&context.case)) {
             // If unknown, the drain lacks the same readings, and the next turn asks again.
             let Ok(was_old) = withdraw_case_approval_if_old(context) else { continue };
+            drop_undone_debts(context);
             is_round_old |= was_old && context.case.belongs_to_round();
             attended.insert(WorkKey::of_case(context.case.id));
         }
@@ -103,9 +104,9 @@ impl<'a> ClusterTurn<'a> {
         }
     }
 
-    /// For work that a person has just asked for again.
-    pub(crate) fn renew_approvals(&mut self, work: BTreeSet<WorkKey>) {
-        self.attended.extend(work);
+    /// A command looks at every drain, but renews only the approvals of the cases that it advances.
+    pub(crate) fn attend_only_to(&mut self, work: &BTreeSet<WorkKey>) {
+        self.attended.retain(|attended| work.contains(attended));
     }
 
     fn list_approved_work(&self) -> Vec<WorkKey> {

@@ -50,16 +50,15 @@ pub fn decide_for_command(
 
     let is_in_scope =
         |case: &Case| matches!(scope, CommandScope::Node(node) if &case.node == node) && !case.needs_service();
-    // A command that takes up a drain is itself the new yes.
-    let is_taken_up =
-        |case: &Case| is_in_scope(case) && matches!(case.phase, Phase::Preparing { .. } | Phase::Draining { .. });
-    let renewed: BTreeSet<WorkKey> =
-        state.cases.iter().filter(|case| is_taken_up(case)).map(|case| WorkKey::of_case(case.id)).collect();
-    view.unattended_work.retain(|work| !renewed.contains(work));
+    // A command that takes up a drain is itself the new yes, however late it comes, unless people have undone the drain.
+    let is_drain = |case: &Case| {
+        !case.belongs_to_round() && matches!(case.phase, Phase::Preparing { .. } | Phase::Draining { .. })
+    };
+    view.unattended_work = &view.unattended_work - &keys_of_cases(state, is_drain);
 
     let mut turn = ClusterTurn::from_view(&view).without_service();
-    turn.renew_approvals(renewed);
-    turn.withdraw_old_approvals(|case| is_in_scope(case) && !is_taken_up(case));
+    turn.withdraw_old_approvals(|case| is_in_scope(case) || is_drain(case));
+    turn.attend_only_to(&keys_of_cases(state, is_in_scope));
     if *scope != CommandScope::Look {
         turn.apply_requests();
     }
@@ -77,4 +76,37 @@ pub fn decide_for_command(
         decided.decision.pace = Period::secs(0);
     }
     decided
+}
+
+fn keys_of_cases(state: &StoredState, is_chosen: impl Fn(&Case) -> bool) -> BTreeSet<WorkKey> {
+    state.cases.iter().filter(|case| is_chosen(case)).map(|case| WorkKey::of_case(case.id)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::attendance::Attendance;
+    use pitlane_model::owed::Debt;
+
+    use super::*;
+    use crate::fixture::{draining_phase, empty_test_plan, observed_cluster, test_rules};
+
+    #[test]
+    fn a_late_command_takes_up_a_drain_unless_it_is_undone() {
+        let seen = observed_cluster();
+        let asks_again = |maintenance: Option<Debt>| {
+            let phase = draining_phase(0, empty_test_plan());
+            let mut case = Case { phase, ..Case::trial_of_manual_drain("pve2".into(), seen.at) };
+            case.owed.maintenance = maintenance;
+            let attendance = Attendance::of_restored_store([case.id].into_iter());
+            let state = StoredState { cases: vec![case], attendance, ..StoredState::default() };
+
+            let turn = decide_for_command(&CommandScope::Node("pve2".into()), &state, &seen, &test_rules());
+            turn.decision.cases.iter().any(|case| case.has_old_approval)
+        };
+
+        let ended_by_hand =
+            Debt { since: seen.at, reason: String::new(), alarm_at: seen.at, seen: true, unsure: false };
+        assert!(!asks_again(None));
+        assert!(asks_again(Some(ended_by_hand)));
+    }
 }

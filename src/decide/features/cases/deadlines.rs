@@ -12,6 +12,7 @@ use pitlane_model::rules::OnOverrun;
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::{BudgetWait, Wait};
 
+use super::phases::undone_by_hand::is_any_owed_flag_set;
 use crate::features::case_context::CaseContext;
 use crate::rules::time_box::compute_time_box;
 use crate::view::{DecisionView, Reading, is_clock_trusted};
@@ -77,6 +78,13 @@ pub(crate) fn report_passed_deadlines(context: &mut CaseContext) {
     if !context.case.is_open() || !is_clock_trusted(context.view) {
         return;
     }
+    // A node that people have put back into service is not out.
+    let may_be_in_service =
+        matches!(context.case.phase, Phase::Preparing { .. }) || context.case.owed.was_undone_by_hand;
+    if context.case.has_old_approval && may_be_in_service && is_any_owed_flag_set(context) != Ok(true) {
+        return;
+    }
+
     let now = context.view.now;
     // A limit that applies again after a failed check or an absence may be long over, and with it the chance to cancel in time.
     let is_long_over =

@@ -17,16 +17,16 @@ mod vendor;
 
 pub(crate) use abort::abort_case;
 pub(crate) use approval::{
-    approve_plan, does_case_rely_on_approval, withdraw_approval_from_trial, withdraw_approval_of_old_date,
-    withdraw_case_approval_if_old,
+    approve_plan, does_case_rely_on_approval, renew_case_approval, withdraw_approval_from_trial,
+    withdraw_approval_of_old_date, withdraw_case_approval_if_old,
 };
 pub(crate) use deadlines::{abort_if_late, report_passed_deadlines};
-pub(super) use effects::{hold_silence, keep_flags_set_after_handover, release_silence};
 pub(crate) use effects::{
-    leaked_silences, newest_owed_silence_step_time, observe_arrivals, observe_guests, observe_silence,
-    plan_guest_reads, record_guests_found_elsewhere, release_noout_for_healing, try_abandon_locate_leds,
-    try_accept_failed_returns, warn_of_missed_backups,
+    drop_undone_debts, leaked_silences, newest_owed_silence_step_time, observe_arrivals, observe_guests,
+    observe_silence, plan_guest_reads, record_guests_found_elsewhere, release_noout_for_healing,
+    try_abandon_locate_leds, try_accept_failed_returns, warn_of_missed_backups,
 };
+pub(super) use effects::{hold_silence, keep_flags_set_after_handover, release_silence};
 pub(crate) use in_place::{escalate_to_drain, escalate_to_drain_if_required, initial_in_place_state};
 pub(crate) use inventory::accept_parts_difference;
 pub(super) use inventory::record_parts_baseline;

@@ -23,7 +23,7 @@ use super::context::{CheckContext, CheckResult};
 use super::ok_to_stop::add_blocker_for_joint_stop;
 use super::redundancy::judge_remaining_copies;
 use super::window::evaluate_work_window_check;
-use crate::rules::cluster_needs::{count_pool_osds, max_copies_on_host};
+use crate::rules::cluster_needs::{count_pool_osds, find_excused_daemons, max_copies_on_host};
 use crate::rules::disk_service::find_disks_to_service;
 use crate::rules::drain_plan::empty_plan;
 use crate::rules::unknown_domain::unknown_domain_warning;
@@ -158,8 +158,18 @@ fn evaluate_ceph_health_for_disk_repair(
         expected.push("OSD_DOWN");
     }
 
+    // Ceph may never heal without the host, if the disks have taken all its OSDs with them.
+    let host = context.view.crush_host(context.node)?;
+    let has_lost_host = others.is_empty() && host.is_some_and(|host| ceph.osds_on_host(host).all(|(_, osd)| !osd.up));
+    let excused = find_excused_daemons(context.node, context.view)?.filter(|_| has_lost_host);
+    if excused.is_some() {
+        expected.extend(["OSD_HOST_DOWN", "PG_DEGRADED"]);
+    }
+
     add_ceph_health_code_findings(context, ceph, &expected, &mut result);
-    if let Err(unclean) = context.view.ensure_pgs_clean() {
+    if let Some(dead) = excused {
+        result.add_warning(dead.to_warning(context.node));
+    } else if let Err(unclean) = context.view.ensure_pgs_clean() {
         result.add_blocker(unclean);
     }
     if !others.is_empty() {

@@ -2,7 +2,7 @@
 
 use pitlane_model::case::parts::AcceptedDifference;
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::case::{Case, CaseCancellation, Phase};
+use pitlane_model::case::{CaseCancellation, Phase};
 use pitlane_model::ids::{NodeName, Person, PlanHash};
 use pitlane_model::journal::{JournalEvent, UpdateEvent};
 use pitlane_model::message::{Message, message};
@@ -20,7 +20,7 @@ use super::revisions::record_decision;
 use super::round_set::RoundSet;
 use super::round_turn::RoundContext;
 use crate::features::case_context::CaseContext;
-use crate::features::cases::{abort_case, try_accept_difference};
+use crate::features::cases::{abort_case, renew_case_approval, try_accept_difference};
 use crate::view::{DecisionView, Reading};
 
 /// Applies an operator's request to start, approve or steer a round.
@@ -64,7 +64,10 @@ pub(crate) fn apply_round_request<'a>(
             }
             context.round.status.lift_all_halts();
             for case in cases.iter_mut().filter(|case| case.case.belongs_to_round() && !context.round.is_upcoming()) {
-                renew_approval_of_case(&mut case.case);
+                // A node whose work is over needs no approval, and must not be emptied again.
+                if matches!(case.case.phase, Phase::Preparing { .. }) || case.case.active_helper_work().is_some() {
+                    renew_case_approval(case);
+                }
             }
             context.record_event(UpdateEvent::RoundResumed {
                 round: context.round_name(),
@@ -99,13 +102,6 @@ pub(crate) fn apply_round_request<'a>(
         record_decision(rounds.find_by_name(name)?, operator);
     }
     Ok(())
-}
-
-/// A node whose work is over needs no approval, and must not be emptied again.
-fn renew_approval_of_case(case: &mut Case) {
-    if matches!(case.phase, Phase::Preparing { .. }) || case.active_helper_work().is_some() {
-        case.has_old_approval = false;
-    }
 }
 
 /// The existing round about which the request decides something.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use pitlane_model::case::rounds::{NodeWork, WorkStage};
 use pitlane_model::case::{Case, ClaimSource, DoneClaim, Phase};
 use pitlane_model::helper_job::HelperJob;
-use pitlane_model::journal::{RepairEvent, WorkEvent};
+use pitlane_model::journal::{PlanEvent, RepairEvent, WorkEvent};
 use pitlane_model::observed::software::{JobReport, JobState, NodeSoftware, PackageVersions, ceph_restart_reason};
 use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::rules::rounds::{RebootMode, RoundWork};
@@ -61,6 +61,13 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     let note = work.result.describe_result();
     let busy = Wait::Work(WorkWait::HelperWorking { node: node.clone(), doing: work.describe_activity() });
     context.case.work = Some(Box::new(work.clone()));
+
+    let awaits_next_job = progress.is_err() && matches!(work.stage, WorkStage::NotBegun | WorkStage::Installed);
+    if awaits_next_job && is_drain_undone_by_hand(context) == Ok(true) {
+        context.record_event(PlanEvent::ApprovalTooOld);
+        return Ok(Phase::new_preparing(context.view.now));
+    }
+
     if work.stage != WorkStage::Over {
         // In the turn in which this node's work fails, report that failure. In other turns, a second failure in the
         // cluster takes priority.
@@ -82,7 +89,7 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     Ok(Phase::Proving { since: context.view.now, handover, claim, soaking_since: None, cancelled })
 }
 
-/// No job starts on a node that people have put back into service, because it is not empty.
+/// A node that people have put back into service is drained anew before its next job.
 fn keep_flags_unless_undone(context: &mut CaseContext) -> Result<(), Wait> {
     if is_drain_undone_by_hand(context)? { Ok(()) } else { keep_flags_set_after_handover(context) }
 }

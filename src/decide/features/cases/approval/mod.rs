@@ -4,7 +4,7 @@ mod dated_work;
 mod old_approval;
 
 pub(super) use dated_work::compare_plan_with_approval;
-pub(crate) use old_approval::{does_case_rely_on_approval, withdraw_case_approval_if_old};
+pub(crate) use old_approval::{does_case_rely_on_approval, renew_case_approval, withdraw_case_approval_if_old};
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::journal::PlanEvent;
 use pitlane_model::message::{Message, message};

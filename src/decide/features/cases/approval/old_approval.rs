@@ -3,13 +3,13 @@
 use pitlane_model::attendance::WorkKey;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::journal::PlanEvent;
-use pitlane_model::observed::{ClusterSnapshot, PowerState};
-use pitlane_model::owed::GuestLocation;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::withdraw_approval;
 use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::restart_time_box;
 use crate::features::cases::phases::undone_by_hand::is_running_drain_undone;
+use crate::view::{Reading, unread_source_wait};
 
 /// Whether the case could disturb a guest without a further yes. Work with a date begins on that date or not at all.
 pub(crate) fn does_case_rely_on_approval(case: &Case) -> bool {
@@ -31,26 +31,25 @@ pub(crate) fn withdraw_case_approval_if_old(context: &mut CaseContext) -> Result
         return Ok(false);
     }
 
-    let cluster = context.view.cluster()?;
     withdraw_approval(&mut context.case);
     context.case.has_old_approval = true;
     if matches!(context.case.phase, Phase::Preparing { .. } | Phase::Draining { .. }) {
-        forget_undone_moves(&mut context.case, cluster);
         context.record_event(PlanEvent::ApprovalTooOld);
         context.case.phase = Phase::new_preparing(context.view.now);
         context.case.wait = None;
+        // Plans read the stored debts, which this turn only corrects.
+        context.reason_not_to_start = Some(unread_source_wait(ReadingSource::Node));
     }
     Ok(true)
 }
 
-/// A guest that counts as on its way would be missing from the new plan.
-fn forget_undone_moves(case: &mut Case, cluster: &ClusterSnapshot) {
-    for (id, debt) in &mut case.owed.guests {
-        let Some(guest) = cluster.guests.get(id) else { continue };
-        let runs_at_home = guest.node == debt.home && guest.power == PowerState::Running && guest.lock.is_none();
-        if runs_at_home && matches!(debt.at, GuestLocation::Leaving { .. }) {
-            debt.at = GuestLocation::OnNode;
-        }
+/// Call it when a person has said yes again. The time limit then counts from now.
+pub(crate) fn renew_case_approval(context: &mut CaseContext) {
+    if !std::mem::take(&mut context.case.has_old_approval) {
+        return;
+    }
+    if let Some(policy) = context.view.case_policy(&context.case).if_known("there is no time limit without a policy") {
+        restart_time_box(context, policy.respond.time_box.0);
     }
 }
 

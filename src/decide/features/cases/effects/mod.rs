@@ -10,6 +10,7 @@ mod moves;
 mod return_home;
 #[cfg(test)]
 mod tests;
+mod undone_debts;
 #[cfg(test)]
 mod unknown_tests;
 
@@ -44,3 +45,4 @@ pub(super) use return_home::ha_failback::find_ha_guest_on_offline_node;
 pub(super) use return_home::home_storages::wait_for_ha_storages;
 pub(super) use return_home::left_guests::leave_guests_if_chosen;
 pub(super) use return_home::{return_guests, start_stopped_guests_at_home};
+pub(crate) use undone_debts::drop_undone_debts;

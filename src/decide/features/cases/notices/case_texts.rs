@@ -8,7 +8,7 @@ use pitlane_model::journal::{CaseEvent, DrainEvent, HoldEvent, JournalEvent, Per
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::owed::undo_commands;
-use pitlane_model::text::words::format_count;
+use pitlane_model::text::words::{format_count, format_guest_ids};
 use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
 
@@ -52,6 +52,13 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             format!("{node}: guest {guest} did not move in {tries} tries: {error}"),
             "does not retry that guest automatically, and keeps its changes in place.",
             format!("fix the cause, then pitlane retry {id} {guest}; or pitlane cancel {id}"),
+        ),
+        JournalEvent::Drain(DrainEvent::MayMissBackup { node: source, guests }) => notice_text(
+            Tell,
+            &format!("may-miss-backup-{source}-{}", short_hash(&format_guest_ids(guests))),
+            format!("{} may miss the backup that runs on {source}", format_guest_ids(guests)),
+            "goes on, because the move cannot wait.",
+            "read the job's log, and repeat the backups that have failed".to_owned(),
         ),
         JournalEvent::Return(ReturnEvent::ReturnStopped { fault }) => notice_text(
             Page(PageCause::RepairFailed),

@@ -46,7 +46,7 @@ fn page_for_unsafe_work(wait: &Wait, case: &Case) -> Option<NoticeText> {
             stop_work("came-aboard", does, "move them away or shut them down")
         }
         Wait::Drain(DrainWait::UndoneByHand { .. }) => {
-            let todo = format!("{}. pitlane show {id}", wait.remedy_for_case(*id));
+            let todo = wait.remedy_for_case(*id).into();
             page(wait.name(), format!("{node}: {wait}"), "sets no flag again, and moves no guest.", todo)
         }
         _ => return None,

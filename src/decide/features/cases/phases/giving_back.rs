@@ -9,7 +9,9 @@ use pitlane_model::proof::SettledProof;
 use pitlane_model::rules::FaultResponse;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{AccessWait, CephWait, FlagWait, MaintenanceWait, ReadingSource, RepairWait, Wait};
+use pitlane_model::wait::{
+    AccessWait, CephWait, FlagWait, GuestWait, MaintenanceWait, ReadingSource, RepairWait, Wait,
+};
 
 use super::fault_after_abort::stop_return_for_later_fault;
 use super::presence::check_node_back;
@@ -106,7 +108,7 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
 /// Ends HA maintenance. If the gate keeps it, the guests that were left stopped on the node do not wait for that.
 fn let_ha_guests_return(context: &mut CaseContext) -> Result<(), Wait> {
     let Err(wait) = release_maintenance(context) else { return Ok(()) };
-    if is_refusal_final(&wait) {
+    if is_refusal_final(&wait) || matches!(wait, Wait::Guest(GuestWait::BackupRunning { .. })) {
         start_stopped_guests_at_home(context)?;
     } else if matches!(wait, Wait::Access(AccessWait::CannotSee { source: ReadingSource::Storages, .. })) {
         record_nodes_of_ha_guests(context)?;

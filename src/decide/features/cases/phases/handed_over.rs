@@ -377,9 +377,15 @@ pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -
 }
 
 fn confirm_osds_may_stop_now(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<Time, Wait> {
+    // A node whose last OSD is destroyed has no CRUSH host, and nothing that Ceph needs.
+    let ceph = view.ceph_status()?;
+    if view.crush_host(&case.node)?.is_none() && osds.iter().all(|id| !ceph.osds.contains_key(id)) {
+        return find_second_failure(case, view)?.map_or(Ok(view.now), Err);
+    }
+
     let host = view.crush_host(&case.node)?.ok_or_else(|| CephWait::HostUnknown { node: case.node.clone() })?;
     // A person who let Ceph heal has chosen to do without noout.
-    if !case.may_ceph_heal && !view.ceph_status()?.has_noout(host) {
+    if !case.may_ceph_heal && !ceph.has_noout(host) {
         return Err(FlagWait::NooutPending { host: host.clone() }.into());
     }
     if let Some(wait) = find_second_failure(case, view)? {

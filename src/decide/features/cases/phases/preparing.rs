@@ -20,7 +20,9 @@ use pitlane_model::wait::{
 use super::confirming::dismiss_false_alarm;
 use super::presence::detect_node_death;
 use crate::features::case_context::CaseContext;
-use crate::features::cases::approval::{approval_given_in_advance, compare_plan_with_approval, ensure_fully_approved};
+use crate::features::cases::approval::{
+    approval_given_in_advance, compare_plan_with_approval, ensure_fully_approved, renew_case_approval,
+};
 use crate::features::cases::deadlines::ensure_time_box_fits;
 use crate::features::cases::effects::restart_guests_on_home_node;
 use crate::features::cases::inventory::{journal_parts_baseline, record_parts_baseline, wait_for_first_parts_reading};
@@ -355,7 +357,7 @@ fn begin_drain(
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
     let clearance = DrainClearance::from_verdict(verdict, plan, approval).ok_or(ApprovalWait::Approval { hash })?;
 
-    context.case.has_old_approval = false;
+    renew_case_approval(context);
     record_drain_start(context, clearance.plan());
     journal_early_start(context, expected_duration);
     let node = context.case.node.clone();

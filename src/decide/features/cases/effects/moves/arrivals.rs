@@ -63,22 +63,24 @@ pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
     Ok(())
 }
 
-/// Journals arrivals while pitlane is paused, the drain is cancelled or the return is held, because running migrations
-/// still finish. It takes no step. The report counts a guest as locked or restarting until its arrival is journaled.
+/// Journals arrivals while pitlane is paused, the drain is cancelled or awaits a new approval, or the return is held,
+/// because running migrations still finish. It takes no step.
+/// The report counts a guest as locked or restarting until its arrival is journaled.
 pub(crate) fn observe_arrivals(context: &mut CaseContext, is_paused: bool) {
     // If unknown, a later turn journals the arrivals.
     let Ok(cluster) = context.view.cluster() else { return };
     let draining = matches!(context.case.phase, Phase::Draining { .. });
     let giving_back = matches!(context.case.phase, Phase::GivingBack { .. });
     let is_held = context.case.conversation.hold().is_some();
-    if !(giving_back || draining && is_paused) {
+    let awaits_new_approval = context.case.has_old_approval && matches!(context.case.phase, Phase::Preparing { .. });
+    if !(giving_back || awaits_new_approval || draining && is_paused) {
         return;
     }
     for (id, debt) in context.case.owed.guests.clone() {
         let Some(guest) = cluster.guests.get(&id) else { continue };
         match (&debt.at, guest.node == debt.home) {
             (GuestLocation::Leaving { to: Some(_), .. }, false) => record_arrival(context, id, guest, &debt),
-            (_, false) if draining => record_arrival(context, id, guest, &debt),
+            (_, false) if draining || awaits_new_approval => record_arrival(context, id, guest, &debt),
             (GuestLocation::Returning { .. }, true) if giving_back && (is_paused || is_held) => {
                 complete_return_if_guest_ready(context, id, guest, &debt)
             }
