@@ -233,7 +233,9 @@ fn every_option_in_the_stories_is_in_proxmoxs_schema() {
         pitlane_stories::story_folders().into_iter().filter(|folder| folder.to_string_lossy().contains("/recovery-"));
     let printed: String =
         stories.map(|folder| fs::read_to_string(folder.join("history")).expect("a history")).collect();
-    assert!(printed.lines().all(|line| !line.contains("force") || line.contains("pvesr delete")));
+    assert!(
+        printed.lines().all(|line| !line.replace("enforce", "").contains("force") || line.contains("pvesr delete"))
+    );
     for (command, method, path) in [
         ("qmrestore ", "POST", "/nodes/{node}/qemu"),
         ("pct restore ", "POST", "/nodes/{node}/lxc"),

@@ -12,7 +12,7 @@ use pitlane_model::rules::OnOverrun;
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::{BudgetWait, Wait};
 
-use super::phases::undone_by_hand::is_any_owed_flag_set;
+use super::undone_by_hand::is_any_owed_flag_set;
 use crate::features::case_context::CaseContext;
 use crate::rules::time_box::compute_time_box;
 use crate::view::{DecisionView, Reading, is_clock_trusted};

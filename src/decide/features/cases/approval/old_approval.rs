@@ -8,7 +8,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use super::withdraw_approval;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::restart_time_box;
-use crate::features::cases::phases::undone_by_hand::is_running_drain_undone;
+use crate::features::cases::undone_by_hand::is_running_drain_undone;
 use crate::view::{Reading, unread_source_wait};
 
 /// Whether the case could disturb a guest without a further yes. Work with a date begins on that date or not at all.

@@ -22,13 +22,13 @@ use pitlane_model::wait::{
 };
 
 use super::presence::{check_is_member, check_node_back_after_work, check_still_member, detect_node_death};
-use super::undone_by_hand::record_if_undone_by_hand;
 use super::work_hold::ensure_work_may_finish;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
     hold_silence, keep_flags_set_after_handover, light_locate_leds, note_cancellation_on_work_order, open_work_order,
     release_silence, warn_on_work_order, work_order_status,
 };
+use crate::features::cases::undone_by_hand::record_if_undone_by_hand;
 use crate::gate::find_second_failure;
 use crate::rules::cluster_needs::{ensure_no_other_copy_is_missing, ensure_pools_keep_min_size, obstacle_to_power_off};
 use crate::rules::disk_service::find_disks_to_service;
@@ -377,9 +377,9 @@ pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -
 }
 
 fn confirm_osds_may_stop_now(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<Time, Wait> {
-    // A node whose last OSD is destroyed has no CRUSH host, and nothing that Ceph needs.
+    // Ceph needs nothing of destroyed OSDs. If they were the node's last, it has no CRUSH host either.
     let ceph = view.ceph_status()?;
-    if view.crush_host(&case.node)?.is_none() && osds.iter().all(|id| !ceph.osds.contains_key(id)) {
+    if osds.iter().all(|id| !ceph.osds.contains_key(id)) {
         return find_second_failure(case, view)?.map_or(Ok(view.now), Err);
     }
 

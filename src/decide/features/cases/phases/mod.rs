@@ -13,7 +13,6 @@ pub(crate) mod recheck;
 mod stranded;
 #[cfg(test)]
 mod tests;
-pub(crate) mod undone_by_hand;
 pub(crate) mod work_hold;
 
 pub(crate) use giving_back::prepare_new_drain;

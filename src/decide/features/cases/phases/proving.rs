@@ -16,12 +16,12 @@ use pitlane_model::wait::{
 
 use super::health_checks::{ProofFailure, required_proof_checks, run_proof_check};
 use super::presence::{check_still_member, detect_node_death};
-use super::undone_by_hand::record_if_undone_by_hand;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{is_ticket_open_again, keep_flags_set_after_handover, release_silence};
 use crate::features::cases::in_place::ensure_osds_back_and_list_new;
 use crate::features::cases::inventory::journal_replaced_parts;
 use crate::features::cases::node_comparison::{is_node_starting, track_differences};
+use crate::features::cases::undone_by_hand::record_if_undone_by_hand;
 use crate::rules::node_off::ensure_rebooted_since_takeover;
 use crate::rules::part_health::has_no_sensor;
 use crate::rules::time_box::MAX_SOAK_AFTER_ABORT;
