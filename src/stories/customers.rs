@@ -49,7 +49,7 @@ pub struct Mailboxes {
     /// The names of the unreachable channels, and `list` if the customer list is unreachable.
     down: BTreeSet<String>,
     /// Every received message with its route, such as `mail to acme`.
-    received: Vec<(String, LetterMessage)>,
+    pub(crate) received: Vec<(String, LetterMessage)>,
     pub duplicate_count: usize,
     /// Lines about newly received letters, to be added to the history.
     pub history_lines: Vec<String>,

@@ -25,6 +25,7 @@ pub(crate) struct StoreSnapshot {
     board: SimTicketSystem,
     opened_tickets: BTreeMap<StepId, TicketRef>,
     approvals: GivenApprovals,
+    letter_count: usize,
 }
 
 pub(crate) fn has_store_snapshot(script: &StoryScript) -> bool {
@@ -36,8 +37,10 @@ impl StoryRunner {
         let store = self.store.copy_if_in_memory(&self.ports).ok_or("only a store in memory can be copied")?;
         let board = self.ports.lock_cluster().board.clone();
         let opened_tickets = self.crashes.opened_tickets.lock_ignoring_poison().clone();
+        let letter_count = self.customers.lock_mailboxes().received.len();
 
-        self.store_snapshot = Some(StoreSnapshot { store, board, opened_tickets, approvals: self.approvals.clone() });
+        self.store_snapshot =
+            Some(StoreSnapshot { store, board, opened_tickets, approvals: self.approvals.clone(), letter_count });
         Ok(())
     }
 
@@ -50,6 +53,8 @@ impl StoryRunner {
         self.ports.lock_cluster().board = snapshot.board;
         *self.crashes.opened_tickets.lock_ignoring_poison() = snapshot.opened_tickets;
         self.approvals = snapshot.approvals;
+        // The store cannot know of the later letters, so it may write them again, with a new date.
+        self.customers.lock_mailboxes().received.truncate(snapshot.letter_count);
 
         self.remarks.push((self.now(), "(the store returns to its snapshot)".to_owned()));
         self.restart_process();

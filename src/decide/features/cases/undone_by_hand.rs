@@ -67,7 +67,10 @@ pub(crate) fn is_running_drain_undone(context: &CaseContext) -> Result<bool, Wai
             let was_asked_long_ago = context.last_attempt(&StepKey::Maintenance(OnOff::On)).is_some_and(|attempt| {
                 !attempt.outcome.is_without_effect() && age_at(view.now, attempt.at) >= TIME_TO_UNDO
             });
-            (debt.seen || was_asked_long_ago) && !view.ha_status()?.is_maintenance_requested(&case.node)
+            // Soon after, a flag that is missing while guests are still away is only set again.
+            let is_any_away = moved_guests_at_home(case, view.cluster()?).any(|is_home| !is_home);
+            ((debt.seen && !is_any_away) || was_asked_long_ago)
+                && !view.ha_status()?.is_maintenance_requested(&case.node)
         }
         (None, Some((host, debt))) => debt.seen && !view.ceph_status()?.has_noout(host),
         (None, None) => false,
