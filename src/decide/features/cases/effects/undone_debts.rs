@@ -62,7 +62,13 @@ fn runs_undisturbed_on(id: GuestId, node: &NodeName, view: &DecisionView) -> Res
         return Ok(false);
     }
 
-    let runs = view.guest_detail(id)?.live.as_ref().is_some_and(|live| live.power == PowerState::Running);
+    // A VM that a failed migration has left paused counts as running too.
+    let runs = view.guest_detail(id)?.live.as_ref().is_some_and(|live| {
+        live.power == PowerState::Running
+            && live.lock.is_none()
+            && live.qemu.as_deref().is_none_or(|state| state == "running")
+    });
+
     let mut running_tasks = view.node_detail(node)?.tasks.iter().filter(|task| task.is_running() && !task.is_console());
     let has_task = running_tasks.any(|task| task.guest == Some(id));
     let is_ha_at_work =
