@@ -38,9 +38,12 @@ use pitlane_model::wait::Wait;
 pub use rules::capacity::guests_to_read_for_huge_pages;
 pub use rules::cluster_needs;
 use turn::{ClusterTurn, StopTurnScope, decide_stop_turn};
-pub use turn::{CommandScope, DecidedTurn, assess_cluster, decide_for_command};
+pub use turn::{CommandScope, DecidedTurn, ReadShortcuts, Rereading, assess_cluster, decide_for_command};
 use view::DecisionView;
-pub use view::{ResolveStep, ResolverCluster, fault_confirmation, map_alert_to_fault, resolve_node_with_explanation};
+pub use view::{
+    REUSED_GUEST_MAX_AGE, ResolveStep, ResolverCluster, fault_confirmation, map_alert_to_fault,
+    resolve_node_with_explanation,
+};
 
 /// What the next turn has to read.
 pub fn plan_reads(state: &StoredState) -> ReadPlan {
@@ -56,8 +59,12 @@ pub fn plan_reads(state: &StoredState) -> ReadPlan {
     plan_guest_reads(state, &mut reads);
     plan_round_reads(state, &mut reads);
     plan_owner_reads(state, &mut reads);
+
+    let other_guests = std::mem::take(&mut reads.guests);
     plan_outage_reads(state, &mut reads);
     plan_test_reads(state, &mut reads);
+    reads.watched_guests.extend(&reads.guests);
+    reads.guests.extend(other_guests);
     reads
 }
 

@@ -45,6 +45,9 @@ pub struct Observed {
     #[serde(default)]
     pub silences: Seen<SilencesView>,
     pub pve: PveView,
+    /// The guests whose details in `pve` come from an earlier observation, because no list shows a change since.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub reused_guests: BTreeSet<GuestId>,
     /// The memory use of the nodes that report it.
     #[serde(default)]
     pub memory_use: BTreeMap<NodeName, MemoryUse>,
@@ -101,6 +104,9 @@ pub struct Observed {
     /// Backups, replication and processors for the nodes in the read plan.
     #[serde(default)]
     pub surveys: BTreeMap<NodeName, NodeSurvey>,
+    /// The surveys that were read for a return. A verdict cannot use them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub surveys_without_backups: BTreeSet<NodeName>,
     /// Which nodes provide the storages, and which guests use them.
     #[serde(default)]
     pub storage: StorageReadings,
@@ -182,6 +188,7 @@ impl Observed {
             alarms: Seen::NotAsked,
             silences: Seen::NotAsked,
             pve: PveView::default(),
+            reused_guests: BTreeSet::new(),
             memory_use: BTreeMap::new(),
             ceph: Seen::NotAsked,
             runs_ceph: BTreeMap::new(),
@@ -203,6 +210,7 @@ impl Observed {
             whole_cluster: WholeClusterReadings::default(),
             stop_calls: Vec::new(),
             surveys: BTreeMap::new(),
+            surveys_without_backups: BTreeSet::new(),
             storage: StorageReadings::default(),
             places: Seen::NotAsked,
             customers: Seen::NotAsked,
@@ -251,6 +259,12 @@ pub struct ReadPlan {
     /// Those of `guests` for which QEMU's run state is needed. A node's list shows a hung VM as running.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub run_states: BTreeSet<GuestId>,
+    /// Those of `guests` whose earlier reading is never used again.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub watched_guests: BTreeSet<GuestId>,
+    /// Listed guests that are left unread, although they are among `guests` or on one of `nodes`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub skipped_guests: BTreeSet<GuestId>,
     /// Faults whose sensor is to be read.
     pub faults: BTreeSet<FaultKey>,
     /// OSDs that are repaired in place. Ceph is asked whether each node's set may stop together.

@@ -144,6 +144,16 @@ pub enum StepAction {
 }
 
 impl StepAction {
+    /// The guest for which this step makes Proxmox run a task, and the node of that task.
+    pub fn guest_task(&self) -> Option<(GuestId, &NodeName)> {
+        match self {
+            Self::Migrate { guest, from: on, .. }
+            | Self::Start { guest, on, .. }
+            | Self::Shutdown { guest, on, .. } => Some((*guest, on)),
+            _ => None,
+        }
+    }
+
     /// The action's name from a fixed set, for use as a metric label.
     pub fn name(&self) -> &'static str {
         match self {

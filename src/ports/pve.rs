@@ -11,8 +11,8 @@ use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    BackupJob, Guest, GuestKind, GuestSetup, HaRules, NetworkAndServices, NodeActivity, NodeCapabilities, NodeSurvey,
-    PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
+    BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, HaRules, HaView, NetworkAndServices,
+    NodeActivity, NodeCapabilities, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
@@ -44,8 +44,19 @@ pub trait PvePort: Send + Sync {
                 detail.services = None;
             }
         }
+        if let Some(cluster) = view.first.last_value() {
+            view.guests.retain(|id, _| !(read_plan.skipped_guests.contains(id) && cluster.guests.contains_key(id)));
+        }
         view
     }
+
+    /// Reads the details and the run states of guests that `cluster` lists.
+    async fn read_guests(
+        &self,
+        cluster: &ClusterSnapshot,
+        guests: &BTreeSet<GuestId>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> BTreeMap<GuestId, Seen<GuestDetail>>;
 
     /// The known members that are never queried, each with the reason.
     fn skip_reasons_by_member(&self) -> BTreeMap<NodeName, String> {
@@ -82,6 +93,15 @@ pub trait PvePort: Send + Sync {
     /// Like `survey_node`, but waits for each list of backups until Proxmox itself times out. Never call this within a
     /// turn.
     async fn survey_node_with_long_timeout(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey;
+
+    /// Like `survey_node`, but lists no backups.
+    async fn survey_node_without_backups(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+        let mut survey = self.survey_node(node, avoid).await;
+        if let Seen::Known { value: storages, .. } = &mut survey.stores {
+            storages.values_mut().for_each(|storage| storage.backups = Seen::NotAsked);
+        }
+        survey
+    }
 
     /// Reads the configuration for a guest's recovery info, in one call.
     async fn read_guest_setup(
@@ -153,13 +173,11 @@ pub trait PvePort: Send + Sync {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<ListedPackages, PortError>;
 
-    /// Lists the guests with a running migration on this node, in one cheap call. The loop polls this between turns to
-    /// wake up early.
-    async fn read_migrating_guests(
-        &self,
-        node: &NodeName,
-        avoid: &BTreeSet<NodeName>,
-    ) -> Result<BTreeSet<GuestId>, PortError>;
+    /// Lists the node's running tasks, in one cheap call. The loop polls this between turns to wake up early.
+    async fn read_active_tasks(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError>;
+
+    /// Reads HA's status in one call, without asking for quorum. It serves only to wake the loop.
+    async fn read_ha_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HaView, PortError>;
 
     /// Lists the running tasks of all members, in one call.
     async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError>;

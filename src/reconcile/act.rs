@@ -17,8 +17,9 @@ use super::{Ports, lease};
 /// own proxy, which gives up after 30 s.
 const ACTION_TIMEOUT: Duration = Duration::from_secs(75);
 
-/// Executes the steps one at a time, in order.
-pub(crate) async fn execute_steps(ports: &Ports, steps: &[Cleared<Step>]) {
+/// Executes the steps one at a time, in order. Returns those that have succeeded.
+pub(crate) async fn execute_steps<'a>(ports: &Ports, steps: &'a [Cleared<Step>]) -> Vec<&'a Step> {
+    let mut successful = Vec::new();
     for step in steps {
         let span = info_span!("step", case.id = %step.case, step.id = %step.id);
         let outcome = execute_step(ports, step).instrument(span).await;
@@ -29,8 +30,11 @@ pub(crate) async fn execute_steps(ports: &Ports, steps: &[Cleared<Step>]) {
         if let Err(error) = ports.store.record_step_outcome(&step.id, ports.clock.now(), &outcome).await {
             // The stored outcome of the step stays `Owed`. The next turn observes whether the step took effect.
             warn!(step.id = %step.id, "the outcome of {} could not be recorded: {error}", step.id);
+        } else if matches!(outcome, StepOutcome::Done { .. }) {
+            successful.push(&**step);
         }
     }
+    successful
 }
 
 /// Ends silences that pitlane created but that no case has recorded as a debt. If ending one fails, it is tried again

@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use pitlane_decide::ReadShortcuts;
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::rules::{CephSetup, Rules};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
+use pitlane_model::time::Time;
 use pitlane_ports::CephPort;
 
 use super::Ports;
@@ -16,6 +18,8 @@ use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
 
 /// Nodes rarely gain OSDs, and the remains of a removed Ceph take five seconds to fail.
 const DETECTION_REUSED_FOR: Duration = Duration::from_secs(60);
+/// How old a reading of Ceph may be in a turn that only continues migrations.
+const VIEW_REUSED_FOR: Duration = Duration::from_secs(7);
 
 pub(super) fn require_ceph(ports: &Ports) -> Result<&dyn CephPort, PortError> {
     ports.ceph.as_deref().ok_or_else(no_access_error)
@@ -33,11 +37,17 @@ pub(super) struct CephReadings {
     pub may_stop: BTreeMap<NodeName, Seen<OkToStop>>,
 }
 
+pub(super) fn find_recent_view(previous: &Observed, needed_at: Time) -> Option<&Seen<CephView>> {
+    Some(&previous.ceph).filter(|view| view.fresh_value(needed_at, VIEW_REUSED_FOR).is_ok())
+}
+
 pub(super) async fn observe_ceph(
     ports: &Ports,
     rules: &Rules,
     read_plan: &ReadPlan,
     state: &StoredState,
+    shortcuts: &ReadShortcuts,
+    recent_view: Option<&Seen<CephView>>,
 ) -> CephReadings {
     let (Some(ceph), CephSetup::Hyperconverged) = (&ports.ceph, rules.ceph) else {
         let ceph = no_access_error().into();
@@ -46,14 +56,18 @@ pub(super) async fn observe_ceph(
 
     let avoid = &read_plan.avoided_members;
     let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
-    let view = match tokio::time::timeout_at(deadline, ceph.observe_ceph(avoid)).await {
-        Ok(view) => view,
-        Err(_) => timed_out_reading("Ceph"),
+    let view = match recent_view.filter(|_| shortcuts.may_reuse_ceph) {
+        Some(view) => view.clone(),
+        None => tokio::time::timeout_at(deadline, ceph.observe_ceph(avoid))
+            .await
+            .unwrap_or_else(|_| timed_out_reading("Ceph")),
     };
+
     let mut ok_to_stop = BTreeMap::new();
     let mut may_stop = BTreeMap::new();
     if let Some(seen) = view.last_value() {
-        for (node, host) in read_plan.nodes.iter().filter_map(|node| Some((node, seen.hosts.get(node)?))) {
+        let judged = &read_plan.nodes - &shortcuts.unjudged_nodes;
+        for (node, host) in judged.iter().filter_map(|node| Some((node, seen.hosts.get(node)?))) {
             let mut osds = osds_of_other_cases(state, node, seen);
             let check = async {
                 if osds.is_empty() {

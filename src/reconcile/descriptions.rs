@@ -8,7 +8,7 @@ use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::description::{DescriptionReading, NodeLinks};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
-use pitlane_model::time::{Period, age_at};
+use pitlane_model::time::{Period, Time, age_at};
 
 use super::Ports;
 use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
@@ -26,6 +26,7 @@ pub(super) async fn read_descriptions(
     read_plan: &ReadPlan,
     state: &StoredState,
     previous: &Observed,
+    needed_at: Time,
 ) -> BTreeMap<NodeName, DescriptionReading> {
     let wanted = &read_plan.descriptions;
     let cluster = previous.pve.first.last_value();
@@ -44,7 +45,7 @@ pub(super) async fn read_descriptions(
         let recent = previous.descriptions.get(&node).filter(|reading| {
             let is_urgent = wanted.returning.contains(&node) || !is_complete(reading);
             let age_max = if is_urgent { REREAD_SOON_AFTER } else { REREAD_AFTER };
-            age_at(ports.clock.now(), reading.asked_at) < age_max.0
+            age_at(needed_at, reading.asked_at) < age_max.0
                 && wanted.verified_at.get(&node).is_none_or(|at| reading.asked_at > *at)
         });
         if let Some(reading) = recent {

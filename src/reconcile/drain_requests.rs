@@ -19,7 +19,6 @@ pub(super) fn add_requested_nodes(mut read_plan: ReadPlan, requests: &[OperatorR
     }
     for node in new {
         read_plan.nodes.insert(node.clone());
-        read_plan.services.insert(node.clone());
         read_plan.surveys.insert(node.clone());
         read_plan.inventory.insert(node.clone());
         read_plan.descriptions.leaving.insert(node.clone());

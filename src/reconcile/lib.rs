@@ -11,6 +11,7 @@ mod backup_descriptions;
 mod backup_lists;
 mod budget_slots;
 mod ceph;
+mod change_watch;
 mod clock_check;
 mod cluster_stop;
 mod command_run;
@@ -25,7 +26,6 @@ mod machines;
 mod maintenance;
 mod measure;
 mod member_conditions;
-mod migration_watch;
 mod monitor;
 mod node_probes;
 mod observe;
@@ -34,9 +34,10 @@ mod patches;
 mod power;
 mod precedents;
 mod read_only;
-mod recent_backup_lists;
+mod readings;
 mod recovery;
 mod restore_jobs;
+mod reused_guests;
 mod rounds;
 mod script_versions;
 mod silences;
@@ -62,10 +63,10 @@ use async_trait::async_trait;
 use backoff::backoff::Backoff;
 pub use backup_descriptions::DESCRIPTIONS_PER_RENEWAL_MAX;
 pub use backup_lists::{BackupListLimit, BackupLister};
+use change_watch::ChangeWatch;
 pub use command_run::CommandRun;
 use futures::future::BoxFuture;
 use heartbeat::Heartbeat;
-use migration_watch::MigrationWatch;
 pub use monitor::{MonitorFindings, MonitorPorts, read_monitor_once};
 use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
@@ -86,6 +87,7 @@ use pitlane_ports::{
     TicketPort,
 };
 pub use precedents::FleetRecords;
+pub use readings::KeptReadings;
 pub use stagger::TurnOffset;
 use store_cache::StoreCache;
 pub use stored_catalog::load_recovery_catalog;
@@ -94,8 +96,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, error, info, info_span};
 use turn_gap::TurnGap;
 
-/// The minimum pause between turns, even if a turn asks for the next one at once. Outside systems need a moment to
-/// change.
+/// The pause between turns that would otherwise follow each other without end.
 const TURN_PAUSE_MIN: Duration = Duration::from_secs(1);
 
 /// All outside systems that the loop uses.
@@ -160,13 +161,12 @@ pub struct Reconciler {
     fleet_records: FleetRecords,
     /// The reasons why Proxmox tasks failed.
     reasons: tokio::sync::Mutex<failure_reasons::FailureReasons>,
-    /// Polls running migrations between turns, to notice when one ends.
-    quick_look: tokio::sync::Mutex<MigrationWatch>,
+    change_watch: tokio::sync::Mutex<ChangeWatch>,
     /// Detects a suspension of the process. `None` until the loop first waits between turns.
     heartbeat: Mutex<Option<Heartbeat>>,
     /// Caches what was read from the store until the next write to it.
     store_cache: StoreCache,
-    recent_backup_lists: recent_backup_lists::RecentBackupLists,
+    readings: KeptReadings,
     /// Why backups of the store fail, if they do. The backup task sets it.
     backup_failure: Mutex<Option<StoreBackupFailure>>,
     /// How the last power command for each node ended.
@@ -204,12 +204,12 @@ impl Reconciler {
             access: Mutex::default(),
             patches: Default::default(),
             fleet_records: FleetRecords::default(),
-            quick_look: Default::default(),
+            change_watch: Default::default(),
             log_reader: Default::default(),
             reasons: Default::default(),
             heartbeat: Default::default(),
             store_cache: Default::default(),
-            recent_backup_lists: Default::default(),
+            readings: KeptReadings::default(),
             backup_failure: Default::default(),
             power_reports: Mutex::default(),
             stop_reports: Mutex::default(),
@@ -289,6 +289,7 @@ impl Reconciler {
                 () = self.run_monitor() => {}
                 () = self.maintain_patch_state() => {}
                 () = self.watch_access() => {}
+                () = self.renew_readings_beside_turns() => {}
             }
         })
     }
@@ -323,6 +324,7 @@ impl Reconciler {
         sleep::wait_for_first_turn(self.spread.first_turn_delay(), &self.wake, &stop).await;
         let mut gap = TurnGap::starting_at(Instant::now());
         let mut slowness = sleep::TurnTimeEstimate::default();
+        let mut spin_guard = sleep::SpinGuard::default();
         while !stop.is_cancelled() {
             let began = Instant::now();
             let pause = match self.run_turn().instrument(info_span!("turn")).await {
@@ -330,13 +332,11 @@ impl Reconciler {
                     retry_backoff.reset();
                     slowness.record_turn(began.elapsed());
                     let now = self.current_inputs().ports.clock.now();
-                    slowness
-                        .pause_capped_for_safety_recheck(
-                            self.delay_before_next_turn(pace),
-                            &self.snapshot.borrow(),
-                            now,
-                        )
-                        .max(TURN_PAUSE_MIN)
+                    slowness.pause_capped_for_safety_recheck(
+                        self.delay_before_next_turn(pace),
+                        &self.snapshot.borrow(),
+                        now,
+                    )
                 }
                 Err(TurnError::Conflict) => {
                     info!("another decision came first; deciding again");
@@ -348,11 +348,13 @@ impl Reconciler {
                     retry_backoff.next_backoff().unwrap_or(TURN_PAUSE_MIN)
                 }
             };
+
             let known_alerts = self.snapshot.borrow().observed.episodes.len();
-            tokio::time::sleep(gap.record_turn_and_compute_pause(began, Instant::now(), known_alerts)).await;
+            let gap_for_alerts = gap.record_turn_and_compute_pause(began, Instant::now(), known_alerts);
+            let ended = tokio::time::Instant::now();
             tokio::select! {
-                () = self.sleep_until_next_turn(pause) => {}
-                () = self.wake.notified() => {}
+                () = self.sleep_until_next_turn(pause) => tokio::time::sleep(spin_guard.record_sleep(ended.elapsed())).await,
+                () = self.wake.notified() => tokio::time::sleep_until(ended + gap_for_alerts).await,
                 () = stop.cancelled() => {}
             }
         }

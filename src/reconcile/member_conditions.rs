@@ -28,11 +28,12 @@ pub(super) async fn update_member_conditions(
     surveys: &mut BTreeMap<NodeName, NodeSurvey>,
     ports: &Ports,
     avoid: &BTreeSet<NodeName>,
+    needed_at: Time,
 ) {
     let now = ports.clock.now();
     let deadline = Instant::now() + CONDITIONS_TIMEOUT;
     let mut reads = Vec::new();
-    for node in due_members(surveys, now) {
+    for node in due_members(surveys, needed_at) {
         reads.push(read_condition(ports, node, avoid, deadline));
     }
     let answers: BTreeMap<_, _> = stream::iter(reads).buffer_unordered(MEMBERS_AT_ONCE).collect().await;

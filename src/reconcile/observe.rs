@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use futures::future::join_all;
+use pitlane_decide::ReadShortcuts;
 use pitlane_model::case::{Case, Phase, Worker};
 use pitlane_model::clock::STEP_MIN;
 use pitlane_model::customers::CustomerList;
@@ -21,12 +23,14 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Period, Time, age_at, time_before};
 use pitlane_model::wait::ReadingSource;
 
-use super::ceph::{CephReadings, detect_undeclared_ceph, observe_ceph};
+use super::ceph::{CephReadings, detect_undeclared_ceph, find_recent_view, observe_ceph};
+use super::reused_guests::{add_skipped_guests, list_reusable_guests, were_guests_cut_short};
 use super::{Ports, alarms, budget_slots, clock_check, machines, recovery, rounds, silences, storage_readings, survey};
 
-/// The timeout of each source. All readings must still be fresh when the slowest arrives, and `check` must answer
-/// within 15 s.
+/// The timeout of each source. All readings must still be fresh when the slowest arrives.
 pub(super) const SOURCE_TIMEOUT: Duration = Duration::from_secs(11);
+/// No further pass over the guests of a large node begins after this time.
+const LAST_PASS_BEGINS_WITHIN: Duration = Duration::from_secs(48);
 /// The time for finding a member with quorum if one node is avoided. It adds to [`SOURCE_TIMEOUT`].
 const MEMBER_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 /// If two observations are further apart than this, the period of uninterrupted observation starts again.
@@ -36,7 +40,7 @@ const JUMP_SECS_MIN: u64 = STEP_MIN.as_secs();
 /// longer.
 const EPISODES_KEPT: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// Observes all sources once. `previous` is the last observation, which is empty in a new process.
+/// Observes all sources. `previous` is the last observation, which is empty in a new process.
 ///
 /// # Errors
 /// Fails only if the store cannot be used.
@@ -46,6 +50,49 @@ pub(crate) async fn observe_all(
     read_plan: &ReadPlan,
     state: &StoredState,
     previous: &Observed,
+) -> Result<Observed, PortError> {
+    observe_with_shortcuts(ports, rules, read_plan, state, previous, &ReadShortcuts::default()).await
+}
+
+/// Guests that do not fit into one deadline are read in further passes. Each pass reads the cluster again, so that its
+/// state is fresh at the end.
+pub(crate) async fn observe_with_shortcuts(
+    ports: &Ports,
+    rules: &Rules,
+    read_plan: &ReadPlan,
+    state: &StoredState,
+    previous: &Observed,
+    shortcuts: &ReadShortcuts,
+) -> Result<Observed, PortError> {
+    let began = tokio::time::Instant::now();
+    let mut read_plan = read_plan.clone();
+    if shortcuts.may_reuse_guests() {
+        read_plan.skipped_guests = list_reusable_guests(previous, &read_plan, shortcuts, ports.clock.now());
+    }
+    let mut observed = observe_once(ports, rules, &read_plan, state, previous, shortcuts).boxed().await?;
+
+    while were_guests_cut_short(&observed) && began.elapsed() < LAST_PASS_BEGINS_WITHIN {
+        read_plan.skipped_guests = list_reusable_guests(&observed, &read_plan, &ReadShortcuts::default(), observed.at);
+        let next = observe_once(ports, rules, &read_plan, state, &observed, shortcuts).boxed().await?;
+        observed = with_clock_changes_of(&observed, next);
+    }
+    Ok(observed)
+}
+
+/// A change of the clock shows in one observation only, and no decision is stored for `replaced`.
+pub(crate) fn with_clock_changes_of(replaced: &Observed, mut observed: Observed) -> Observed {
+    observed.jumped = observed.jumped.or(replaced.jumped);
+    observed.machine_clock_changed |= replaced.machine_clock_changed;
+    observed
+}
+
+async fn observe_once(
+    ports: &Ports,
+    rules: &Rules,
+    read_plan: &ReadPlan,
+    state: &StoredState,
+    previous: &Observed,
+    shortcuts: &ReadShortcuts,
 ) -> Result<Observed, PortError> {
     clock_check::correct_clock_if_jumped(ports).await;
     let machine_was_ahead = previous.clock.machine_ahead;
@@ -59,6 +106,14 @@ pub(crate) async fn observe_all(
     let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();
     let since = time_before(ports.clock.now(), window.max(EPISODES_KEPT));
     let read_plan = &with_huge_page_guests(read_plan, previous, rules);
+
+    let now = ports.clock.now();
+    let mut reused_guests = BTreeSet::new();
+    let read_proxmox = async {
+        let mut view = observe_proxmox(ports, read_plan, state).await;
+        reused_guests = add_skipped_guests(ports, read_plan, &previous.pve, &mut view).await;
+        view
+    };
     let (
         poll,
         silences,
@@ -86,20 +141,14 @@ pub(crate) async fn observe_all(
     ) = tokio::join!(
         alarms::read_alerts(ports, rules, previous, since),
         silences::read_silences(ports, rules, read_plan, previous),
-        storage_readings::read_pve_and_storages(
-            observe_proxmox(ports, read_plan, state),
-            ports,
-            rules,
-            read_plan,
-            &previous.storage
-        ),
+        storage_readings::read_pve_and_storages(read_proxmox, ports, rules, read_plan, &previous.storage),
         super::maintenance::read_maintenance_api(ports, rules, read_plan, &previous.pve),
-        observe_ceph(ports, rules, read_plan, state),
+        observe_ceph(ports, rules, read_plan, state, shortcuts, find_recent_view(previous, now)),
         detect_undeclared_ceph(ports, rules, read_plan, previous),
-        observe_helper(ports, rules, read_plan),
+        observe_helper(ports, rules, read_plan, shortcuts),
         read_sensors(ports, rules, read_plan, state),
         read_work_orders(ports, read_plan, state),
-        super::descriptions::read_descriptions(ports, read_plan, state, previous),
+        super::descriptions::read_descriptions(ports, read_plan, state, previous, now),
         machines::read_inventories(ports, read_plan, state, previous, SOURCE_TIMEOUT),
         machines::read_bmc_views(
             ports,
@@ -111,7 +160,7 @@ pub(crate) async fn observe_all(
             },
             SOURCE_TIMEOUT
         ),
-        survey::read_surveys(ports, read_plan, previous, SOURCE_TIMEOUT),
+        survey::read_surveys(ports, read_plan, previous, shortcuts, now),
         budget_slots::read_budget_slots(ports, rules),
         read_customers(ports, state),
         rounds::refresh_stale_software_readings(ports, read_plan, previous),
@@ -140,6 +189,7 @@ pub(crate) async fn observe_all(
         alarms,
         silences,
         pve: PveView { maintenance, ..pve },
+        reused_guests,
         memory_use: memory_use.unwrap_or_default(),
         ceph,
         runs_ceph,
@@ -160,7 +210,8 @@ pub(crate) async fn observe_all(
         hardware: BTreeMap::new(),
         restore_jobs,
         hidden_copies: BTreeSet::new(),
-        surveys,
+        surveys: surveys.by_node,
+        surveys_without_backups: surveys.without_backups,
         storage,
         places,
         customers,
@@ -307,10 +358,11 @@ async fn observe_helper(
     ports: &Ports,
     rules: &Rules,
     read_plan: &ReadPlan,
+    shortcuts: &ReadShortcuts,
 ) -> Seen<pitlane_model::observed::HelperView> {
     let is_needed = !read_plan.nodes.is_empty() || read_plan.whole_cluster.is_some_and(|reads| reads.for_plan);
     match (&ports.helper, rules.helper) {
-        (Some(_), HelperSetup::Installed) if !is_needed => Seen::NotAsked,
+        (Some(_), HelperSetup::Installed) if !is_needed || shortcuts.may_skip_helper() => Seen::NotAsked,
         (Some(helper), HelperSetup::Installed) => {
             match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_helper_status(&read_plan.avoided_members)).await {
                 Ok(seen) => seen,

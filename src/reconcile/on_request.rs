@@ -65,7 +65,7 @@ impl Reconciler {
                 read_plan.guests.extend(more);
                 observed = observe::observe_all(ports, rules, &read_plan, state, &observed).await?;
             }
-            self.recent_backup_lists.replace_late_lists(&mut observed.surveys, ports.clock.now());
+            self.readings.keep_survey_of_verdict(node, &observed);
             self.add_alerts_of_command(&mut observed);
             observed.hardware = self.monitored_hardware(&inputs, &observed);
             let assessed = pitlane_decide::verdict_and_plan_for_node(node, shut_down, state, &observed, rules)

@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::heartbeat::{self, Heartbeat};
-use super::{Reconciler, migration_watch};
+use super::{Reconciler, change_watch};
 
 /// A sleeping loop reports at least this often that it is alive.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
@@ -30,6 +30,26 @@ pub(super) async fn wait_for_first_turn(delay: Duration, wake: &Notify, stop: &C
 /// The maximum time between two checks that a node is safe to switch off, or a part is safe to pull. It is shorter than
 /// the time for which a "safe" result is displayed, so that even a slow turn renews the result before it expires.
 const SAFETY_RECHECK_MAX: Duration = SAFE_FOR.saturating_sub(Duration::from_secs(2));
+
+/// So many turns may follow each other at once. The longest chain of steps, from a verdict to the first migration,
+/// needs six.
+const TURNS_IN_A_ROW_MAX: u32 = 10;
+/// A shorter sleep than this does not end such a row.
+const SLEEP_MIN: Duration = Duration::from_millis(400);
+
+/// Keeps the loop from spinning if each turn makes the next one due.
+#[derive(Default)]
+pub(super) struct SpinGuard {
+    turns_in_a_row: u32,
+}
+
+impl SpinGuard {
+    /// Returns the pause that has to be added to a sleep of this length.
+    pub(super) fn record_sleep(&mut self, slept: Duration) -> Duration {
+        self.turns_in_a_row = if slept < SLEEP_MIN { self.turns_in_a_row.saturating_add(1) } else { 0 };
+        if self.turns_in_a_row > TURNS_IN_A_ROW_MAX { super::TURN_PAUSE_MIN } else { Duration::ZERO }
+    }
+}
 
 /// An estimate of how long a turn takes. A slow turn raises it for several later turns.
 #[derive(Default)]
@@ -51,7 +71,7 @@ impl TurnTimeEstimate {
         let judged =
             powers.chain(snapshot.display.safe_to_pull.values()).filter_map(|judgement| judgement.as_ref().ok());
         let Some(oldest) = judged.min() else { return pause };
-        pause.min(SAFETY_RECHECK_MAX.saturating_sub(age_at(now, *oldest) + self.0))
+        pause.min(SAFETY_RECHECK_MAX.saturating_sub(age_at(now, *oldest) + self.0).max(super::TURN_PAUSE_MIN))
     }
 }
 
@@ -68,15 +88,14 @@ impl Reconciler {
         }
     }
 
-    /// Returns `true` if there is no running migration to poll between turns.
-    pub async fn has_no_running_migration(&self) -> bool {
-        self.quick_look.lock().await.is_idle()
+    /// Whether a task or HA has to be polled between turns.
+    pub async fn has_something_to_watch(&self) -> bool {
+        !self.change_watch.lock().await.is_idle()
     }
 
-    /// Polls the running migrations between two turns. Returns `true` if one has ended, so that a turn is due.
-    pub async fn poll_whether_migration_ended(&self) -> bool {
-        let mut quick_look = self.quick_look.lock().await;
-        !quick_look.is_idle() && quick_look.poll_any_migration_ended(self.current_inputs().ports.pve.as_ref()).await
+    /// Polls the tasks and HA once, and returns whether a turn is due.
+    pub async fn poll_for_change(&self) -> bool {
+        self.change_watch.lock().await.poll_for_change(self.current_inputs().ports.pve.as_ref()).await
     }
 
     fn record_heartbeat(&self, max_gap: Duration) {
@@ -96,19 +115,19 @@ impl Reconciler {
         self.record_heartbeat(Duration::MAX);
         // Use a fixed deadline, so that polling a node that does not answer cannot lengthen the pause.
         let end = tokio::time::Instant::now() + pause;
+        let is_watching = self.has_something_to_watch().await;
+        let interval = if is_watching { change_watch::POLL_INTERVAL } else { HEARTBEAT_INTERVAL };
         loop {
             let inputs = self.current_inputs();
             inputs.ports.meter.record_idle_tick();
+            let next_poll = end.min(tokio::time::Instant::now() + interval);
+            if is_watching && !pause.is_zero() && self.poll_for_change().await {
+                return;
+            }
+
+            tokio::time::sleep_until(next_poll).await;
             self.record_heartbeat(heartbeat::SUSPENDED_AFTER);
-            let idle = self.has_no_running_migration().await;
-            let left = end.saturating_duration_since(tokio::time::Instant::now());
-            tokio::time::sleep(left.min(if idle { HEARTBEAT_INTERVAL } else { migration_watch::POLL_INTERVAL })).await;
-            let left = end.saturating_duration_since(tokio::time::Instant::now());
-            if left.is_zero()
-                || inputs.ports.clock.needs_comparison_with_member_clocks()
-                || (!idle && self.poll_whether_migration_ended().await)
-            {
-                self.record_heartbeat(heartbeat::SUSPENDED_AFTER);
+            if tokio::time::Instant::now() >= end || inputs.ports.clock.needs_comparison_with_member_clocks() {
                 return;
             }
         }
@@ -147,6 +166,16 @@ mod tests {
             estimate.pause_capped_for_safety_recheck(pause, &snapshot, now) < Duration::from_secs(4),
             "one slow turn may be followed by another"
         );
+    }
+
+    #[test]
+    fn turns_follow_each_other_at_once_only_for_a_while() {
+        let mut guard = SpinGuard::default();
+        let unpaused = (0..100).filter(|_| guard.record_sleep(Duration::from_millis(50)).is_zero()).count();
+        assert_eq!(unpaused, 10);
+
+        assert!(guard.record_sleep(Duration::from_secs(1)).is_zero());
+        assert!(guard.record_sleep(Duration::ZERO).is_zero());
     }
 
     #[tokio::test]

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::join_all;
+use pitlane_decide::ReadShortcuts;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::{BackupSource, NodeSurvey, StorageDefinition, TokenPrivileges};
@@ -17,6 +18,7 @@ use pitlane_model::time::{Time, age_at};
 
 use super::backup_lists::{BackupListLimit, BackupLister, LONG_LIST_TIMEOUT};
 use super::member_conditions::{CONDITION_REREAD_AFTER, update_member_conditions};
+use super::observe::SOURCE_TIMEOUT;
 use super::{Ports, Reconciler};
 
 /// How often backups are listed again, so a backup that has just ended is seen after this time at the latest.
@@ -52,32 +54,54 @@ pub(super) async fn read_survey_with_long_timeout(
     survey
 }
 
+pub(super) struct Surveys {
+    pub by_node: BTreeMap<NodeName, NodeSurvey>,
+    pub without_backups: BTreeSet<NodeName>,
+}
+
+/// Reads what would be too old at `needed_at`, and takes the rest from `previous`.
 pub(super) async fn read_surveys(
     ports: &Ports,
     read_plan: &ReadPlan,
     previous: &Observed,
-    timeout: Duration,
-) -> BTreeMap<NodeName, NodeSurvey> {
-    let now = ports.clock.now();
-    let deadline = tokio::time::Instant::now() + timeout;
+    shortcuts: &ReadShortcuts,
+    needed_at: Time,
+) -> Surveys {
+    let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
     let lister = &BackupLister::from_ports(ports);
+    let avoid = &read_plan.avoided_members;
 
-    let mut surveys = BTreeMap::new();
+    let mut by_node = BTreeMap::new();
+    let mut without_backups = BTreeSet::new();
     let mut reads = Vec::new();
     for node in &read_plan.surveys {
-        if let Some(survey) = previous.surveys.get(node).filter(|survey| may_reuse_survey(survey, previous, now)) {
-            surveys.insert(node.clone(), survey.clone());
+        let needs_backups = !shortcuts.returning_nodes.contains(node);
+        let has_backups = !previous.surveys_without_backups.contains(node);
+        let earlier = previous.surveys.get(node).filter(|_| has_backups || !needs_backups);
+        let read = if let Some(survey) = earlier.filter(|survey| may_reuse_survey(survey, previous, needed_at)) {
+            by_node.insert(node.clone(), survey.clone());
+            without_backups.extend(previous.surveys_without_backups.get(node).cloned());
+            continue;
+        } else if needs_backups {
+            read_survey_within_turn(ports, lister, node, avoid, previous, SOURCE_TIMEOUT).left_future()
         } else {
-            let survey = read_survey_within_turn(ports, lister, node, &read_plan.avoided_members, previous, timeout);
-            reads.push(survey.map(|survey| (node.clone(), survey)));
-        }
+            without_backups.insert(node.clone());
+            read_survey_for_return(ports, node, avoid).right_future()
+        };
+        reads.push(read.map(|survey| (node.clone(), survey)));
     }
 
-    let updates = update_member_conditions(&mut surveys, ports, &read_plan.avoided_members);
+    let updates = update_member_conditions(&mut by_node, ports, avoid, needed_at);
     let (new_surveys, ()) = tokio::join!(join_all(reads), updates);
-    surveys.extend(new_surveys);
-    super::target_links::add_links(&mut surveys, ports, deadline).await;
-    surveys
+    by_node.extend(new_surveys);
+    super::target_links::add_links(&mut by_node, ports, deadline).await;
+    Surveys { by_node, without_backups }
+}
+
+async fn read_survey_for_return(ports: &Ports, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+    let now = ports.clock.now();
+    let survey = tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.survey_node_without_backups(node, avoid)).await;
+    survey.unwrap_or_else(|_| timed_out_survey(now, SOURCE_TIMEOUT))
 }
 
 async fn read_survey_within_turn(

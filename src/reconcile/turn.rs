@@ -2,27 +2,30 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
-use pitlane_decide::{ClearedActions, DecidedTurn};
+use pitlane_decide::{ClearedActions, DecidedTurn, ReadShortcuts, Rereading};
 use pitlane_model::fault::UnmappedAlert;
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::journal::{JournalEntry, JournalEvent, NoticeEvent};
 use pitlane_model::locks::MutexExt;
-use pitlane_model::observation::Observed;
+use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::state::{StoredState, TurnDecision};
-use pitlane_model::time::{Period, Time};
+use pitlane_model::step::Step;
+use pitlane_model::time::{Period, Time, is_within_last, time_after};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::CommitError;
 use tracing::{error, info, warn};
 
-use crate::migration_watch::MigrationWatch;
-use crate::{Ports, Reconciler, TurnError, TurnInputs, act, budget_slots, drain_requests, observe, token_expiry};
+use crate::{
+    Ports, Reconciler, TurnError, TurnInputs, act, budget_slots, drain_requests, observe, reused_guests, token_expiry,
+};
 
 /// The maximum number of alerts that one turn logs as newly unmapped. The limit does not apply to the front ends, which
 /// show all unmapped alerts.
 const UNMAPPED_LOGGED_MAX: usize = 20;
+const REPEATED_WITHIN: Duration = Duration::from_secs(60);
 
 impl Reconciler {
     /// Runs one turn and returns the maximum time until the next.
@@ -33,28 +36,69 @@ impl Reconciler {
         Box::pin(async move {
             let began = Instant::now();
             let inputs = self.current_inputs();
-            let TurnInputs { ports, rules } = &*inputs;
+            let ports = &inputs.ports;
             ports.meter.record_turn_start();
             self.correct_clock_if_due().await;
 
             let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
             let previous = Arc::clone(&self.snapshot.borrow());
-            // The scope is read first, so that a turn that may act has the alerts that came with that permission.
-            let scope = self.command_scope();
-            let mut observed = self.observe_cluster(&inputs, &state, &previous.observed).await?;
-            let DecidedTurn { decision, actions } =
-                budget_slots::decide_and_claim_slots(ports, rules, &state, &mut observed, scope.as_ref()).await?;
+            let (observed, DecidedTurn { mut decision, actions }) =
+                self.observe_and_decide(&inputs, &state, &previous).await?;
             commit_decision(ports, &decision, observed.at).await?;
             log_journal_entries(&decision.notes);
             log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
             self.log_clock_and_visibility_changes(&observed, &state);
-            self.carry_out_decision(&inputs, &observed, &decision, &actions).await;
+            let successful_steps = self.carry_out_decision(&inputs, &observed, &decision, &actions).await;
+            if successful_steps.iter().any(|step| has_effect_to_observe(step, &state, observed.at)) {
+                decision.pace = Period::secs(0);
+            }
 
             let turn_interval = decision.pace;
             let state = self.store_cache.load_state(ports).await.unwrap_or(state);
-            self.publish_snapshot(ports, new_snapshot(&inputs, state, observed, decision, &previous), began).await;
+            let snapshot = new_snapshot(&inputs, state, observed, decision, &previous);
+            self.change_watch.lock().await.follow_turn(&snapshot, &successful_steps);
+            self.publish_snapshot(ports, snapshot, began);
             Ok(turn_interval)
         })
+    }
+
+    /// Returns a decision for which nothing that it acts on was left unread.
+    async fn observe_and_decide(
+        &self,
+        inputs: &TurnInputs,
+        state: &StoredState,
+        last_turn: &TurnSnapshot,
+    ) -> Result<(Observed, DecidedTurn), TurnError> {
+        let TurnInputs { ports, rules } = inputs;
+        // The scope is read first, so that a turn that may act has the alerts that came with that permission.
+        let scope = self.command_scope();
+        let read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(state), &state.requests);
+        let has_just_advanced = last_turn.turn_interval.0.is_zero() && last_turn.turn_at != Time::MIN;
+        let is_work_advancing = has_just_advanced || self.has_something_to_watch().await;
+        let mut shortcuts = ReadShortcuts::for_turn(state, &read_plan, is_work_advancing);
+
+        let previous = self.readings.add_to(&last_turn.observed, state);
+        let mut observed = self.observe_cluster(inputs, state, &read_plan, &previous, &shortcuts).await?;
+        // The loop ends, because each pass leaves fewer shortcuts or fewer reused guests.
+        loop {
+            let draft =
+                budget_slots::decide_and_claim_slots(ports, rules, state, &mut observed, scope.as_ref()).await?;
+            match shortcuts.find_rereading(state, &observed, &draft) {
+                Rereading::Nothing => return Ok((observed, draft)),
+                Rereading::Guests(guests) => {
+                    reused_guests::read_guests_into(&mut observed.pve, ports, &guests, &read_plan).await;
+                    observed.reused_guests.retain(|id| !guests.contains(id));
+                    let ran = ports.clock.monotonic_elapsed();
+                    observed.at = time_after(observed.at, ran.saturating_sub(observed.ran.0));
+                    observed.ran = Period(ran);
+                }
+                Rereading::Everything => {
+                    shortcuts = shortcuts.reduced(state, &read_plan);
+                    let full = self.observe_cluster(inputs, state, &read_plan, &observed, &shortcuts).await?;
+                    observed = observe::with_clock_changes_of(&observed, full);
+                }
+            }
+        }
     }
 
     /// Reads everything that the decision about `state` needs. Slow lists are taken from `previous` while they are
@@ -63,13 +107,14 @@ impl Reconciler {
         &self,
         inputs: &TurnInputs,
         state: &StoredState,
+        read_plan: &ReadPlan,
         previous: &Observed,
+        shortcuts: &ReadShortcuts,
     ) -> Result<Observed, TurnError> {
         let TurnInputs { ports, rules } = inputs;
-        let read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(state), &state.requests);
         let round_files = state.unfinished_rounds().map(|round| &round.file).collect();
         let (observed, token, precedents) = tokio::join!(
-            observe::observe_all(ports, rules, &read_plan, state, previous),
+            observe::observe_with_shortcuts(ports, rules, read_plan, state, previous, shortcuts),
             token_expiry::refresh_token_expiry_if_due(ports, &read_plan.avoided_members, &previous.pve.token),
             self.fleet_records.read_precedents(round_files, previous, ports.clock.now()),
         );
@@ -77,7 +122,6 @@ impl Reconciler {
         observed.pve.token = token;
         observed.access = self.current_access_tests(state, &observed);
         observed.precedents = precedents;
-        self.recent_backup_lists.replace_late_lists(&mut observed.surveys, ports.clock.now());
         self.add_alerts_of_command(&mut observed);
         observed.hardware = self.monitored_hardware(inputs, &observed);
         observed.power_calls = self.power_reports.lock_ignoring_poison().clone();
@@ -88,13 +132,14 @@ impl Reconciler {
     }
 
     /// Acts on a decision. Call it only after the decision is committed, so that every debt is stored before its step.
-    async fn carry_out_decision(
+    /// Returns the steps that have succeeded.
+    async fn carry_out_decision<'a>(
         &self,
         inputs: &TurnInputs,
         observed: &Observed,
         decision: &TurnDecision,
-        actions: &ClearedActions,
-    ) {
+        actions: &'a ClearedActions,
+    ) -> Vec<&'a Step> {
         let TurnInputs { ports, rules } = inputs;
         budget_slots::release_unused_slots(ports, rules, observed, decision).await;
         if !decision.notices.is_empty() {
@@ -102,16 +147,16 @@ impl Reconciler {
         }
         self.make_power_calls(ports, &actions.power_calls).await;
         self.make_stop_calls(ports, &actions.stop_calls).await;
-        act::execute_steps(ports, &actions.steps).await;
+        let successful_steps = act::execute_steps(ports, &actions.steps).await;
         crate::restore_jobs::make_restore_calls(ports, &actions.restore_calls).await;
         crate::rounds::make_work_calls(ports, &actions.work_calls).await;
         act::end_leaked_silences(ports, &actions.leaked_silences).await;
+        successful_steps
     }
 
-    /// Hands the turn's result to the metrics, the poll between turns and the front ends.
-    async fn publish_snapshot(&self, ports: &Ports, snapshot: TurnSnapshot, turn_began: Instant) {
+    /// Hands the turn's result to the metrics and the front ends.
+    fn publish_snapshot(&self, ports: &Ports, snapshot: TurnSnapshot, turn_began: Instant) {
         ports.meter.record_turn(turn_began.elapsed(), &snapshot);
-        *self.quick_look.lock().await = MigrationWatch::from_snapshot(&snapshot);
         self.snapshot.send_replace(Arc::new(snapshot));
     }
 
@@ -131,6 +176,12 @@ impl Reconciler {
             _ => {}
         }
     }
+}
+
+/// The end of a guest's task is found by the poll between turns. A step that had to be repeated gets the usual pause.
+fn has_effect_to_observe(step: &Step, state: &StoredState, now: Time) -> bool {
+    let is_repeated = state.ledger.get(&step.id).is_some_and(|last| is_within_last(now, last.at, REPEATED_WITHIN));
+    step.action.guest_task().is_none() && !is_repeated
 }
 
 async fn commit_decision(ports: &Ports, decision: &TurnDecision, now: Time) -> Result<(), TurnError> {

@@ -45,7 +45,8 @@ impl TurnGap {
             return PAUSE_MAX;
         }
         let took = now.saturating_duration_since(turn_began);
-        if took > TURNS_APART {
+        // With few alerts, a slow turn has only waited for the network.
+        if took > TURNS_APART && known_alerts >= FLOOD_ALERTS_MIN {
             return took.min(PAUSE_MAX);
         }
         if self.tokens < 1.0 {
@@ -84,11 +85,12 @@ mod tests {
     }
 
     #[test]
-    fn a_long_turn_is_followed_by_an_equal_pause() {
+    fn a_long_turn_over_many_alerts_is_followed_by_an_equal_pause() {
         let began = Instant::now();
         let mut apart = TurnGap::starting_at(began);
         let after = |millis| began + Duration::from_millis(millis);
-        assert_eq!(apart.record_turn_and_compute_pause(began, after(700), 0), Duration::from_millis(700));
-        assert_eq!(apart.record_turn_and_compute_pause(began, after(11_000), 0), PAUSE_MAX);
+        assert_eq!(apart.record_turn_and_compute_pause(began, after(700), 500), Duration::from_millis(700));
+        assert_eq!(apart.record_turn_and_compute_pause(began, after(11_000), 500), PAUSE_MAX);
+        assert_eq!(apart.record_turn_and_compute_pause(began, after(11_000), 3), BURST_GAP);
     }
 }

@@ -18,9 +18,9 @@ use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, Maintenan
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, LocateTarget,
-    NetworkAndServices, NodeActivity, NodeCapabilities, NodeSurvey, OkToStop, PartInventory, PveTask, PveView,
-    ReplicationJob, SensorReading, TaskLog, WorkOrderView,
+    AlarmsView, BackupJob, BmcView, CephView, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, HaView,
+    HelperView, LocateTarget, NetworkAndServices, NodeActivity, NodeCapabilities, NodeSurvey, OkToStop, PartInventory,
+    PveTask, PveView, ReplicationJob, SensorReading, TaskLog, WorkOrderView,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
@@ -186,12 +186,21 @@ impl PvePort for CrashingPorts {
         self.ports.read_package_versions(node, avoid).await
     }
 
-    async fn read_migrating_guests(
+    async fn read_guests(
         &self,
-        node: &NodeName,
+        cluster: &ClusterSnapshot,
+        guests: &BTreeSet<GuestId>,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<BTreeSet<GuestId>, PortError> {
-        self.ports.read_migrating_guests(node, avoid).await
+    ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
+        self.ports.read_guests(cluster, guests, avoid).await
+    }
+
+    async fn read_active_tasks(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
+        self.ports.read_active_tasks(node, avoid).await
+    }
+
+    async fn read_ha_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HaView, PortError> {
+        self.ports.read_ha_status(avoid).await
     }
 
     async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {

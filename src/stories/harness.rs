@@ -214,15 +214,15 @@ impl StoryRunner {
         })
     }
 
-    /// Advances time to `until`, or less far if the loop's quick poll sees that a migration has ended.
+    /// Advances time to `until`, or less far if the loop's poll between turns sees a change.
     async fn wait_for_next_turn(&mut self, until: Time) {
         let dead = age_at(self.dead_until, self.now()) > Duration::ZERO;
-        if dead || self.reconciler.has_no_running_migration().await {
+        if dead || !self.reconciler.has_something_to_watch().await {
             return self.ports.lock_cluster().advance_to(until);
         }
         while self.now() < until {
             self.ports.advance_secs(1);
-            if self.reconciler.poll_whether_migration_ended().await {
+            if self.reconciler.poll_for_change().await {
                 return;
             }
         }

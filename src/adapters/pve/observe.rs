@@ -42,8 +42,7 @@ pub(super) async fn observe_cluster(
     wanted: WantedDetails<'_>,
     avoided_nodes: &BTreeSet<NodeName>,
 ) -> PveView {
-    let route = MemberRoute::excluding_nodes(avoided_nodes);
-    let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
+    let reader = ObservationReader::new(pve, avoided_nodes);
     let mut view = reader.read_cluster_facts(!wanted.nodes.is_empty()).await;
     if !wanted.nodes.is_empty() || !wanted.guests.is_empty() {
         reader.add_node_and_guest_details(&mut view, wanted).await;
@@ -56,8 +55,7 @@ pub(super) async fn read_ha_rules(
     pve: &ProxmoxAdapter,
     avoided_nodes: &BTreeSet<NodeName>,
 ) -> Result<HaRules, PortError> {
-    let route = MemberRoute::excluding_nodes(avoided_nodes);
-    let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
+    let reader = ObservationReader::new(pve, avoided_nodes);
     let (mut rules, _) = reader.read_rules_and_groups(&reader.route).await?;
     if !rules.resources.is_empty() {
         let release = reader.call_before_deadline(calls::api_version(), &reader.route).await?.value;
@@ -68,8 +66,7 @@ pub(super) async fn read_ha_rules(
 
 pub(super) async fn find_endpoint_failure(pve: &ProxmoxAdapter, node: &NodeName) -> Option<PortError> {
     let endpoint = pve.client.find_needed_endpoint(node)?;
-    let reader =
-        ObservationReader { pve, route: MemberRoute::default(), until: Instant::now() + pve.observation_timeout };
+    let reader = ObservationReader::new(pve, &BTreeSet::new());
     reader.read_member_status(&endpoint, &reader.route).await.err()
 }
 
@@ -79,7 +76,15 @@ pub(super) struct ObservationReader<'a> {
     until: Instant,
 }
 
-impl ObservationReader<'_> {
+impl<'a> ObservationReader<'a> {
+    pub(super) fn new(pve: &'a ProxmoxAdapter, avoided_nodes: &BTreeSet<NodeName>) -> Self {
+        Self {
+            pve,
+            route: MemberRoute::excluding_nodes(avoided_nodes),
+            until: Instant::now() + pve.observation_timeout,
+        }
+    }
+
     pub(super) async fn call_before_deadline<T: DeserializeOwned>(
         &self,
         call: PveCall<T>,

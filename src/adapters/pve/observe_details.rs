@@ -25,7 +25,7 @@ use super::{
 };
 
 /// How many guests are read concurrently. The two call slots per node are the real limit.
-const GUESTS_AT_ONCE: usize = 16;
+const GUESTS_AT_ONCE: usize = 8;
 
 /// The number of rows read from a node's task list, which covers several hours on a busy node.
 const TASKS_MAX: u32 = 100;
@@ -47,6 +47,7 @@ pub(super) struct WantedDetails<'a> {
     pub guests: &'a BTreeSet<GuestId>,
     /// Those of `guests` for which QEMU's run state is needed.
     pub run_states: &'a BTreeSet<GuestId>,
+    pub skipped_guests: &'a BTreeSet<GuestId>,
 }
 
 /// The facts that are already known when guests are read.
@@ -57,9 +58,21 @@ struct GuestReadContext<'a> {
     run_states: &'a BTreeSet<GuestId>,
 }
 
+impl<'a> GuestReadContext<'a> {
+    fn new(
+        snapshot: Option<&'a ClusterSnapshot>,
+        live_states: &'a LiveStatesByNode,
+        run_states: &'a BTreeSet<GuestId>,
+    ) -> Self {
+        let members = snapshot.into_iter().flat_map(|snapshot| snapshot.nodes.keys());
+        let jobs = members.map(|name| (name.clone(), OnceCell::new())).collect();
+        Self { snapshot, live_states, jobs, run_states }
+    }
+}
+
 impl ObservationReader<'_> {
     pub(super) async fn add_node_and_guest_details(&self, view: &mut PveView, wanted: WantedDetails<'_>) {
-        let WantedDetails { nodes, services, guests, run_states } = wanted;
+        let WantedDetails { nodes, services, guests, run_states, skipped_guests } = wanted;
         let snapshot = view.first.last_value();
         let reads: Vec<_> =
             nodes.iter().map(|name| self.read_node_detail(name, services.contains(name), snapshot)).collect();
@@ -73,16 +86,20 @@ impl ObservationReader<'_> {
             live_states.insert(name.clone(), live);
             details.insert(name.clone(), detail);
         }
-        let members = snapshot.into_iter().flat_map(|snapshot| snapshot.nodes.keys());
-        let jobs = members.map(|name| (name.clone(), OnceCell::new())).collect();
-        let context = GuestReadContext { snapshot, live_states: &live_states, jobs, run_states };
+
+        let context = GuestReadContext::new(snapshot, &live_states, run_states);
+        let is_wanted = |id: &GuestId, guest: &Guest| {
+            (nodes.contains(&guest.node) || guests.contains(id)) && !skipped_guests.contains(id)
+        };
         let mut found = BTreeMap::new();
         let mut ha_restrictions = BTreeMap::new();
-        for (id, (detail, restrictions)) in self.read_guests(&context, nodes, guests).await {
+        for (id, (detail, restrictions)) in self.read_guests(&context, is_wanted).await {
             found.insert(id, detail);
             ha_restrictions.extend(restrictions.map(|restrictions| (id, restrictions)));
         }
-        let unlisted: Vec<GuestId> = guests.iter().filter(|id| !found.contains_key(id)).copied().collect();
+
+        let is_listed = |id: &GuestId| snapshot.is_some_and(|snapshot| snapshot.guests.contains_key(id));
+        let unlisted: Vec<GuestId> = guests.iter().filter(|id| !is_listed(id)).copied().collect();
         for (id, why) in self.explain_unlisted_guests(view, &unlisted, &live_states).await {
             found.insert(id, Seen::Unknown { why });
         }
@@ -91,17 +108,28 @@ impl ObservationReader<'_> {
         self.cross_check_ha_rules(view, &ha_restrictions).await;
     }
 
-    /// Reads the requested guests and all guests on the requested nodes, if the cluster's list says where they are.
+    /// Reads guests without their nodes' lists.
+    pub(super) async fn read_guests_alone(
+        &self,
+        snapshot: &ClusterSnapshot,
+        guests: &BTreeSet<GuestId>,
+    ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
+        let no_lists = LiveStatesByNode::new();
+        let context = GuestReadContext::new(Some(snapshot), &no_lists, guests);
+        let readings = self.read_guests(&context, |id, _| guests.contains(id)).await;
+        readings.into_iter().map(|(id, (detail, _))| (id, detail)).collect()
+    }
+
+    /// Reads the wanted guests, if the cluster's list says where they are.
     async fn read_guests(
         &self,
         context: &GuestReadContext<'_>,
-        nodes: &BTreeSet<NodeName>,
-        guests: &BTreeSet<GuestId>,
+        is_wanted: impl Fn(&GuestId, &Guest) -> bool,
     ) -> BTreeMap<GuestId, GuestReading> {
         // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
         let mut reads = Vec::new();
         for (id, guest) in context.snapshot.map(|snapshot| &snapshot.guests).into_iter().flatten() {
-            if nodes.contains(&guest.node) || guests.contains(id) {
+            if is_wanted(id, guest) {
                 reads.push(self.read_listed_guest(*id, guest, context));
             }
         }
@@ -187,25 +215,23 @@ impl ObservationReader<'_> {
         let migrates_live =
             guest.kind == GuestKind::Qemu && guest.power != pitlane_model::observed::PowerState::Stopped;
         let config = if migrates_live { calls::guest_running_config(at_node) } else { calls::guest_config(at_node) };
-        let config = self.call_before_deadline(config, &self.route).await?.value;
-        let preconditions = self.read_migration_preconditions(at_node).await?;
         // The cluster's list has QEMU's run state, and one such as `internal-error` is read as unknown.
         let needs_run_state =
             context.run_states.contains(&id) || guest.power == pitlane_model::observed::PowerState::Unknown;
-        let live_state = match live_state {
-            // For a locked VM, the node's list does not say whether it runs or is paused after an aborted migration.
-            Some(live_state)
-                if (live_state.lock.is_none() && !needs_run_state)
-                    || live_state.qemu.is_some()
-                    || guest.kind == GuestKind::Lxc =>
-            {
-                live_state
-            }
-            _ => detail::live_state(
-                guest.kind,
-                &self.call_before_deadline(calls::guest_status(at_node), &self.route).await?.value,
-            ),
-        };
+        // For a locked VM, the node's list does not say whether it runs or is paused after an aborted migration.
+        let listed_state = live_state.filter(|state| {
+            (state.lock.is_none() && !needs_run_state) || state.qemu.is_some() || guest.kind == GuestKind::Lxc
+        });
+
+        let (config, live_state, preconditions) = tokio::join!(
+            self.call_before_deadline(config, &self.route),
+            self.read_state_unless_listed(at_node, listed_state),
+            self.read_migration_preconditions(at_node),
+        );
+        let config = config?.value;
+        let preconditions = preconditions?;
+        let live_state = live_state?;
+
         let none = BTreeMap::new();
         let storages = context.snapshot.and_then(|o| o.nodes.get(&guest.node)).map_or(&none, |node| &node.storages);
         let mut detail = detail::guest_detail(guest.kind, Some(live_state), &config, preconditions.as_ref(), storages);
@@ -221,6 +247,18 @@ impl ObservationReader<'_> {
         }
         let restrictions = preconditions.and_then(|found| HaRestrictions::from_preconditions(id, &guest.node, &found));
         Ok(((detail, restrictions), at))
+    }
+
+    async fn read_state_unless_listed(
+        &self,
+        guest: GuestOnNode<'_>,
+        listed: Option<GuestLiveState>,
+    ) -> Result<GuestLiveState, PveError> {
+        if let Some(state) = listed {
+            return Ok(state);
+        }
+        let status = self.call_before_deadline(calls::guest_status(guest), &self.route).await?.value;
+        Ok(detail::live_state(guest.kind, &status))
     }
 
     async fn read_replication_jobs(&self, node: &NodeName) -> Result<Vec<ReplicationJobRow>, PortError> {

@@ -13,8 +13,8 @@ use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    BackupJob, Guest, GuestKind, GuestSetup, NetworkAndServices, NodeActivity, NodeCapabilities, NodeSurvey,
-    PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
+    BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, HaView, NetworkAndServices, NodeActivity,
+    NodeCapabilities, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
@@ -34,8 +34,8 @@ use super::monitor::disk_calls::DiskCallSender;
 use super::observe_details::WantedDetails;
 use super::pins::PinMonitor;
 use super::request::ApiToken;
+use super::survey::{BackupLists, SharedMemberReading};
 use super::transport::HttpTransport;
-use super::views;
 use super::wire::ClusterStatusResponse;
 
 /// A configured member of the cluster.
@@ -95,6 +95,7 @@ pub struct ProxmoxAdapter {
     pub(super) has_other_backup_sources: bool,
     /// Each node's clock minus ours in seconds, as last read. It is needed because tasks are dated by the node's clock.
     pub(super) clock_offsets: Mutex<BTreeMap<NodeName, i64>>,
+    pub(super) member_reading: SharedMemberReading,
     discovery: Option<MemberDiscovery>,
     pins: PinMonitor,
 }
@@ -132,6 +133,7 @@ impl ProxmoxAdapter {
             observation_timeout: settings.observation_timeout,
             has_other_backup_sources: settings.has_other_backup_sources,
             clock_offsets: Mutex::default(),
+            member_reading: SharedMemberReading::default(),
             discovery: None,
             pins: PinMonitor::default(),
         }
@@ -171,7 +173,8 @@ impl PvePort for ProxmoxAdapter {
         guests: &BTreeSet<GuestId>,
         avoid: &BTreeSet<NodeName>,
     ) -> PveView {
-        let wanted = WantedDetails { nodes, services: nodes, guests, run_states: &BTreeSet::new() };
+        let none = &BTreeSet::new();
+        let wanted = WantedDetails { nodes, services: nodes, guests, run_states: none, skipped_guests: none };
         super::observe::observe_cluster(self, wanted, avoid).await
     }
 
@@ -181,8 +184,18 @@ impl PvePort for ProxmoxAdapter {
             services: &read_plan.services,
             guests: &read_plan.guests,
             run_states: &read_plan.run_states,
+            skipped_guests: &read_plan.skipped_guests,
         };
         super::observe::observe_cluster(self, wanted, avoid).await
+    }
+
+    async fn read_guests(
+        &self,
+        cluster: &ClusterSnapshot,
+        guests: &BTreeSet<GuestId>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
+        super::observe::ObservationReader::new(self, avoid).read_guests_alone(cluster, guests).await
     }
 
     fn skip_reasons_by_member(&self) -> BTreeMap<NodeName, String> {
@@ -214,11 +227,15 @@ impl PvePort for ProxmoxAdapter {
     }
 
     async fn survey_node(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
-        super::survey::read_node_survey(self, node, avoid, None).await
+        super::survey::read_node_survey(self, node, avoid, BackupLists::WithinObservation).await
+    }
+
+    async fn survey_node_without_backups(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+        super::survey::read_node_survey(self, node, avoid, BackupLists::Skipped).await
     }
 
     async fn survey_node_with_long_timeout(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
-        super::survey::read_node_survey(self, node, avoid, Some(super::survey::BACKUP_LIST_TIMEOUT)).await
+        super::survey::read_node_survey(self, node, avoid, BackupLists::WithLongTimeout).await
     }
 
     async fn read_guest_setup(
@@ -334,15 +351,16 @@ impl PvePort for ProxmoxAdapter {
         self.fetch_package_versions(node, avoid).await
     }
 
-    async fn read_migrating_guests(
-        &self,
-        node: &NodeName,
-        avoid: &BTreeSet<NodeName>,
-    ) -> Result<BTreeSet<GuestId>, PortError> {
+    async fn read_active_tasks(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
         let filter = TaskFilter { active_only: true, ..TaskFilter::default() };
         let route = MemberRoute::excluding_nodes(avoid);
         let rows = self.client.send_call(&calls::node_tasks(node.as_str(), &filter), &route).await?.value;
-        Ok(views::migrating_guests(&rows))
+        Ok(rows.iter().filter_map(|row| super::detail::task_from_row(node, row)).filter(PveTask::is_running).collect())
+    }
+
+    async fn read_ha_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HaView, PortError> {
+        let route = MemberRoute::excluding_nodes(avoid);
+        super::manager::ha_view_from_status(self.client.send_call(&calls::ha_manager_status(), &route).await?.value)
     }
 
     async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {

@@ -10,6 +10,7 @@ mod vnets;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+pub(super) use capabilities::SharedMemberReading;
 use futures::future::join_all;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{
@@ -33,18 +34,26 @@ pub(super) const BACKUP_LIST_TIMEOUT: Duration = Duration::from_secs(125);
 const SHARED_STORAGE_TYPES: [&str; 10] =
     ["pbs", "nfs", "cifs", "cephfs", "rbd", "iscsi", "iscsidirect", "nvmeof", "zfs", "glusterfs"];
 
-/// Reads the backups, replication jobs and processors for the verdict on one node. `backup_list_timeout` applies to
-/// each backup list; without it, all lists share the deadline of an observation.
+/// How a survey lists backups.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum BackupLists {
+    Skipped,
+    /// All lists share the deadline of an observation.
+    WithinObservation,
+    WithLongTimeout,
+}
+
 pub(super) async fn read_node_survey(
     pve: &ProxmoxAdapter,
     node: &NodeName,
     avoided_nodes: &BTreeSet<NodeName>,
-    backup_list_timeout: Option<Duration>,
+    lists: BackupLists,
 ) -> NodeSurvey {
     let at = pve.clock.now();
+    let backup_list_timeout = (lists == BackupLists::WithLongTimeout).then_some(BACKUP_LIST_TIMEOUT);
     let surveyor = SurveyReader { backup_list_timeout, ..SurveyReader::new(pve, node, avoided_nodes) };
     let (replicas, stores, machines) =
-        tokio::join!(surveyor.read_replicas(), surveyor.read_storages(), surveyor.read_all_node_capabilities());
+        tokio::join!(surveyor.read_replicas(), surveyor.read_storages(lists), surveyor.join_or_begin_member_reading());
     NodeSurvey {
         asked_at: at,
         replicas: observation_from_result(replicas, at),
@@ -120,11 +129,15 @@ impl<'a> SurveyReader<'a> {
         Ok(super::replication_rows::replicas_from_rows(&rows))
     }
 
-    async fn read_storages(&self) -> Result<BTreeMap<String, StorageDefinition>, PortError> {
+    async fn read_storages(&self, lists: BackupLists) -> Result<BTreeMap<String, StorageDefinition>, PortError> {
         let rows = self.call_before_deadline(&calls::storage_configs(), self.until).await?;
         let enabled = rows.iter().filter(|row| row.disable != Some(wire::PerlBool(true)));
         let mut stores: BTreeMap<String, StorageDefinition> =
             enabled.clone().map(|row| (row.storage.0.clone(), storage_definition_from_row(row))).collect();
+        if lists == BackupLists::Skipped {
+            return Ok(stores);
+        }
+
         let keeps = |row: &&wire::StorageConfigRow| row.content.0.iter().any(|kind| &**kind == "backup");
         let mut names: Vec<String> = enabled.filter(keeps).map(|row| row.storage.0.clone()).collect();
         let lists = match self.online_members().await {

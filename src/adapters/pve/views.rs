@@ -68,15 +68,6 @@ pub(crate) fn int_as_secs(int: Option<PerlInt>) -> u64 {
     int.map_or(0, |n| u64::try_from(n.0).unwrap_or(0))
 }
 
-/// Returns the guests that have a running migration task in this list.
-pub(crate) fn migrating_guests(rows: &[wire::TaskRow]) -> BTreeSet<GuestId> {
-    let moves = |row: &&wire::TaskRow| {
-        row.exit_status().is_none() && row.kind.as_deref().is_some_and(|kind| matches!(kind, "qmigrate" | "vzmigrate"))
-    };
-    let ids = rows.iter().filter(moves).filter_map(|row| row.id.as_deref()?.parse().ok());
-    ids.map(GuestId).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

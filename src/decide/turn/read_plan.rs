@@ -24,7 +24,7 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
         if !queued {
             plan_detailed_reads(case, &mut read_plan);
             plan_description_reads(case, state, &mut read_plan.descriptions);
-            plan_service_reads(case, &mut read_plan);
+            plan_service_reads(case, state, &mut read_plan);
         }
         if needs_survey(case, queued) {
             read_plan.surveys.insert(case.node.clone());
@@ -118,10 +118,11 @@ fn plan_detailed_reads(case: &Case, read_plan: &mut ReadPlan) {
     }
 }
 
-/// The services are part of a node's descriptions. An update in place also checks them before each attempt to install.
-fn plan_service_reads(case: &Case, read_plan: &mut ReadPlan) {
-    let DescriptionReads { leaving, returning, .. } = &read_plan.descriptions;
-    if leaving.contains(&case.node) || returning.contains(&case.node) || case.is_updated_in_place() {
+/// The health checks compare the services with those before the work, which a drain has from its survey. An update in
+/// place also checks them before each attempt to install.
+fn plan_service_reads(case: &Case, state: &StoredState, read_plan: &mut ReadPlan) {
+    let lacks_baseline = read_plan.descriptions.leaving.contains(&case.node) && !needs_survey(case, false);
+    if lacks_baseline || are_health_checks_due(case, state) || case.is_updated_in_place() {
         read_plan.services.insert(case.node.clone());
     }
 }
@@ -156,10 +157,21 @@ fn plan_description_reads(case: &Case, state: &StoredState, reads: &mut Descript
         reads.leaving.insert(case.node.clone());
     }
 
+    if case.is_returning_after_health_checks() {
+        reads.returning.insert(case.node.clone());
+        reads.verified_at.insert(case.node.clone(), case.phase.since());
+    }
+    if are_health_checks_due(case, state) {
+        reads.returning.insert(case.node.clone());
+        reads.needs_peers |= case.parts.comparison.why_peers_are_needed().is_some();
+    }
+}
+
+fn are_health_checks_due(case: &Case, state: &StoredState) -> bool {
     let mut requests = state.requests.iter();
     let is_reported_done =
         requests.any(|request| matches!(&request.ask, RequestKind::Done { case: id, .. } if *id == case.id));
-    let is_checked = match &case.phase {
+    match &case.phase {
         // The health checks begin in the turn that answers the report.
         Phase::HandedOver { claim, .. } => claim.is_some() || is_reported_done,
         Phase::Proving { .. } => true,
@@ -167,14 +179,5 @@ fn plan_description_reads(case: &Case, state: &StoredState, reads: &mut Descript
             matches!(case.owed.recheck, Some(NodeRecheck::DueSince(_) | NodeRecheck::PassingSince(_)))
         }
         _ => false,
-    };
-
-    if case.is_returning_after_health_checks() {
-        reads.returning.insert(case.node.clone());
-        reads.verified_at.insert(case.node.clone(), case.phase.since());
-    }
-    if is_checked {
-        reads.returning.insert(case.node.clone());
-        reads.needs_peers |= case.parts.comparison.why_peers_are_needed().is_some();
     }
 }

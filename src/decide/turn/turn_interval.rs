@@ -1,31 +1,25 @@
-//! How soon the cases need the next turn. The loop also wakes by itself for alerts, requests and ended migrations.
+//! How soon the cases need the next turn. The loop also wakes by itself: after a step that has succeeded, for alerts and
+//! requests, and when a task ends or HA's state changes.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::owed::GuestLocation;
 use pitlane_model::state::TurnDecision;
-use pitlane_model::step::StepAction;
-use pitlane_model::time::{Period, age_at, is_within_last};
-use pitlane_model::wait::{CustomerWait, MaintenanceWait, Wait};
+use pitlane_model::time::{Period, Time, age_at, time_after};
+use pitlane_model::wait::{CustomerWait, RepairWait, Wait};
 
-use crate::rules::migration_tasks::migration_tasks;
 use crate::rules::planned_work::time_until_scheduled_date;
 use crate::view::{DecisionView, Reading};
 
-/// The interval while something is due within seconds. Each turn reads the whole cluster, so it is used only briefly.
-const SHORT_INTERVAL: Period = Period::secs(2);
-/// A working HA puts a node into maintenance within three of its rounds, which take ten seconds each.
-const MAINTENANCE_EXPECTED_WITHIN: Duration = Duration::from_secs(40);
+/// A request without a reply is a restore test that waits for new lists of backups.
+const OPEN_REQUEST_INTERVAL: Period = Period::secs(2);
 
-/// The time until the next turn: zero if a new phase needs a detailed read, otherwise the busy or the quiet interval,
-/// unless a drain can continue sooner. Work that only waits for its date counts as quiet.
+/// The time until the next turn: zero if a case has entered a phase or lacks a reading, otherwise until the first wait
+/// ends by itself, and the busy interval at most. Work that only waits for its date counts as quiet.
 pub(super) fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -> Period {
-    // A request without a reply is a restore test that waits for new lists of backups.
     if view.state.requests.iter().any(|request| !decision.replies.contains_key(&request.id)) {
-        return SHORT_INTERVAL;
+        return OPEN_REQUEST_INTERVAL;
     }
 
     let changed: BTreeSet<CaseId> = decision.cases.iter().map(|case| case.id).collect();
@@ -35,12 +29,14 @@ pub(super) fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -
         return view.rules.limits.turn_quiet;
     }
 
-    if decision.cases.iter().any(|case| case.is_open() && case.wait.as_ref().is_none_or(Wait::needs_detailed_read)) {
+    if decision.cases.iter().any(|case| needs_other_readings(case, view)) {
         return Period::secs(0);
     }
 
     open_cases
-        .filter_map(|case| time_until_drain_can_continue(case, decision, view))
+        .filter_map(|case| find_end_of_wait(case, view))
+        .filter(|end| *end > view.now)
+        .map(|end| Period(age_at(end, view.now)))
         .fold(view.rules.limits.turn_busy, Period::min)
 }
 
@@ -50,31 +46,29 @@ fn is_dormant(case: &Case, view: &DecisionView) -> bool {
     has_missed_date || (is_judged && time_until_scheduled_date(case, view.now) > 2 * view.rules.limits.turn_quiet.0)
 }
 
-/// `None` unless the case is draining, and its wait is about to end.
-fn time_until_drain_can_continue(case: &Case, decision: &TurnDecision, view: &DecisionView) -> Option<Period> {
-    let Phase::Draining { empty, .. } = &case.phase else { return None };
-
-    let mut steps = decision.steps.iter().filter(|step| step.case == case.id);
-    if steps.any(|step| matches!(step.action, StepAction::Maintenance { .. } | StepAction::Noout { .. })) {
-        return Some(Period::secs(0));
-    }
-    if let Some(first) = empty {
-        return view.rules.limits.empty_apart.0.checked_sub(age_at(view.now, first.at)).map(Period);
-    }
-    (is_maintenance_due(case, view) || is_arrival_due(case, view)).then_some(SHORT_INTERVAL)
+/// What is read depends on the stored phase, so a phase that has just begun had the readings of the one before it.
+fn needs_other_readings(case: &Case, view: &DecisionView) -> bool {
+    let has_entered_phase = case.phase.since() == view.now && case.opened_at != view.now;
+    case.is_open() && (has_entered_phase || case.wait.as_ref().is_none_or(Wait::needs_detailed_read))
 }
 
-fn is_maintenance_due(case: &Case, view: &DecisionView) -> bool {
-    let Some(debt) = &case.owed.maintenance else { return false };
-    case.wait == Some(Wait::Maintenance(MaintenanceWait::MaintenancePending))
-        && is_within_last(view.now, debt.since, MAINTENANCE_EXPECTED_WITHIN)
+/// When the case's wait ends if nothing else happens.
+fn find_end_of_wait(case: &Case, view: &DecisionView) -> Option<Time> {
+    let limits = &view.rules.limits;
+    match (&case.phase, &case.wait) {
+        (_, Some(Wait::Repair(RepairWait::Soaking { until }))) => Some(*until),
+        (Phase::Confirming { .. }, _) => find_confirmation_time(case, view),
+        (Phase::Draining { empty: Some(first), .. }, _) => Some(time_after(first.at, limits.empty_apart.0)),
+        (Phase::GivingBack { clean_since: Some(since), .. }, _) => Some(time_after(*since, limits.clean_for.0)),
+        _ => None,
+    }
 }
 
-/// Whether a guest's migration has just ended. HA confirms the arrival of its guests up to ten seconds later.
-fn is_arrival_due(case: &Case, view: &DecisionView) -> bool {
-    case.owed.guests.iter().any(|(guest, debt)| {
-        let GuestLocation::Leaving { since, .. } = debt.at else { return false };
-        migration_tasks(*guest, &debt.home, since, view)
-            .is_known_and("the busy interval applies", |tasks| tasks.has_just_succeeded(view.now))
-    })
+fn find_confirmation_time(case: &Case, view: &DecisionView) -> Option<Time> {
+    let times = case.faults.iter().filter_map(|key| {
+        let fault = view.find_fault(key).if_known("the busy interval applies")??;
+        let policy = view.fault_policy(case, key).if_known("the busy interval applies")?;
+        Some(time_after(fault.firing_since(view.now)?, policy.confirm.steady_for.0))
+    });
+    times.min()
 }

@@ -64,6 +64,10 @@ const ALARMS_MAX_AGE: Duration = Duration::from_secs(60);
 /// within minutes.
 const SURVEY_MAX_AGE: Duration = Duration::from_secs(600);
 
+/// The maximum age of a guest's details that were taken from an earlier observation. A guest is read again before a step
+/// moves, stops or starts it.
+pub const REUSED_GUEST_MAX_AGE: Duration = Duration::from_secs(360);
+
 /// Everything that one decision may read.
 pub(crate) struct DecisionView<'a> {
     pub state: &'a StoredState,
@@ -196,6 +200,9 @@ impl<'a> DecisionView<'a> {
     pub(crate) fn guest_detail(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
         match self.seen.pve.guests.get(&guest) {
             Some(Seen::Unknown { why: PortError::NotYet(_) }) => Err(DrainWait::GuestMoving { guest }.into()),
+            Some(seen) if self.seen.reused_guests.contains(&guest) => seen
+                .fresh_value(self.now, REUSED_GUEST_MAX_AGE)
+                .map_err(|why| AccessWait::CannotSee { source: ReadingSource::Guest, why }.into()),
             Some(seen) => self.fresh_value_or_wait(ReadingSource::Guest, seen),
             None => Err(unread_source_wait(ReadingSource::Guest)),
         }

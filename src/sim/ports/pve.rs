@@ -10,8 +10,8 @@ use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    self, BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, NetworkAndServices, NodeActivity,
-    NodeCapabilities, NodeSurvey, PartInventory, PveView, ReplicationJob, TaskLog, TokenPrivileges,
+    self, BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, HaView, NetworkAndServices,
+    NodeActivity, NodeCapabilities, NodeSurvey, PartInventory, PveView, ReplicationJob, TaskLog, TokenPrivileges,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
@@ -68,7 +68,9 @@ impl PvePort for SimulatedPorts {
                 (name.clone(), self.run_timestamped_query(PortCall::PveNode, |w| read_node_detail(w, &member, name)))
             })
             .collect();
-        view.guests = self.read_guest_details(&view.first, &member, nodes, guests);
+        if let Some(snapshot) = view.first.last_value() {
+            view.guests = self.read_guest_details(snapshot, &member, nodes, guests);
+        }
         view
     }
 
@@ -257,20 +259,32 @@ impl PvePort for SimulatedPorts {
         })
     }
 
-    async fn read_migrating_guests(
+    async fn read_guests(
+        &self,
+        cluster: &ClusterSnapshot,
+        guests: &BTreeSet<GuestId>,
+        _avoid: &BTreeSet<NodeName>,
+    ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
+        self.read_guest_details(cluster, &cluster.member, &BTreeSet::new(), guests)
+    }
+
+    async fn read_active_tasks(
         &self,
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<BTreeSet<GuestId>, PortError> {
+    ) -> Result<Vec<observed::PveTask>, PortError> {
         self.run_query(PortCall::PveQuickLook, |world| {
             let via = pick_reachable_member(world, |name| avoid.contains(name))?;
             world.refuse_without_sys_audit_privilege(&format!("/nodes/{node}"))?;
-            let running = world
-                .list_tasks_on(via, node)?
-                .into_iter()
-                .map(|t| to_observed_task(world, t))
-                .filter(observed::PveTask::is_running);
-            Ok(running.filter_map(|task| task.guest.filter(|guest| task.is_migration_of(*guest))).collect())
+            let tasks = world.list_tasks_on(via, node)?.into_iter().map(|task| to_observed_task(world, task));
+            Ok(tasks.filter(observed::PveTask::is_running).collect())
+        })
+    }
+
+    async fn read_ha_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HaView, PortError> {
+        self.run_query(PortCall::PveQuickLook, |world| {
+            pick_reachable_member(world, |name| avoid.contains(name))?;
+            world.refuse_without_sys_audit_privilege("/").map(|()| read_ha_view(world))
         })
     }
 
@@ -404,12 +418,11 @@ impl SimulatedPorts {
     /// Reads the details of `guests`, and of the guests that the first snapshot places on `nodes`.
     fn read_guest_details(
         &self,
-        first_snapshot: &Seen<ClusterSnapshot>,
+        snapshot: &ClusterSnapshot,
         called_member: &NodeName,
         nodes: &BTreeSet<NodeName>,
         guests: &BTreeSet<GuestId>,
     ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
-        let Some(snapshot) = first_snapshot.last_value() else { return BTreeMap::new() };
         let mut found: BTreeMap<GuestId, Seen<GuestDetail>> = snapshot
             .guests
             .iter()

@@ -2,12 +2,15 @@
 //! cannot provide stays empty, and guests are not checked against an empty list.
 
 use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
 use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{FileSystemUsage, NetworkAndServices, NodeCapabilities, StorageDirectory};
 use pitlane_model::seen::{PortError, Seen};
+use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use super::{SurveyReader, observation_from_result};
@@ -21,8 +24,25 @@ const PACKAGES_TIMEOUT: Duration = Duration::from_secs(3);
 /// A start writes only small files. A percentage would not suit ZFS, where the root shrinks as its pool fills.
 const ROOT_AVAILABLE_MIN_BYTES: u64 = 256 << 20;
 
+type MemberCapabilities = BTreeMap<NodeName, Seen<NodeCapabilities>>;
+
+/// The reading of all members that is under way, if there is one.
+#[derive(Default)]
+pub(crate) struct SharedMemberReading(Mutex<Weak<OnceCell<MemberCapabilities>>>);
+
 impl SurveyReader<'_> {
-    pub(super) async fn read_all_node_capabilities(&self) -> BTreeMap<NodeName, Seen<NodeCapabilities>> {
+    /// Every survey has all members, so surveys that run at the same time ask them once.
+    pub(super) async fn join_or_begin_member_reading(&self) -> MemberCapabilities {
+        let reading = {
+            let mut running = self.pve.member_reading.0.lock_ignoring_poison();
+            let reading = running.upgrade().unwrap_or_default();
+            *running = Arc::downgrade(&reading);
+            reading
+        };
+        reading.get_or_init(|| self.read_all_node_capabilities()).await.clone()
+    }
+
+    async fn read_all_node_capabilities(&self) -> MemberCapabilities {
         let Ok(online) = self.online_members().await else { return BTreeMap::new() };
         let migration_cidr = self.read_migration_cidr().await;
         let migration_cidr = migration_cidr.as_deref();
@@ -36,7 +56,7 @@ impl SurveyReader<'_> {
     }
 
     /// The packages are read last and briefly, because Proxmox has to open apt's cache for them.
-    async fn add_guest_packages(&self, machines: &mut BTreeMap<NodeName, Seen<NodeCapabilities>>) {
+    async fn add_guest_packages(&self, machines: &mut MemberCapabilities) {
         let until = self.listed_until.min(Instant::now() + PACKAGES_TIMEOUT);
         let mut reads = Vec::new();
         for (name, seen) in machines {

@@ -34,12 +34,17 @@ pub(crate) fn record_description(context: &mut CaseContext) -> Result<(), Wait> 
     };
 
     // The verdict's survey of the node has fresher interfaces than the description, but no ZFS pools.
+    let described_services = description.capabilities.services.clone();
     let surveyed = view.node_capabilities(node, node).if_known("the other reading is a few minutes old at most");
     if let Some(surveyed) = surveyed.filter(|surveyed| surveyed.network.is_some()) {
         let zfs_pools = description.capabilities.zfs_pools.take();
         description.capabilities = NodeCapabilities { zfs_pools, ..surveyed.clone() };
     }
-    description.capabilities.services.clone_from(view.node_services(node)?);
+    if let Some(services) = view.node_services(node).if_known("the survey and the description list them too") {
+        description.capabilities.services.clone_from(services);
+    } else if description.capabilities.services.is_empty() {
+        description.capabilities.services = described_services;
+    }
 
     // The other processor flags are compared for each guest, with the node on which it then runs.
     description

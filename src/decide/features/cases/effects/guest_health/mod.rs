@@ -52,6 +52,7 @@ pub(crate) fn plan_guest_reads(state: &StoredState, read_plan: &mut ReadPlan) {
         for (id, unhealthy) in &case.owed.unhealthy {
             read_plan.guests.insert(*id);
             read_plan.run_states.insert(*id);
+            read_plan.watched_guests.insert(*id);
             read_plan.nodes.insert(unhealthy.node.clone());
         }
         let on_its_way =

@@ -118,7 +118,8 @@ fn wait_for_arrival(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) ->
     let is_pending = if guest.node == debt.home {
         complete_return(context, id, guest, debt)?;
         ensure_no_arrival_failed(context, &debt.home)?;
-        elapsed < HOME_NODE_TIMEOUT
+        let is_back = context.case.owed.guests.get(&id).is_some_and(|debt| debt.at == GuestLocation::Home);
+        !is_back && elapsed < HOME_NODE_TIMEOUT
     } else if elapsed >= HOME_NODE_TIMEOUT || !view.cluster()?.is_online(from) {
         false
     } else if elapsed < MOVE_SETTLE_TIME {
