@@ -68,10 +68,10 @@ fn propose_and_check_plan(
     options: &PlannerOptions,
 ) -> Result<PlannerResult, InvalidPlan> {
     let mut planned = propose_plan(placement_input, timing_input, options);
-    // Execution holds back moves that would slow guests down, unless that makes the plan slower or invalid.
+    // Execution holds back moves that would slow guests down, unless that changes the duration or breaks a rule.
     planned.guard_dirty = true;
     let guarded = check_plan(timing_input, &planned, MoveAdmission::Guarded);
-    let as_planned = guarded.makespan <= planned.forecast.makespan + 0.01;
+    let as_planned = (guarded.makespan - planned.forecast.makespan).abs() <= 0.01;
     planned.guard_dirty = guarded.violations.is_empty() && as_planned;
     let plain = if planned.guard_dirty { guarded } else { check_plan(timing_input, &planned, MoveAdmission::Guarded) };
     let blind = check_plan(timing_input, &planned, MoveAdmission::Unguarded);

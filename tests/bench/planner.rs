@@ -2,6 +2,7 @@
 //! for a large live cluster within a turn.
 
 mod rules;
+mod wrong_forecasts;
 
 use std::hint::black_box;
 
@@ -30,6 +31,7 @@ fn bench_public_instances(criterion: &mut Criterion) {
             b.iter(|| parse_planner_instance(black_box(&text), name).expect("a good file"));
         });
         let inst = parse_planner_instance(&text, name).expect("a good file");
+        wrong_forecasts::print_replays(&inst);
         for (word, effort) in [("full", SearchEffort::Full), ("quick", SearchEffort::Quick)] {
             let wishes = PlannerOptions { effort, ..PlannerOptions::default() };
             group.bench_function(format!("{name}, {word}"), |b| {

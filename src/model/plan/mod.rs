@@ -127,8 +127,8 @@ pub struct PlannedMigration {
     /// guest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<NodeName>,
-    /// The guests whose migrations must end before this one starts, which limits concurrency. This is not part of the
-    /// approval and not a safety measure: capacity is checked again before each start.
+    /// The guests whose migrations must end before this one starts, to make room or to avoid throttling. This is not
+    /// part of the approval and not a safety measure: capacity is checked again before each start.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub after: Vec<GuestId>,
     /// The expected timing, which is not part of the approval.

@@ -1,9 +1,5 @@
 //! Turns an order of jobs (migrations) into a timetable. Each node that is a bottleneck has a queue of jobs, called a
-//! lane. The jobs of a lane start in order. Each job starts once the number of running jobs in its lane is below that
-//! job's limit.
-//!
-//! The search varies only the order and these limits. They can describe every timetable in which jobs start when others
-//! end.
+//! lane. As in a real drain, a free slot takes the first job of its lane that may start.
 
 use super::job::{JobIndex, ScheduleWorkload};
 use super::network::NetworkSimulation;
@@ -13,8 +9,6 @@ use super::network::NetworkSimulation;
 pub(crate) struct ScheduleCandidate {
     /// All jobs, in their preferred starting order.
     pub order: Vec<JobIndex>,
-    /// One limit per job: a job with data to send starts only when fewer jobs than this are running in its lane.
-    pub parallel_max: Vec<u16>,
     /// Whether to hold back a start that would throttle a guest.
     pub avoid_throttling: bool,
 }
@@ -35,18 +29,15 @@ impl ScheduleScore {
     }
 }
 
-/// When a job starts and ends, and which job's end allowed it to start.
+/// When a job starts and ends.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct JobStart {
     pub job: JobIndex,
     pub starts: f64,
     pub ends: f64,
-    pub trigger: Option<JobIndex>,
+    /// The job whose end this one awaited beside a free slot, because an earlier start would have throttled a guest.
+    pub held_until: Option<JobIndex>,
 }
-
-/// How many jobs at the front of a queue are examined to find one that can start. The first jobs may be waiting for
-/// another node.
-const LOOK_AHEAD: usize = 6;
 
 pub(crate) struct ScheduleSimulator<'a> {
     workload: &'a ScheduleWorkload,
@@ -55,6 +46,10 @@ pub(crate) struct ScheduleSimulator<'a> {
     heads: Vec<usize>,
     state: Vec<SimulatedJobState>,
     ended: Vec<JobIndex>,
+    /// The jobs that were held back since the last end, to avoid throttling.
+    held: Vec<JobIndex>,
+    /// [`JobStart::held_until`] for each job.
+    held_until: Vec<Option<JobIndex>>,
     /// Whether HA has been asked to move its guests but has not begun. Until it begins, the migration slots are free
     /// for pitlane's own moves.
     is_ha_pending: bool,
@@ -77,6 +72,8 @@ impl<'a> ScheduleSimulator<'a> {
             heads: vec![0; workload.lanes.len()],
             state: vec![SimulatedJobState::Waiting; workload.jobs.len()],
             ended: Vec::new(),
+            held: Vec::new(),
+            held_until: vec![None; workload.jobs.len()],
             is_ha_pending: false,
             steps: 0,
         }
@@ -92,6 +89,7 @@ impl<'a> ScheduleSimulator<'a> {
     ) -> ScheduleScore {
         self.flow.reset();
         self.heads.fill(0);
+        self.held_until.fill(None);
         self.state.fill(SimulatedJobState::Waiting);
         self.queues.iter_mut().for_each(Vec::clear);
         let jobs = &self.workload.jobs;
@@ -103,18 +101,13 @@ impl<'a> ScheduleSimulator<'a> {
         }
         let mut score = ScheduleScore::default();
         for (job, _) in self.workload.jobs.iter().enumerate().filter(|(_, job)| job.running) {
-            self.start_job(job, None, &mut start_log);
+            self.start_job(job, &mut start_log);
         }
-        let mut trigger = None;
         self.is_ha_pending = true;
-        self.start_ready_jobs(candidate, trigger, usize::MAX, &mut start_log);
+        self.start_ready_jobs(candidate, &mut start_log);
         self.is_ha_pending = false;
         loop {
-            self.start_ready_jobs(candidate, trigger, LOOK_AHEAD, &mut start_log);
-            if self.flow.running.is_empty() {
-                // The only job that can start may be further back in the queue, behind the jobs that wait for it.
-                self.start_ready_jobs(candidate, trigger, usize::MAX, &mut start_log);
-            }
+            self.start_ready_jobs(candidate, &mut start_log);
             if self.flow.running.is_empty() {
                 break;
             }
@@ -133,7 +126,10 @@ impl<'a> ScheduleSimulator<'a> {
                     start.ends = self.flow.now;
                 }
             }
-            trigger = ended.last().copied();
+            self.steps += self.held.len() as u64;
+            for job in self.held.drain(..) {
+                self.held_until[job] = ended.last().copied();
+            }
             self.ended = ended;
             if self.flow.now > limit_secs {
                 self.steps += self.flow.steps;
@@ -146,37 +142,36 @@ impl<'a> ScheduleSimulator<'a> {
         score
     }
 
-    fn start_ready_jobs(
-        &mut self,
-        candidate: &ScheduleCandidate,
-        trigger: Option<JobIndex>,
-        look_ahead: usize,
-        start_log: &mut Option<&mut Vec<JobStart>>,
-    ) {
+    fn start_ready_jobs(&mut self, candidate: &ScheduleCandidate, start_log: &mut Option<&mut Vec<JobStart>>) {
         for lane in 0..self.queues.len() {
-            while let Some(job) = self.next_ready_job(candidate, lane, look_ahead) {
-                self.start_job(job, trigger, start_log);
+            while let Some(job) = self.next_ready_job(candidate, lane) {
+                self.start_job(job, start_log);
             }
         }
     }
 
-    fn start_job(&mut self, job: JobIndex, trigger: Option<JobIndex>, start_log: &mut Option<&mut Vec<JobStart>>) {
+    fn start_job(&mut self, job: JobIndex, start_log: &mut Option<&mut Vec<JobStart>>) {
         self.flow.start_job(job);
         self.state[job] = SimulatedJobState::Running;
         if let Some(start_log) = start_log {
-            start_log.push(JobStart { job, starts: self.flow.now, ends: f64::INFINITY, trigger });
+            start_log.push(JobStart {
+                job,
+                starts: self.flow.now,
+                ends: f64::INFINITY,
+                held_until: self.held_until[job],
+            });
         }
     }
 
     /// The job of this lane that can start at the current time, if any.
-    fn next_ready_job(&mut self, candidate: &ScheduleCandidate, lane: usize, look_ahead: usize) -> Option<JobIndex> {
-        let Self { workload, flow, queues, heads, state, is_ha_pending, .. } = self;
+    fn next_ready_job(&mut self, candidate: &ScheduleCandidate, lane: usize) -> Option<JobIndex> {
+        let Self { workload, flow, queues, heads, state, is_ha_pending, held, .. } = self;
         let queue = &queues[lane];
         while queue.get(heads[lane]).is_some_and(|job| state[*job] != SimulatedJobState::Waiting) {
             heads[lane] += 1;
         }
         let waiting = queue[heads[lane]..].iter().copied().filter(|job| state[*job] == SimulatedJobState::Waiting);
-        for at in waiting.take(look_ahead) {
+        for at in waiting {
             let job = &workload.jobs[at];
             let alone = workload.canary.is_some_and(|canary| at != canary && state[canary] != SimulatedJobState::Done);
             if alone || flow.running.len() >= workload.slots_all {
@@ -189,17 +184,20 @@ impl<'a> ScheduleSimulator<'a> {
                 let running = flow.running.iter().filter(|r| workload.jobs[r.job].is_moved_by_ha).count();
                 return (running < workload.workers).then_some(at);
             }
-            if job.work.needs_network() && flow.wired[lane] >= candidate.parallel_max[at] && flow.wired[lane] > 0 {
+
+            let is_source_full = usize::from(flow.out[job.from]) >= workload.slots_out;
+            let is_target_full = usize::from(flow.into[job.to]) >= workload.slots_in;
+            let is_lane_full = if workload.lanes[lane].inward { is_target_full } else { is_source_full };
+            if is_lane_full {
                 return None;
             }
-            let waits = job.after.iter().any(|other| state[*other] != SimulatedJobState::Done);
-            let full = usize::from(flow.out[job.from]) >= workload.slots_out
-                || usize::from(flow.into[job.to]) >= workload.slots_in;
-            if waits || full {
+            let needs_room = job.after.iter().any(|other| state[*other] != SimulatedJobState::Done);
+            if needs_room || is_source_full || is_target_full {
                 continue;
             }
             if candidate.avoid_throttling && !flow.running.is_empty() && flow.would_throttle(at) {
-                return None;
+                held.push(at);
+                continue;
             }
             return Some(at);
         }

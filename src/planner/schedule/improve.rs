@@ -46,7 +46,7 @@ pub(crate) fn search_best_schedule(
             }
             simulator.steps = 0;
             let old = candidate.clone();
-            mutate_candidate(&mut candidate, workload, &mut rng);
+            mutate_candidate(&mut candidate, &mut rng);
             // To escape local optima, also accept a slightly worse candidate. The allowed margin shrinks to zero as the
             // budget is used up.
             let left = 1.0 - (spent - begun) as f64 / effort.saturating_sub(begun).max(1) as f64;
@@ -71,36 +71,22 @@ pub(crate) fn search_best_schedule(
     (best, best_score)
 }
 
-/// The best of several starting candidates: long or write-heavy jobs first, with enough parallel jobs to saturate the
-/// network, or a few more.
+/// The best of several starting candidates: long or write-heavy jobs first.
 fn best_initial_candidate(
     workload: &ScheduleWorkload,
     simulator: &mut ScheduleSimulator,
 ) -> (ScheduleCandidate, ScheduleScore) {
     let mut best: Option<(ScheduleCandidate, ScheduleScore)> = None;
-    let most = workload.lanes.iter().map(|lane| lane.slots).max().unwrap_or(1);
-    let fill = workload.lanes.iter().map(|lane| lane.fill).min().unwrap_or(1);
     for order in [longest_first_order(workload), write_heavy_first_order(workload)] {
-        for room in fill..=(fill + 3).min(most.max(fill)) {
-            for avoid_throttling in [true, false] {
-                let candidate = ScheduleCandidate {
-                    order: order.clone(),
-                    parallel_max: vec![room as u16; workload.jobs.len()],
-                    avoid_throttling,
-                };
-                let score = simulator.simulate_candidate(&candidate, f64::INFINITY, None);
-                if best.as_ref().is_none_or(|(_, least)| score.weighted_cost() < least.weighted_cost()) {
-                    best = Some((candidate, score));
-                }
+        for avoid_throttling in [true, false] {
+            let candidate = ScheduleCandidate { order: order.clone(), avoid_throttling };
+            let score = simulator.simulate_candidate(&candidate, f64::INFINITY, None);
+            if best.as_ref().is_none_or(|(_, least)| score.weighted_cost() < least.weighted_cost()) {
+                best = Some((candidate, score));
             }
         }
     }
-    best.unwrap_or_else(|| {
-        (
-            ScheduleCandidate { order: Vec::new(), parallel_max: Vec::new(), avoid_throttling: true },
-            ScheduleScore::default(),
-        )
-    })
+    best.unwrap_or_else(|| (ScheduleCandidate { order: Vec::new(), avoid_throttling: true }, ScheduleScore::default()))
 }
 
 /// Orders the migrations: first those that make room, then those without data, then the longest, so that short ones
@@ -125,41 +111,18 @@ fn write_heavy_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
     order
 }
 
-fn mutate_candidate(candidate: &mut ScheduleCandidate, workload: &ScheduleWorkload, rng: &mut XorShiftRng) {
+fn mutate_candidate(candidate: &mut ScheduleCandidate, rng: &mut XorShiftRng) {
     let n = candidate.order.len();
     let i = rng.next_random_below(n);
     let j = rng.next_random_below(n);
-    match rng.next_random_below(10) {
+    match rng.next_random_below(7) {
         0..=2 => candidate.order.swap(i, j),
         3 | 4 => {
             let job = candidate.order.remove(i);
             candidate.order.insert(j, job);
         }
-        5 | 6 => candidate.order.swap(i, (i + 1) % n),
-        7 | 8 => nudge_parallel_limit(candidate, workload, i, rng),
-        _ => {
-            let from = i.min(j);
-            let to = i.max(j);
-            let room = candidate.parallel_max[candidate.order[from]];
-            for at in from..=to {
-                let job = candidate.order[at];
-                candidate.parallel_max[job] = room;
-            }
-        }
+        _ => candidate.order.swap(i, (i + 1) % n),
     }
-}
-
-/// Raises or lowers one job's limit of parallel jobs by one.
-fn nudge_parallel_limit(
-    candidate: &mut ScheduleCandidate,
-    workload: &ScheduleWorkload,
-    order_position: usize,
-    rng: &mut XorShiftRng,
-) {
-    let job = candidate.order[order_position];
-    let most = workload.lanes[workload.jobs[job].lane].slots as u16;
-    let room = &mut candidate.parallel_max[job];
-    *room = if rng.next_random_below(2) == 0 { *room + 1 } else { room.saturating_sub(1) }.clamp(1, most.max(1));
 }
 
 /// A xorshift generator, which gives the same pseudo-random sequence on every run.

@@ -56,9 +56,6 @@ pub(crate) struct JobLane {
     pub node: NodeIndex,
     /// Whether the lane holds jobs that arrive at the node, as opposed to jobs that leave it.
     pub inward: bool,
-    pub slots: usize,
-    /// The number of streams that saturate the node's network link.
-    pub fill: usize,
 }
 
 impl ScheduleWorkload {
@@ -84,9 +81,8 @@ impl ScheduleWorkload {
             let must_move = inst.must_move(m.guest);
             let inward = inst.kind == PlanKind::Return && must_move;
             let node = if inward { m.to } else { guest.node };
-            let slots = if inward { p.slots_in } else { p.slots_out };
             let lane = lanes.iter().position(|l| l.node == node && l.inward == inward).unwrap_or_else(|| {
-                lanes.push(JobLane { node, inward, slots, fill: (nics[node] / p.stream).ceil().max(1.0) as usize });
+                lanes.push(JobLane { node, inward });
                 lanes.len() - 1
             });
             let rate = p.stream.min(nics[guest.node]).min(nics[m.to]);

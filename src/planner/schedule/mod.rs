@@ -2,7 +2,7 @@
 //! early as possible.
 //!
 //! Only the order and the dependencies between moves are binding. Times are a forecast, and execution never depends on
-//! them.
+//! them. A move depends on another only if that makes room for it, or if both together would throttle a guest.
 
 mod decode;
 mod improve;
@@ -60,10 +60,10 @@ pub(crate) fn schedule_moves(
         let job = &workload.jobs[start.job];
         let first = canary == Some(job.guest);
         let mut after: Vec<GuestIndex> = job.after.iter().map(|j| workload.jobs[*j].guest).collect();
-        if let Some(trigger) = start.trigger.map(|j| workload.jobs[j].guest)
-            && !after.contains(&trigger)
+        if let Some(awaited) = start.held_until.map(|j| workload.jobs[j].guest)
+            && !after.contains(&awaited)
         {
-            after.push(trigger);
+            after.push(awaited);
         }
         PlannedMove {
             guest: job.guest,

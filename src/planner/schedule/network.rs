@@ -29,8 +29,6 @@ pub(crate) struct NetworkSimulation<'a> {
     /// For each node, the number of outgoing jobs that have finished their setup and are sending data.
     wire_out: Vec<u16>,
     wire_in: Vec<u16>,
-    /// For each lane, the running jobs that have data to send, including those still in their fixed overhead.
-    pub wired: Vec<u16>,
     pub throttled: f64,
     /// Scratch space for one step: each running job's rate. `landed` holds the jobs whose fixed overhead has just
     /// ended.
@@ -52,7 +50,6 @@ impl<'a> NetworkSimulation<'a> {
             into: vec![0; nodes],
             wire_out: vec![0; nodes],
             wire_in: vec![0; nodes],
-            wired: vec![0; workload.lanes.len()],
             throttled: 0.0,
             rates: Vec::with_capacity(32),
             landed: Vec::with_capacity(32),
@@ -66,7 +63,7 @@ impl<'a> NetworkSimulation<'a> {
         self.throttled = 0.0;
         self.steps = 0;
         self.running.clear();
-        for counts in [&mut self.out, &mut self.into, &mut self.wire_out, &mut self.wire_in, &mut self.wired] {
+        for counts in [&mut self.out, &mut self.into, &mut self.wire_out, &mut self.wire_in] {
             counts.fill(0);
         }
     }
@@ -75,9 +72,6 @@ impl<'a> NetworkSimulation<'a> {
         let job = &self.workload.jobs[job_index];
         self.out[job.from] += 1;
         self.into[job.to] += 1;
-        if job.work.needs_network() {
-            self.wired[job.lane] += 1;
-        }
         let disk = job.work.disk;
         let memory = job.work.memory;
         let at_once = job.work.fixed <= SECS_DONE;
@@ -161,9 +155,6 @@ impl<'a> NetworkSimulation<'a> {
                 let job = &self.workload.jobs[r.job];
                 self.out[job.from] -= 1;
                 self.into[job.to] -= 1;
-                if job.work.needs_network() {
-                    self.wired[job.lane] -= 1;
-                }
                 ended_jobs.push(r.job);
             } else {
                 i += 1;

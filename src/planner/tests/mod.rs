@@ -1,6 +1,7 @@
 //! Properties of every plan, tested on small clusters that can be worked out by hand and on random ones.
 
 mod by_hand;
+mod free_slots;
 mod plan_check;
 mod random;
 mod room;

@@ -1,5 +1,5 @@
 //! Tracks a drain's plan while it is carried out: which guest moves next, and which moves may start. The planner sets
-//! the order and the number of parallel moves. Before each move starts, its target is checked again.
+//! the order, and a free slot takes the first guest that may go. Before each move starts, its target is checked again.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::ReturnEvent;
-use pitlane_model::observed::Guest;
+use pitlane_model::observed::{ClusterSnapshot, Guest};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::{MoveMethod, PlannedMigration};
 use pitlane_model::step::StepAction;
@@ -157,12 +157,25 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
             expected: None,
         })
     });
-    let moves: Vec<PlannedMigration> = moves.collect();
+    let mut moves: Vec<PlannedMigration> = moves.collect();
+    put_smallest_vm_first(&mut moves, &context.case.node, cluster);
 
     if let Phase::GivingBack { return_moves, .. } = &mut context.case.phase {
         return_moves.clone_from(&moves);
     }
     Ok(moves)
+}
+
+/// The first VM returns to the case's node alone, so a large one would leave the other slots idle for long.
+fn put_smallest_vm_first(moves: &mut [PlannedMigration], node: &NodeName, cluster: &ClusterSnapshot) {
+    let sizes = moves.iter().enumerate().filter_map(|(position, planned)| {
+        let may_go_first = planned.how == MoveMethod::Live && planned.to == *node && planned.after.is_empty();
+        let memory = cluster.guests.get(&planned.guest)?.memory;
+        may_go_first.then_some((memory, position))
+    });
+    if let Some((_, position)) = sizes.min() {
+        moves[..=position].rotate_right(1);
+    }
 }
 
 /// Adds the step that migrates the guest to its home node. Returns `true` if the migration starts in this turn.
