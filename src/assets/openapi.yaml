@@ -1131,6 +1131,7 @@ components:
           type: array
           items: {type: object, properties: {check: {type: string}, why: {type: [string, "null"]}}}
         moves: {type: array, items: {$ref: "#/components/schemas/GuestMove"}}
+        running_migrations: {type: array, items: {$ref: "#/components/schemas/RunningMigration"}}
         checklist:
           description: The steps of the work order, while there is one. `done` is true once the technician has ticked the step
           type: array
@@ -1162,6 +1163,21 @@ components:
               then: {enum: [stop, go-on, null]}
               read_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
               open: {type: boolean, description: It waits for an operator}
+    RunningMigration:
+      type: object
+      required: [guest, to, elapsed_secs, transfer]
+      properties:
+        guest: {type: integer}
+        to: {type: [string, "null"]}
+        elapsed_secs: {type: integer}
+        transfer:
+          description: The current copy of a disk or of the memory. It is read from the task's log after 15 seconds
+          type: [object, "null"]
+          required: [is_disk, sent_bytes, bytes_per_sec]
+          properties:
+            is_disk: {type: boolean}
+            sent_bytes: {type: integer}
+            bytes_per_sec: {type: [integer, "null"]}
     GuestMove:
       type: object
       required: [guest, name, to, expected, began, ended, failed]

@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use crate::assessment::{ClusterAssessment, Concern, ConcernKind, LostQuorum};
 use crate::certificate_pin::PinState;
-use crate::ids::{CaseId, NodeName};
+use crate::ids::{CaseId, NodeName, Upid};
 use crate::message::message;
 use crate::observation::Observed;
 use crate::observed::ClusterSnapshot;
+use crate::rates::TransferProgress;
 use crate::seen::PortError;
 use crate::state::{DisplayState, StoredState};
 use crate::time::{Period, Time, age_at};
@@ -28,6 +29,8 @@ pub struct TurnSnapshot {
     pub state: Arc<StoredState>,
     pub observed: Observed,
     pub display: DisplayState,
+    /// The progress of long migrations, by their tasks. A background task renews it between turns.
+    pub transfers: BTreeMap<Upid, TransferProgress>,
     /// When the turn ended.
     pub turn_at: Time,
     /// The maximum time until the next turn.
@@ -66,6 +69,7 @@ impl TurnSnapshot {
             state: Arc::default(),
             observed: Observed::empty_at(Time::MIN),
             display: DisplayState::default(),
+            transfers: BTreeMap::new(),
             turn_at: Time::MIN,
             turn_interval: Period::secs(0),
             failing: None,

@@ -203,7 +203,7 @@ pub trait PvePort: Send + Sync {
     /// Tries to cancel a task that pitlane started. The next observation shows the state in which the task ended.
     async fn cancel_task(&self, node: &NodeName, task: &Upid, avoided_node: &NodeName) -> Result<(), PortError>;
 
-    /// Reads the first and last lines of a finished task's log. It is used only to measure migration speeds.
+    /// Reads the first and last lines of a task's log, also while the task runs.
     async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError>;
 
     /// Starts a stopped guest or resumes a paused one. Success only means that the request was accepted. The guest's

@@ -26,6 +26,7 @@ mod machines;
 mod maintenance;
 mod measure;
 mod member_conditions;
+mod migration_progress;
 mod monitor;
 mod node_probes;
 mod observe;
@@ -275,12 +276,7 @@ impl Reconciler {
     /// recovery info, patch state, access and hardware monitoring are cancelled.
     pub fn run(&self, stop: CancellationToken) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            let mut snapshot = self.snapshot.subscribe();
-            let learning = async {
-                while snapshot.changed().await.is_ok() {
-                    self.measure_migrations().await;
-                }
-            };
+            let learning = self.follow_migration_logs(self.snapshot.subscribe());
             tokio::select! {
                 () = self.run_turns(stop) => {}
                 () = learning => {}

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_decide::learning;
 use pitlane_model::ids::Upid;
-use pitlane_model::observed::PveTask;
+use pitlane_model::observed::{PveTask, TaskLog};
 use pitlane_model::rates::{MEASURED_MAX, MeasuredMigration};
 use pitlane_model::seen::PortError;
 use pitlane_model::turn_snapshot::TurnSnapshot;
@@ -80,9 +80,7 @@ async fn log_readability_and_migration_measurement(
     snapshot: &TurnSnapshot,
     task: &PveTask,
 ) -> (bool, Option<MeasuredMigration>) {
-    let under_maintenance = pitlane_decide::plan_reads(&snapshot.state).avoided_members;
-    let log = tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_task_log(&task.upid, &under_maintenance)).await;
-    match log.unwrap_or_else(|_| Err(PortError::TooSlow("Proxmox did not answer in time".to_owned()))) {
+    match read_log_in_time(ports, snapshot, task).await {
         Ok(log) => {
             let guests = snapshot.observed.pve.first.last_value().map(|cluster| &cluster.guests);
             let used = guests.and_then(|guests| Some(guests.get(&task.guest?)?.memory_used));
@@ -93,4 +91,14 @@ async fn log_readability_and_migration_measurement(
             (false, None)
         }
     }
+}
+
+pub(super) async fn read_log_in_time(
+    ports: &Ports,
+    snapshot: &TurnSnapshot,
+    task: &PveTask,
+) -> Result<TaskLog, PortError> {
+    let under_maintenance = pitlane_decide::plan_reads(&snapshot.state).avoided_members;
+    let log = tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_task_log(&task.upid, &under_maintenance)).await;
+    log.unwrap_or_else(|_| Err(PortError::TooSlow("Proxmox did not answer in time".to_owned())))
 }

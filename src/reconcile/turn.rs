@@ -157,7 +157,8 @@ impl Reconciler {
     /// Hands the turn's result to the metrics and the front ends.
     fn publish_snapshot(&self, ports: &Ports, snapshot: TurnSnapshot, turn_began: Instant) {
         ports.meter.record_turn(turn_began.elapsed(), &snapshot);
-        self.snapshot.send_replace(Arc::new(snapshot));
+        let transfers = self.snapshot.borrow().transfers.clone();
+        self.snapshot.send_replace(Arc::new(TurnSnapshot { transfers, ..snapshot }));
     }
 
     /// Logs when the cluster becomes unreadable or readable again. Without this, the log of an unreadable cluster would
@@ -221,6 +222,7 @@ fn new_snapshot(
         display: decision.display,
         state,
         observed,
+        transfers: Default::default(),
         failing: None,
         led_by: None,
         backup_privileges_accepted: rules.are_backup_privileges_accepted(),

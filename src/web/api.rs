@@ -341,6 +341,7 @@ fn build_case_view(web_state: &WebState, case: Case, journal: Vec<(u64, JournalE
         safe_to_power_off: power_off_clearance_time_or_refusal(&snapshot, &case, latest),
         safe_to_pull: snapshot.disk_pull_clearance_time_or_refusal(id, latest).filter(|_| case.is_open()),
         moves,
+        running_migrations: snapshot.running_migrations(&case, now),
         sheet_link: None,
         checklist: Vec::new(),
         story: journal,

@@ -1,5 +1,7 @@
 //! The measurements of one drain improve the forecast of the next, and affect nothing else.
 
+use std::time::Duration;
+
 use pitlane::model::journal::{DrainEvent, JournalEvent};
 use pitlane::model::rates::{DrainTimes, ForecastBasis};
 use pitlane::model::time::age_at;
@@ -73,4 +75,25 @@ fn a_drain_goes_as_well_without_any_log() {
         planned_and_actual_secs(&without[0]),
         "the first drain knows nothing either way"
     );
+}
+
+#[test]
+fn a_long_migration_shows_its_progress_until_it_ends() {
+    let text = "nodes 3 gib 1024\nvm 101 on pve2 gib 600\nat 10s ask drain pve2 yes\nuntil 1h\n";
+    let script = script::parse_story_script(text).expect("the script can be read");
+    let mut runner = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("the scene can be set");
+    let runtime = story_runtime();
+    let mut migrations_at = |secs| {
+        runtime.block_on(runner.run_until(&script::StoryEnd::At(Duration::from_secs(secs)))).expect("time passes");
+        runtime.block_on(runner.reconciler.renew_migration_progress());
+        let snapshot = runner.reconciler.subscribe_snapshots().borrow().clone();
+        snapshot.running_migrations(&snapshot.state.cases[0], snapshot.turn_at)
+    };
+
+    let earlier = migrations_at(120).pop().expect("the guest is migrating");
+    let later = migrations_at(150).pop().expect("the guest is still migrating");
+    assert!(later.transfer.expect("an amount").sent_bytes > earlier.transfer.expect("an amount").sent_bytes);
+    let line = later.to_string();
+    assert!(line.starts_with("101 to pve") && line.contains(" GiB sent, ") && line.contains("iB/s, "), "{line}");
+    assert!(migrations_at(1800).is_empty());
 }

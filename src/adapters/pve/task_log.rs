@@ -1,4 +1,4 @@
-//! Reads the log of a finished task, up to a size limit.
+//! Reads the log of a task, up to a size limit.
 
 use std::collections::BTreeSet;
 

@@ -76,9 +76,9 @@ impl ProgressDisplay {
         let case = &view.case;
         // The person has answered already, or is about to be asked.
         let wait = case.wait.as_ref().filter(|_| !(is_asked && case.needs_approval()));
-        bar.set_message(sanitize_for_terminal(
-            &wait.map_or_else(Message::new, |wait| screen::fit_to_terminal(wait.message().to_one_line())),
-        ));
+        let mut status = show::format_running_migrations(view);
+        status.extend(wait.map(|wait| wait.message().to_one_line()));
+        bar.set_message(sanitize_for_terminal(&screen::fit_to_terminal(status.trim_end())));
         let is_retired = matches!(case.phase, Phase::GivingBack { why: CaseEnding::Retired { .. }, .. });
         let may_move_guests = case.is_open() && !is_retired;
         match view.progress.filter(|progress| may_move_guests && progress.all > 0) {

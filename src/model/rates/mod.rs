@@ -6,11 +6,13 @@
 mod summary;
 #[cfg(test)]
 mod tests;
+mod transfer_progress;
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+pub use transfer_progress::{PROGRESS_AFTER_SECS, TransferProgress};
 
 use super::ids::{GuestId, NodeName, Upid};
 use super::observed::GuestKind;

@@ -113,6 +113,7 @@ fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case: &Case, now: T
     html! {
         li class=(mark.css_class()) { (mark.render_icon()) details open[runs && !moves.is_empty()] {
             summary { span { b { (case_phase_label(case, timeline_phase.phase)) } } span { (formatting::format_duration(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (formatting::format_rough_duration(moved)) ", " } "planned " (formatting::format_rough_duration(planned.secs)) } } } }
+            @if runs { @for running in &case_view.running_migrations { p { "Migrating " (running.to_string()) } } }
             (moves::render_moves_chart(&moves, timeline_phase.since, timeline_phase.until, now))
             @if moves.is_empty() { (journal) } @else { details.fold { summary { "Journal " small { (format_count(timeline_phase.entries.len(), "line")) } } (journal) } }
         } }

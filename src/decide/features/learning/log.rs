@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestKind, PveTask, TaskLog};
-use pitlane_model::rates::{MeasuredMigration, MeasuredTransfer};
+use pitlane_model::rates::{MeasuredMigration, MeasuredTransfer, TransferProgress};
 use pitlane_model::time::Time;
 
 use super::log_values::{parse_duration_secs, parse_size_bytes_and_rest, split_timestamp_secs_and_rest};
@@ -19,6 +19,8 @@ use crate::view::ConversionResult;
 const STALL_SECS: i64 = 5;
 /// Timestamps are whole seconds, so a shorter transfer gives no usable rate.
 const FLOW_SECS_MIN: i64 = 3;
+/// The current rate is taken from this many progress lines, because their amounts are rounded to a tenth of a GiB.
+const RECENT_LINES: usize = 11;
 /// No migration takes this long; a larger difference means that the clock was changed.
 const MIGRATION_SECS_MAX: i64 = 7 * 24 * 3600;
 
@@ -27,12 +29,21 @@ const MIGRATION_SECS_MAX: i64 = 7 * 24 * 3600;
 ///
 /// Returns `None` if the migration failed or the log is not a migration's.
 pub(crate) fn parse_migration_log(task: &PveTask, ended: Time, log: &TaskLog) -> Option<MeasuredMigration> {
-    let mut reading = LogParser::default();
-    for line in &log.lines {
-        let (at, text) = split_timestamp_secs_and_rest(line);
-        reading.parse_line(at, text);
+    LogParser::from_log(log).into_measurement(task, ended, log.cut)
+}
+
+/// Parses the log of a running migration. Returns `None` if it names no amount.
+pub fn parse_transfer_progress(log: &TaskLog) -> Option<TransferProgress> {
+    let reading = LogParser::from_log(log);
+    if let Some(&(_, sent_bytes)) = reading.flow.last() {
+        let recent = &reading.flow[reading.flow.len().saturating_sub(RECENT_LINES)..];
+        let bytes_per_sec = bytes_per_second_without_stalls(recent);
+        return Some(TransferProgress { is_disk: false, sent_bytes, bytes_per_sec });
     }
-    reading.into_measurement(task, ended, log.cut)
+
+    let &(sent_bytes, secs) = reading.drives.get(reading.current_drive.as_ref()?)?;
+    let bytes_per_sec = bytes_per_second(sent_bytes, i64::try_from(secs).into_option()?);
+    Some(TransferProgress { is_disk: true, sent_bytes, bytes_per_sec })
 }
 
 #[derive(Default)]
@@ -50,11 +61,21 @@ struct LogParser {
     copied: bool,
     /// For each drive, the bytes and seconds in its last progress line.
     drives: BTreeMap<String, (u64, u64)>,
+    current_drive: Option<String>,
     dirty: Vec<u64>,
     downtime_ms: Option<u64>,
 }
 
 impl LogParser {
+    fn from_log(log: &TaskLog) -> Self {
+        let mut reading = Self::default();
+        for line in &log.lines {
+            let (at, text) = split_timestamp_secs_and_rest(line);
+            reading.parse_line(at, text);
+        }
+        reading
+    }
+
     fn parse_line(&mut self, timestamp_secs: Option<i64>, text: &str) {
         self.first = self.first.or(timestamp_secs);
         if let Some(rest) = text.strip_prefix("starting migration of ") {
@@ -98,6 +119,7 @@ impl LogParser {
         let secs = progress_text.rsplit_once(" in ").and_then(|(_, progress_text)| parse_duration_secs(progress_text));
         if let (true, Some(sent), Some(secs)) = (drive.len() < 64, sent, secs) {
             self.drives.insert(drive.to_owned(), (sent, secs));
+            self.current_drive = Some(drive.to_owned());
         }
     }
 

@@ -12,6 +12,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use failure_reason::parse_failure_reason;
+pub use log::parse_transfer_progress;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{NodeDetail, PveTask, TaskLog, is_task_time_at_or_after};
 use pitlane_model::rates::MeasuredMigration;

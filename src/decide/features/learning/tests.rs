@@ -230,3 +230,20 @@ fn why_a_move_failed_is_found_in_its_log() {
         assert_eq!(reason_of, expected);
     }
 }
+
+#[test]
+fn progress_is_that_of_the_current_copy() {
+    let figures = |text: &str| {
+        let progress = parse_transfer_progress(&log_from_text(text))?;
+        Some((progress.is_disk, progress.sent_bytes / MIB, progress.bytes_per_sec? / MIB))
+    };
+    assert_eq!(parse_transfer_progress(&log_from_text("2026-03-01 10:00:00 shutdown CT 100")), None);
+
+    let disks = "drive-scsi1: transferred 8.0 GiB of 8.0 GiB (100.00%) in 40s\n\
+                 drive-scsi0: transferred 1.0 GiB of 32.0 GiB (3.12%) in 8s\n";
+    assert_eq!(figures(disks), Some((true, 1024, 128)));
+
+    let memory = "2026-03-01 10:05:00 migration active, transferred 1.0 GiB of 8.0 GiB VM-state, 9.0 GiB/s\n\
+                  2026-03-01 10:05:04 migration active, transferred 3.0 GiB of 8.0 GiB VM-state, 9.0 GiB/s\n";
+    assert_eq!(figures(&format!("{disks}{memory}")), Some((false, 3072, 512)), "the logged rate counts zero pages");
+}

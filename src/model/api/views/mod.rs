@@ -8,6 +8,7 @@ mod history;
 mod moves;
 mod nodes;
 mod owed;
+mod running_migrations;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +17,7 @@ pub use history::{FailurePeriod, PartHistory};
 pub use moves::{GuestMove, MoveProgress, collect_guest_moves};
 pub use nodes::{LastFault, LastVerdict, NodeDisplayState, NodeLoad, NodeSummary, OsdCount, VerdictOutcome};
 pub use owed::OwedView;
+pub use running_migrations::RunningMigration;
 use serde::{Deserialize, Serialize};
 
 use super::recovery::RunningRestoreTest;
@@ -306,6 +308,8 @@ pub struct CaseView {
     /// The guests' migrations in order, during a drain or a failback.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub moves: Vec<GuestMove>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub running_migrations: Vec<RunningMigration>,
     /// The link of the job sheet, while there is one. Only the API sets it, and only for callers who may use the sheet.
     /// Without a configured public URL it is a path.
     #[serde(default, skip_serializing_if = "Option::is_none")]
