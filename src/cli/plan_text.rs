@@ -153,6 +153,6 @@ mod tests {
     #[test]
     fn a_guess_is_called_one() {
         let text = format_forecast(DrainForecast { secs: 97, stream: 112 << 20, basis: ForecastBasis::Default });
-        assert_eq!(text, "Takes about 2 min (a guess, until pitlane has timed a migration here).\n");
+        assert_eq!(text, "Takes about 2 min (a guess that assumes 1 Gbit/s).\n");
     }
 }

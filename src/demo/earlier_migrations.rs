@@ -1,7 +1,7 @@
 //! Gives the demo the measurements that pitlane has in a cluster where guests have migrated before.
 //!
-//! Without them a forecast assumes slow disks and containers, and is doubled to be safe. The first drain, which is all
-//! that the plain demo shows, would then be planned five times too long.
+//! Without them a forecast assumes slow disks and containers. The first drain, which is all that the plain demo shows,
+//! would then be planned far too long.
 
 use anyhow::{Context, anyhow};
 use pitlane_decide::learning::measure_migration;

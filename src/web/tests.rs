@@ -304,7 +304,7 @@ async fn the_approver_sees_every_move_of_exactly_that_plan() {
     let mut fixture = web_fixture();
     fixture.make_case_await_approval();
     let page = body_text(send_request(&fixture, console_get_request("/cases/7", "operate")).await).await;
-    let forecast = "about 14 min (a guess, until pitlane has timed a migration here)";
+    let forecast = "about 14 min (a guess that assumes 1.0 GiB/s)";
     for words in
         ["web1", "pve3", "keeps running", "is shut down", "a passed-through device", forecast, "Approve and begin now"]
     {

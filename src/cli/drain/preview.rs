@@ -2,8 +2,7 @@
 
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::message::{Message, message};
-use pitlane_model::plan::Plan;
-use pitlane_model::rates::RoundedSeconds;
+use pitlane_model::rates::{DrainForecast, ForecastBasis, RoundedSeconds};
 use pitlane_model::text::words::format_list;
 
 use crate::next_steps;
@@ -15,7 +14,7 @@ pub(crate) fn format_drain_preview(judged: &VerdictWithPlan) -> Message {
     let Some(plan) = &judged.plan else { return plan_text::format_plan(judged, PlanWarnings::Listed) };
     let node = &plan.node;
     let mut out = if judged.verdict.is_clear() {
-        message!("{node} can be drained.{}\n", describe_duration(plan))
+        message!("{node} can be drained.{}\n", plan.forecast.map(describe_duration).unwrap_or_default())
     } else {
         message!("{node} cannot be drained now. This is the plan for later.\n")
     };
@@ -35,9 +34,23 @@ pub(crate) fn format_drain_preview(judged: &VerdictWithPlan) -> Message {
     out + plan_text::format_start_at_boot_warnings(plan) + plan_text::format_plan_blockers(judged)
 }
 
-fn describe_duration(plan: &Plan) -> String {
-    let Some(forecast) = plan.forecast else { return String::new() };
-    let minutes = forecast.secs.div_ceil(60).max(1);
-    let duration = if minutes == 1 { "1 min".to_owned() } else { RoundedSeconds(minutes * 60).to_string() };
-    format!(" It takes about {duration}.")
+/// In whole minutes. A guess is rounded up.
+fn describe_duration(forecast: DrainForecast) -> String {
+    let is_guess = forecast.basis == ForecastBasis::Default;
+    let minutes = if is_guess { forecast.secs.div_ceil(60) } else { (forecast.secs + 30) / 60 };
+    let duration = if minutes <= 1 { "1 min".to_owned() } else { RoundedSeconds(minutes * 60).to_string() };
+    let basis = if is_guess { format!(" ({})", forecast.describe_guess()) } else { String::new() };
+    format!(" It takes about {duration}{basis}.")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_first_estimate_says_what_it_assumes() {
+        let text = |basis| describe_duration(DrainForecast { secs: 190, stream: 112 << 20, basis });
+        assert_eq!(text(ForecastBasis::Default), " It takes about 4 min (a guess that assumes 1 Gbit/s).");
+        assert_eq!(text(ForecastBasis::Measured { migrations: 9, days: 30 }), " It takes about 3 min.");
+    }
 }

@@ -177,13 +177,10 @@ impl MigrationRates {
 
     /// The forecast in seconds for moves that the planner predicts to take `predicted_secs`. The prediction is padded
     /// until enough migrations have been measured.
-    ///
-    /// The padding is needed because pitlane must observe the end of each migration, and HA moves its guests at its own
-    /// pace. On a real Proxmox 9.2.11, a first drain took 81 s instead of the predicted 23 s.
     pub fn padded_forecast_secs(&self, predicted_secs: f64) -> u64 {
         let secs = predicted_secs.ceil() as u64;
         match usize::try_from(self.migrations) {
-            Ok(few) if few < summary::TRUSTED_MIN => secs.saturating_mul(2).saturating_add(DRAIN_OVERHEAD_SECS),
+            Ok(few) if few < summary::TRUSTED_MIN => secs.saturating_add(DRAIN_OVERHEAD_SECS),
             _ => secs,
         }
     }
@@ -218,13 +215,23 @@ pub enum ForecastBasis {
     },
 }
 
+impl DrainForecast {
+    /// What a forecast without measurements assumes.
+    pub fn describe_guess(&self) -> String {
+        if self.stream == WIRE_DEFAULT {
+            return "a guess that assumes 1 Gbit/s".to_owned();
+        }
+        format!("a guess that assumes {}", BytesPerSecond(self.stream))
+    }
+}
+
 impl fmt::Display for DrainForecast {
     /// Formats the forecast, for example: `about 14 min; from 37 migrations of the last 30 days, 1.1 GiB/s a stream`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "about {}", RoundedSeconds(self.secs))?;
         let stream = BytesPerSecond(self.stream);
         match self.basis {
-            ForecastBasis::Default => f.write_str(" (a guess, until pitlane has timed a migration here)"),
+            ForecastBasis::Default => write!(f, " ({})", self.describe_guess()),
             ForecastBasis::Measured { migrations: 1, days } => {
                 write!(f, "; from one migration of the last {days} days, {stream} a stream")
             }

@@ -117,7 +117,7 @@ fn a_forecast_says_what_it_rests_on() {
     );
     assert_eq!(
         forecast(9_000, STREAM_DEFAULT, ForecastBasis::Default),
-        "about 2 h 30 min (a guess, until pitlane has timed a migration here)"
+        "about 2 h 30 min (a guess that assumes 500 MiB/s)"
     );
 }
 
@@ -146,7 +146,7 @@ fn a_few_migrations_make_no_forecast_shorter() {
     let usual = MigrationRates::default();
     let few = MigrationRates::from_measurements(&(0..4).map(quick).collect::<Vec<_>>(), test_time_at_second(1_000));
     assert_eq!((few.stream, few.setup_ms, few.migrations), (usual.stream, usual.setup_ms, 4));
-    assert!(few.padded_forecast_secs(23.0) >= 81 && usual.padded_forecast_secs(23.0) >= 81);
+    assert_eq!([few.padded_forecast_secs(23.0), usual.padded_forecast_secs(23.0)], [58, 58]);
     let slow = MigrationRates::from_measurements(
         &[MeasuredMigration { fixed_ms: Some(20_000), ..live_migration(1, 0, 50) }],
         test_time_at_second(1_000),
