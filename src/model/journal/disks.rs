@@ -61,8 +61,9 @@ impl ToMessage for DiskEvent {
                 message!("Would have {} replaced in place now; observe mode changes nothing.", format_osd_ids(osds))
             }
             Self::ServiceBegins { node, osds } => {
+                let verb = if osds.len() == 1 { "is" } else { "are" };
                 message!(
-                    "{node} stays in service while {} is replaced; the disk replacement begins.",
+                    "{node} stays in service while {} {verb} replaced; the disk replacement begins.",
                     format_osd_ids(osds)
                 )
             }
