@@ -219,6 +219,13 @@ fn describe_undoing(case: &Case) -> Message {
         }
         None => message!("To cancel case {} of {node}, pitlane {}.", case.id, format_list(steps)),
     };
+    let migrating = list_guests(case, |at| matches!(at, GuestLocation::Leaving { to: Some(_), .. }));
+    if !migrating.is_empty() {
+        text.push(format!(
+            " A running migration is not stopped, so {} must arrive first.",
+            format_guest_ids(&migrating)
+        ));
+    }
     let going_down = list_guests(case, |at| matches!(at, GuestLocation::Leaving { to: None, .. }));
     if !going_down.is_empty() {
         text.push(format!(" The shutdown of {} has begun, and cannot be called off.", format_guest_ids(&going_down)));
