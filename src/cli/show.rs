@@ -3,29 +3,24 @@
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
-use std::time::Duration;
 
 use jiff::tz::TimeZone;
-use pitlane_model::api::views::{CaseView, JournalLine, NodeSummary, RunningMigration};
+use pitlane_model::api::views::{CaseView, JournalLine, NodeSummary};
 use pitlane_model::case::time_box::{TimeBox, TimeLimitScope};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::local_time::format_local_time_with_seconds;
 use pitlane_model::message::{Message, message};
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::rates::PROGRESS_AFTER_SECS;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
 
 use super::case_ref::CaseRef;
 use super::client::ServiceClient;
-use super::exit::{CliError, CliExit, CliResult};
+use super::exit::{CliExit, CliResult};
 use super::screen::fit_to_terminal;
 use super::{Printer, next_steps, node_state, text};
-
-const PROGRESS_POLLS_MAX: usize = 5;
-const PROGRESS_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A terminal gets the log only if it `is_log_wanted`.
 pub(crate) async fn show_case(
@@ -34,7 +29,7 @@ pub(crate) async fn show_case(
     is_log_wanted: bool,
     printer: Printer,
 ) -> CliResult {
-    let view = fetch_case_with_progress(client, case).await?;
+    let view: CaseView = client.get_json(&format!("/api/v1/cases/{}", case.resolve_latest_case(client).await?)).await?;
     let case = &view.case;
     let node = if printer.json { None } else { fetch_node(client, &case.node).await };
     let has_log = is_log_wanted || !std::io::stdout().is_terminal();
@@ -56,23 +51,6 @@ pub(crate) async fn show_case(
         fit_to_terminal(format_headline(&view)) + log + fit_to_terminal(state)
     });
     Ok(CliExit::Done)
-}
-
-/// A command's own loop has just started, and gets a moment to read the logs of long migrations.
-async fn fetch_case_with_progress(client: &ServiceClient, case: &CaseRef) -> Result<CaseView, CliError> {
-    let path = format!("/api/v1/cases/{}", case.resolve_latest_case(client).await?);
-    let is_unread =
-        |running: &RunningMigration| running.elapsed_secs > PROGRESS_AFTER_SECS && running.transfer.is_none();
-
-    let mut view: CaseView = client.get_json(&path).await?;
-    for _ in 0..PROGRESS_POLLS_MAX {
-        if client.has_service() || !view.running_migrations.iter().any(is_unread) {
-            break;
-        }
-        tokio::time::sleep(PROGRESS_POLL_INTERVAL).await;
-        view = client.get_json(&path).await?;
-    }
-    Ok(view)
 }
 
 /// One line for each migration.

@@ -40,6 +40,7 @@ impl Reconciler {
         if reads_backups || (is_unsettled && snapshot.cluster_read_error().is_none()) {
             self.run_turn().await?;
         }
+        self.renew_migration_progress().await;
         Ok(())
     }
 

@@ -7,7 +7,6 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use pitlane_decide::learning::parse_transfer_progress;
 use pitlane_model::observed::PveTask;
-use pitlane_model::rates::PROGRESS_AFTER_SECS;
 use pitlane_model::time::age_at;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use tokio::sync::watch;
@@ -16,6 +15,8 @@ use tokio::time::{Instant, sleep_until};
 use super::Reconciler;
 use super::measure::read_log_in_time;
 
+/// The log of a younger migration is not read, because most end before anybody wonders about them.
+const PROGRESS_AFTER: Duration = Duration::from_secs(15);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Reconciler {
@@ -46,7 +47,7 @@ impl Reconciler {
 
             let mut transfers = BTreeMap::new();
             for task in list_running_tasks(&snapshot) {
-                if age_at(now, task.started).as_secs() < PROGRESS_AFTER_SECS {
+                if age_at(now, task.started) < PROGRESS_AFTER {
                     continue;
                 }
                 let Ok(log) = read_log_in_time(&inputs.ports, &snapshot, task).await else { continue };

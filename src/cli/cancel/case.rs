@@ -265,3 +265,40 @@ fn describe_cleared_flags(case: &Case) -> Option<String> {
 fn list_guests(case: &Case, is_wanted: impl Fn(&GuestLocation) -> bool) -> Vec<GuestId> {
     case.owed.guests.iter().filter(|(_, debt)| is_wanted(&debt.at)).map(|(id, _)| *id).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::case::CaseOrigin;
+    use pitlane_model::observed::{GuestKind, PowerState};
+    use pitlane_model::owed::GuestDebt;
+    use pitlane_model::time::Time;
+
+    use super::*;
+
+    fn describe_undoing_with_guest(at: GuestLocation) -> Message {
+        let now = Time::UNIX_EPOCH;
+        let origin = CaseOrigin::Person { by: "alice".into(), reason: "firmware".into(), yes: true };
+        let mut case = Case::new(CaseId(1), "pve2".into(), "manual".into(), origin, Phase::new_preparing(now), now);
+        let debt = GuestDebt {
+            name: "db".to_owned(),
+            kind: GuestKind::Qemu,
+            home: case.node.clone(),
+            power_to_restore: PowerState::Running,
+            ha: false,
+            uses_host_cpu: false,
+            no_failback: false,
+            first_home: None,
+            at,
+            missing: None,
+        };
+        case.owed.guests.insert(GuestId(102), debt);
+        describe_undoing(&case)
+    }
+
+    #[test]
+    fn only_a_migrating_guest_must_arrive_first() {
+        let leaving = GuestLocation::Leaving { to: Some("pve1".into()), since: Time::UNIX_EPOCH };
+        assert!(describe_undoing_with_guest(leaving).contains("102 must arrive first"));
+        assert!(!describe_undoing_with_guest(GuestLocation::Away { node: "pve1".into() }).contains("arrive"));
+    }
+}

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-pub use transfer_progress::{PROGRESS_AFTER_SECS, TransferProgress};
+pub use transfer_progress::TransferProgress;
 
 use super::ids::{GuestId, NodeName, Upid};
 use super::observed::GuestKind;

@@ -7,9 +7,6 @@ use serde::{Deserialize, Serialize};
 use super::BytesPerSecond;
 use crate::text::words::format_size;
 
-/// The log of a younger migration is not read, because most end before anybody wonders about them.
-pub const PROGRESS_AFTER_SECS: u64 = 15;
-
 /// The copy that a migration is making: each local disk in turn, and then the memory.
 ///
 /// There is no percentage. The log's total is the configured memory, of which unused pages are never sent, and changed

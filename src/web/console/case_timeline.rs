@@ -38,7 +38,7 @@ pub(crate) fn render_case_timeline(case_view: &CaseView, now: Time) -> Markup {
     html! {
         div.head { h2 { "Progress" } @if case.is_open() { small { (formatting::render_time_with_seconds(now, now)) " now" } } }
         ol.run {
-            @for part in &parts { (render_timeline_phase(part, case, now)) }
+            @for part in &parts { (render_timeline_phase(part, case_view, now)) }
             @if case.is_open() { @for phase in NORMAL_PHASES[after..].iter().filter(|phase| is_phase_expected(case, **phase)) {
                 li.idle { (StatusMark::NotStarted.render_icon()) div.next.dim { span { b { (case_phase_label(case, *phase)) } } span { small { (render_expected_time(*phase, case_view, now)) } } } }
             } }
@@ -87,7 +87,8 @@ fn split_into_phases<'a>(case: &Case, journal: &'a [JournalLine]) -> Vec<Timelin
     parts
 }
 
-fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case: &Case, now: Time) -> Markup {
+fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case_view: &CaseView, now: Time) -> Markup {
+    let case = &case_view.case;
     let runs = timeline_phase.until.is_none() && case.is_open();
     let took = age_at(timeline_phase.until.unwrap_or(now), timeline_phase.since).as_secs();
     let mark = match timeline_phase.phase {
