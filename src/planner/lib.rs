@@ -105,8 +105,9 @@ fn propose_plan(
     let moved = |at: GuestIndex| !left.iter().any(|l| l.guest == at);
     let bound = plan_duration_lower_bound_secs(timing_input, moved);
     let effort = match options.effort {
-        SearchEffort::FullIfComplete if !left.is_empty() => SearchEffort::Quick,
-        effort => effort,
+        _ if options.is_network_guessed => None,
+        SearchEffort::FullIfComplete if !left.is_empty() => Some(SearchEffort::Quick),
+        effort => Some(effort),
     };
     let table = build_timetable(timing_input, &moves, bound, canary, &options.ha_moves, effort);
     let failing = ha_guests.nodes_failing_n_plus_one(&board.load, &ties);
@@ -132,7 +133,7 @@ fn build_timetable(
     lower_bound_secs: f64,
     canary: Option<GuestIndex>,
     foreign: &HaMoveModel,
-    effort: SearchEffort,
+    effort: Option<SearchEffort>,
 ) -> MoveTimetable {
     let theirs = |m: &OrderedMove| foreign.guests.binary_search(&m.guest).is_ok();
     if !moves.iter().any(theirs) {

@@ -31,6 +31,9 @@ impl SearchEffort {
 #[derive(Clone, Debug, Default)]
 pub struct PlannerOptions {
     pub effort: SearchEffort,
+    /// Whether the network's speed is only a guess. An order that is tuned to a wrong speed is slower than a plain one,
+    /// so no better order is sought.
+    pub is_network_guessed: bool,
     /// Whether one guest moves first and alone, as a trial. It is the smallest guest that migrates live and is not
     /// managed by HA.
     pub canary: bool,

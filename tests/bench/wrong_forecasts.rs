@@ -1,6 +1,8 @@
 //! Plays plans that were made from wrong figures, and compares their durations with the true lower bound.
 
-use pitlane::planner::{MoveAdmission, PlannerInstance, PlannerOptions, check_plan, plan_with_stable_targets};
+use pitlane::planner::{
+    MoveAdmission, PlannerInstance, PlannerOptions, SearchEffort, check_plan, plan_with_stable_targets,
+};
 
 /// How many sets of wrong sizes are averaged.
 const SIZE_SAMPLES: u32 = 8;
@@ -8,15 +10,18 @@ const SIZE_SAMPLES: u32 = 8;
 /// Prints the ratio to the bound and the throttled seconds, for each kind of mistake.
 pub(crate) fn print_replays(actual: &PlannerInstance) {
     let mistakes = [
-        ("right figures", vec![actual.clone()]),
-        ("network 10 times as fast", vec![with_scaled_network(actual, 0.1)]),
-        ("network half as fast", vec![with_scaled_network(actual, 2.0)]),
-        ("sizes off by 30 %", (0..SIZE_SAMPLES).map(|sample| with_wrong_sizes(actual, sample)).collect()),
+        ("right figures", false, vec![actual.clone()]),
+        ("network 10 times as fast as guessed", true, vec![with_scaled_network(actual, 0.1)]),
+        ("network 10 times as fast", false, vec![with_scaled_network(actual, 0.1)]),
+        ("network half as fast", false, vec![with_scaled_network(actual, 2.0)]),
+        ("sizes off by 30 %", false, (0..SIZE_SAMPLES).map(|sample| with_wrong_sizes(actual, sample)).collect()),
     ];
-    let options = PlannerOptions::default();
+    // The loop plans with this effort.
+    let options = PlannerOptions { effort: SearchEffort::Quick, ..PlannerOptions::default() };
     let bound = plan_with_stable_targets(actual, actual, &options).expect("a plan").forecast.bound;
 
-    for (mistake, samples) in mistakes {
+    for (mistake, is_network_guessed, samples) in mistakes {
+        let options = PlannerOptions { is_network_guessed, ..options.clone() };
         let mut ratio = 0.0;
         let mut throttled = 0.0;
         for assumed in &samples {

@@ -20,13 +20,15 @@ const EVENTS_PER_JOB_PAIR: u64 = 30_000;
 /// A stage of the search must simulate at least this many events without improvement before it gives up.
 const STALE_EVENTS_MIN: u64 = 100_000;
 
+/// Without a `search_effort`, the result is the best starting candidate.
 pub(crate) fn search_best_schedule(
     workload: &ScheduleWorkload,
     lower_bound_secs: f64,
-    search_effort: SearchEffort,
+    search_effort: Option<SearchEffort>,
 ) -> (ScheduleCandidate, ScheduleScore) {
     let mut simulator = ScheduleSimulator::new(workload);
     let (mut best, mut best_score) = best_initial_candidate(workload, &mut simulator);
+    let Some(search_effort) = search_effort else { return (best, best_score) };
     if workload.jobs.len() < 2 {
         return (best, best_score);
     }

@@ -50,7 +50,7 @@ pub(crate) fn schedule_moves(
     moves: &[OrderedMove],
     lower_bound_secs: f64,
     canary: Option<GuestIndex>,
-    effort: SearchEffort,
+    effort: Option<SearchEffort>,
 ) -> MoveTimetable {
     let workload = ScheduleWorkload::from_moves(inst, ha_model, moves, canary);
     let (candidate, _) = search_best_schedule(&workload, lower_bound_secs, effort);

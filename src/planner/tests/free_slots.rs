@@ -1,7 +1,7 @@
 //! A plan is an order: no guest waits beside a free slot without a reason.
 
 use super::super::instance::{PlanKind, PlannerInstance, PlannerNodeRole};
-use super::super::plan_moves;
+use super::super::{PlannerOptions, plan_moves};
 use super::{live_guest, quick_options, test_instance};
 
 /// One stream fills the network, so parallel moves gain little in the forecast.
@@ -49,4 +49,16 @@ fn a_guest_that_writes_much_does_not_make_the_others_wait_for_each_other() {
     for planned in plan.moves.iter().filter(|planned| planned.guest != 5) {
         assert!(planned.after.iter().all(|other| *other == 5), "{planned:?}");
     }
+}
+
+#[test]
+fn on_a_guessed_network_the_largest_guests_go_first() {
+    let mut inst = twelve_guests_on_slow_network();
+    inst.params.slots_in = 3;
+    inst.params.setup = 60.0;
+    let is_largest_first = |is_network_guessed| {
+        let plan = plan_moves(&inst, &PlannerOptions { is_network_guessed, ..quick_options() }).expect("a plan");
+        plan.moves.iter().map(|planned| planned.guest).eq((0..12).rev())
+    };
+    assert_eq!([true, false].map(is_largest_first), [true, false]);
 }

@@ -273,8 +273,10 @@ impl LivePlanInput {
         let workers =
             view.ha_rules().if_known("it only affects the expected times").and_then(|rules| rules.datacenter.workers);
 
+        let is_network_configured = view.rules.packing.nic.is_some() || !view.rules.packing.nics.is_empty();
         self.options = PlannerOptions {
             effort: SearchEffort::Quick,
+            is_network_guessed: !is_network_configured && view.migration_rates().migrations == 0,
             canary: request.canary,
             done: request.done.iter().filter_map(|id| self.guest_index(*id)).collect(),
             running: running_move_targets.iter().filter_map(pair).collect(),
