@@ -50,40 +50,57 @@ pub struct EmptyObservation {
     pub members: BTreeSet<NodeName>,
 }
 
-/// Proof that the node had no running guests in two observations that are at least `EMPTY_APART_MIN` apart. Each
-/// observation comes from as many members as could be asked.
+/// Proof that the node had no running guests: in two observations that are at least `EMPTY_APART_MIN` apart, or in one
+/// whose tasks showed that no guest was on its way. Each observation comes from as many members as could be asked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "StoredDrained", into = "StoredDrained")]
-pub struct DrainedProof {
-    first: EmptyObservation,
-    second: EmptyObservation,
-}
+pub struct DrainedProof(StoredDrained);
 
 impl DrainedProof {
     pub fn from_observations(first: EmptyObservation, second: EmptyObservation) -> Option<Self> {
-        let apart = second.at > first.at && age_at(second.at, first.at) >= EMPTY_APART_MIN;
-        (apart && !first.members.is_empty() && !second.members.is_empty()).then_some(Self { first, second })
+        Self::try_from(StoredDrained { first, second, has_task_evidence: false }).ok()
+    }
+
+    /// The tasks were read for `second`, which may be the same observation as `first`.
+    pub fn from_task_evidence(first: EmptyObservation, second: EmptyObservation) -> Option<Self> {
+        Self::try_from(StoredDrained { first, second, has_task_evidence: true }).ok()
+    }
+
+    pub fn empty_since(&self) -> Time {
+        self.0.first.at
+    }
+
+    pub fn has_task_evidence(&self) -> bool {
+        self.0.has_task_evidence
     }
 }
 
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct StoredDrained {
     first: EmptyObservation,
     second: EmptyObservation,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_task_evidence: bool,
 }
 
 impl TryFrom<StoredDrained> for DrainedProof {
     type Error = &'static str;
 
     fn try_from(stored: StoredDrained) -> Result<Self, Self::Error> {
-        Self::from_observations(stored.first, stored.second)
-            .ok_or("the stored case says that the node is empty, without evidence")
+        let StoredDrained { first, second, has_task_evidence } = &stored;
+        let are_apart = second.at > first.at && age_at(second.at, first.at) >= EMPTY_APART_MIN;
+        let has_members = !first.members.is_empty() && !second.members.is_empty();
+
+        if has_members && (are_apart || *has_task_evidence) {
+            return Ok(Self(stored));
+        }
+        Err("the stored case says that the node is empty, without evidence")
     }
 }
 
 impl From<DrainedProof> for StoredDrained {
     fn from(drained: DrainedProof) -> Self {
-        Self { first: drained.first, second: drained.second }
+        drained.0
     }
 }
 

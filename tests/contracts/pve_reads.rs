@@ -82,6 +82,44 @@ async fn a_detailed_read_never_goes_through_the_node_it_is_about() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_lists_of_guests_wait_for_the_tasks() {
+    let delay = std::time::Duration::from_secs(1);
+    let script = Arc::new(healthy_cluster().with_reply("GET /cluster/tasks", ScriptedReply::Slow(delay, json!([]))));
+    let adapter = scripted_adapter(&script);
+    let nodes = node_set(["pve1"]);
+    let guests = BTreeSet::new();
+
+    let count_early_reads = async {
+        tokio::time::sleep(delay / 2).await;
+        ["GET /cluster/resources", "GET /cluster/ha/status", "GET /nodes/pve1/lxc"]
+            .map(|call| script.count_requests(call))
+    };
+    let (view, early_reads) = tokio::join!(adapter.observe_cluster(&nodes, &guests, &nodes), count_early_reads);
+    assert_eq!(early_reads, [0, 0, 0]);
+    assert!(view.tasks.last_value().is_some());
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_target_of_a_migration_is_read_only_for_an_idle_node() {
+    let migrating = || {
+        let tasks = json!([{"upid": "UPID:pve2:0000012B:00043B30:6B02228B:vzmigrate:105:root@pam:", "node": "pve2"}]);
+        let log = json!([{"t": "2026-11-22 10:00:06 starting migration of CT 105 to node 'pve1' (10.99.0.11)"}]);
+        healthy_cluster()
+            .with_reply("GET /cluster/tasks", ScriptedReply::Data(tasks))
+            .with_reply("GET /nodes/pve2/tasks/*", ScriptedReply::Data(log))
+    };
+    let (script, _) = poll_scripted(migrating(), ["pve1"]).await;
+    assert_eq!(script.count_requests("GET /nodes/pve2/tasks/"), 0);
+
+    let idle = migrating()
+        .with_reply("GET /nodes/pve1/qemu", ScriptedReply::Data(json!([])))
+        .with_reply("GET /nodes/pve1/lxc", ScriptedReply::Data(json!([])));
+    let (_, view) = poll_scripted(idle, ["pve1"]).await;
+    let targets = &view.tasks.last_value().expect("seen").targets;
+    assert_eq!(targets.values().map(NodeName::as_str).collect::<Vec<_>>(), ["pve1"]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn guests_of_the_node_are_read_with_what_ties_them_to_it() {
     let (_, view) = poll_scripted(healthy_cluster(), ["pve1"]).await;
     let guest =

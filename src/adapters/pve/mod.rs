@@ -18,6 +18,7 @@ mod ceph_detection;
 pub mod classify;
 pub mod client;
 mod clocks;
+mod cluster_tasks;
 pub mod detail;
 mod discovery;
 mod disk_health;

@@ -46,6 +46,7 @@ pub(super) async fn observe_cluster(
     let mut view = reader.read_cluster_facts(!wanted.nodes.is_empty()).await;
     if !wanted.nodes.is_empty() || !wanted.guests.is_empty() {
         reader.add_node_and_guest_details(&mut view, wanted).await;
+        reader.complete_cluster_tasks(&mut view).await;
     }
     view
 }
@@ -102,10 +103,17 @@ impl<'a> ObservationReader<'a> {
             };
         let through = self.route.restricted_to_node(chosen_member.member.as_str());
         let quorate = chosen_member.status.reported_quorum() != Some(false);
-        let (first, second, ha, ha_rules, votes, privileges) = tokio::join!(
-            self.read_snapshot(&chosen_member),
-            self.read_if_wanted(include_details, self.read_second_snapshot(&chosen_member.member)),
-            self.read_ha_status(&through, quorate, &chosen_member.member),
+        let read_tasks_then_guests = async {
+            let tasks = self.read_if_wanted(include_details, self.read_cluster_tasks(&through)).await;
+            let (first, second, ha) = tokio::join!(
+                self.read_snapshot(&chosen_member),
+                self.read_if_wanted(include_details, self.read_second_snapshot(&chosen_member.member)),
+                self.read_ha_status(&through, quorate, &chosen_member.member),
+            );
+            (tasks, first, second, ha)
+        };
+        let ((tasks, first, second, ha), ha_rules, votes, privileges) = tokio::join!(
+            read_tasks_then_guests,
             self.read_if_wanted(include_details, self.read_rules_and_groups(&through)),
             self.read_if_wanted(include_details, self.read_votes(&through, &chosen_member)),
             self.read_privileges(&through),
@@ -116,6 +124,7 @@ impl<'a> ObservationReader<'a> {
         PveView {
             first,
             second,
+            tasks,
             ha,
             ha_rules,
             votes,

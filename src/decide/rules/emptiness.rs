@@ -12,6 +12,7 @@ use pitlane_model::recovery::{TestCopy, TestCopyPhase};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, ReadingSource, Wait};
 
+use super::task_evidence::ensure_no_migration_to;
 use crate::view::DecisionView;
 
 /// Checks that the node is empty in this turn, and returns a record of that observation.
@@ -66,6 +67,7 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
     if let Some(guest) = incoming {
         return Err(GuestWait::MovedHere { guest, node: node.clone() }.into());
     }
+    ensure_no_migration_to(node, view)?;
     if has_running_backup {
         return Err(GuestWait::BackupRunning { node: node.clone() }.into());
     }

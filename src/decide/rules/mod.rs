@@ -38,5 +38,6 @@ pub(crate) mod residents;
 pub(crate) mod return_obstacles;
 pub(crate) mod shared_budgets;
 pub(crate) mod targets;
+pub(crate) mod task_evidence;
 pub(crate) mod time_box;
 pub(crate) mod unknown_domain;

@@ -144,6 +144,8 @@ pub enum DrainEvent {
     #[serde(rename = "empty")]
     NodeEmpty {
         node: NodeName,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        has_task_evidence: bool,
     },
     #[serde(rename = "took")]
     DrainTimed {
@@ -220,7 +222,10 @@ impl ToMessage for DrainEvent {
             Self::PlanOutdated { guest } => {
                 message!("The plan no longer works for guest {guest}; the preflight checks run again.")
             }
-            Self::NodeEmpty { node } => message!("{node} is empty, confirmed by two polls."),
+            Self::NodeEmpty { node, has_task_evidence: true } => {
+                message!("{node} is empty, and no guest is on its way there.")
+            }
+            Self::NodeEmpty { node, .. } => message!("{node} is empty, confirmed by two polls."),
             Self::DrainTimed { node, took } => message!("The drain of {node} {took}."),
         }
     }

@@ -5,6 +5,7 @@ pub mod alarms;
 pub mod backup_source;
 pub mod capabilities;
 pub mod ceph;
+pub mod cluster_tasks;
 pub mod description;
 pub mod directory;
 pub mod drive_setting;
@@ -36,6 +37,7 @@ pub use ceph::{
     CephHealthCheck, CephPool, CephView, FilesystemSettings, MetadataServer, OkToStop, Osd, OsdDevice, PoolKind,
     is_host_level_or_above,
 };
+pub use cluster_tasks::{ClusterTasks, parse_migration_target};
 pub use directory::{FileSystemUsage, StorageDirectory};
 pub use drive_setting::{DRIVE_KEY_PREFIXES, DriveSetting};
 pub use guest_settings::{ClassifiedSettings, SettingNeed, SettingNeedKind};

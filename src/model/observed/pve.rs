@@ -8,6 +8,7 @@ use std::time::Duration;
 pub use detail::GuestDetail;
 use serde::{Deserialize, Serialize};
 
+use super::cluster_tasks::ClusterTasks;
 use super::ha::HaView;
 use super::ha_rules::HaRules;
 use super::maintenance_api::MaintenanceApiView;
@@ -26,6 +27,9 @@ pub struct PveView {
     /// The cluster as reported by a second member in the same poll. A single member can be wrong: without quorum it
     /// returns stale data.
     pub second: Seen<ClusterSnapshot>,
+    /// Read only together with the details of a node.
+    #[serde(default)]
+    pub tasks: Seen<ClusterTasks>,
     pub ha: Seen<HaView>,
     pub ha_rules: Seen<HaRules>,
     pub votes: Seen<CorosyncVotes>,
@@ -46,6 +50,7 @@ impl Default for PveView {
         Self {
             first: Seen::NotAsked,
             second: Seen::NotAsked,
+            tasks: Seen::NotAsked,
             ha: Seen::NotAsked,
             ha_rules: Seen::NotAsked,
             votes: Seen::NotAsked,

@@ -272,7 +272,7 @@ pub struct LoopLimits {
         "formatReason" = "older facts are not acted on, and within two minutes HA may have started the guests elsewhere"
     ))]
     pub fresh_for: Period,
-    /// The minimum time between the two polls that must both find a node empty before its hand-over.
+    /// The minimum time between two polls that confirm an empty node, if Proxmox's tasks leave doubt.
     #[schemars(extend("formatMinimum" = "12s"))]
     pub empty_apart: Period,
     /// How long all placement groups must be clean before noout is cleared.

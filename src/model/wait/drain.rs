@@ -44,6 +44,11 @@ pub enum DrainWait {
     EmptyNotConfirmed {
         since: Time,
     },
+    /// Somebody else migrates the guest, and the task has not named its target.
+    MigrationTargetUnknown {
+        guest: GuestId,
+        node: NodeName,
+    },
     /// The guests were migrated to, or started on, a node that is already handed over.
     #[serde(rename = "came-aboard")]
     GuestsStartedOnNode {
@@ -109,6 +114,9 @@ impl ToMessage for DrainWait {
             ),
             Self::EmptyNotConfirmed { since } => {
                 message!("seen empty at {}; waiting for a second poll to confirm it", since)
+            }
+            Self::MigrationTargetUnknown { guest, node } => {
+                message!("guest {guest} is migrating, and may be on its way to {node}")
             }
             Self::GuestsStartedOnNode { guests } => message!(
                 "{} began to run on the node after the hand-over; the machine must not be switched off",
@@ -178,7 +186,8 @@ impl Reason for DrainWait {
             | Self::EmptyNotConfirmed { .. }
             | Self::GuestsNotHome { .. }
             | Self::GuestMoving { .. }
-            | Self::GuestMissing { .. } => NOTHING_TO_DO.into(),
+            | Self::GuestMissing { .. }
+            | Self::MigrationTargetUnknown { .. } => NOTHING_TO_DO.into(),
         }
     }
 
@@ -189,7 +198,8 @@ impl Reason for DrainWait {
             | Self::EmptyNotConfirmed { .. }
             | Self::GuestsNotHome { .. }
             | Self::GuestMoving { .. }
-            | Self::GuestMissing { .. } => ResolvedBy::Itself,
+            | Self::GuestMissing { .. }
+            | Self::MigrationTargetUnknown { .. } => ResolvedBy::Itself,
             Self::GuestsStartedAtBoot { .. } => ResolvedBy::Technician,
             Self::NoSpareCapacity { .. }
             | Self::ReturnsFailed { .. }
@@ -207,9 +217,10 @@ impl Reason for DrainWait {
 
     fn key_suffix(&self) -> Option<String> {
         match self {
-            Self::GuestMoving { guest } | Self::GuestMissing { guest } | Self::MoveFails { guest, .. } => {
-                Some(guest.to_string())
-            }
+            Self::GuestMoving { guest }
+            | Self::GuestMissing { guest }
+            | Self::MigrationTargetUnknown { guest, .. }
+            | Self::MoveFails { guest, .. } => Some(guest.to_string()),
             Self::OldCloudinitDrive { guest, node, .. } => Some(format!("{guest}/{node}")),
             Self::GuestsStillOnNode { guests }
             | Self::FirstMoves { guests }

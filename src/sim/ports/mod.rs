@@ -1,6 +1,7 @@
 //! Implements the ports directly on the simulated cluster. The async methods never wait, so a thousand test runs take
 //! seconds. They must reveal no more than the real adapters would see.
 
+mod cluster_tasks;
 mod guest_detail;
 mod maintenance;
 mod monitor;

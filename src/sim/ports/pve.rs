@@ -20,6 +20,7 @@ use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
+use super::cluster_tasks::read_cluster_tasks;
 use super::guest_detail::{confirm_guest_absent, read_guest_detail};
 use super::node_detail::{read_node_activity, read_node_detail, read_qemu_states, to_observed_task};
 use super::{SimulatedPorts, pick_reachable_member};
@@ -53,6 +54,9 @@ impl PvePort for SimulatedPorts {
             self.run_timestamped_query(PortCall::PvePrivileges, |w| Ok(TokenPrivileges { granted: w.token.clone() }));
         if !detailed {
             return view;
+        }
+        if !nodes.is_empty() {
+            view.tasks = self.run_timestamped_query(PortCall::PveTasks, read_cluster_tasks);
         }
         view.second =
             self.run_timestamped_query(PortCall::PveSecond, |world| read_second_snapshot(world, avoid, &member));

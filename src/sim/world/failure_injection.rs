@@ -19,6 +19,7 @@ pub enum PortCall {
     PveHa,
     PveHaRules,
     PveVotes,
+    PveTasks,
     PvePrivileges,
     PveNode,
     PveGuest,

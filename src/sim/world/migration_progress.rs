@@ -263,7 +263,8 @@ impl SimCluster {
             if ignores_shutdown {
                 return self.abort_migration(task_index, "container did not stop");
             }
-            let down = self.secs_from_now(3);
+            let shutdown_secs = self.guests.get(&id).and_then(|guest| guest.shutdown_takes_secs);
+            let down = self.secs_from_now(shutdown_secs.map_or(3, u64::from));
             return self.set_migration_stage(task_index, SimMigrationStage::ShutDown { until: down });
         }
         self.begin_migration_copy_stage(task_index, migration);

@@ -5,7 +5,7 @@ from judging import NotRun, expect, expect_for, wait_until
 from operator_host import EXIT_UNKNOWN
 from scene import Scene
 
-# Well beyond the 12 s between the two polls after which pitlane calls a node empty.
+# Well beyond the 12 s between the two polls that pitlane may need to call a node empty.
 WATCH_SECONDS = 40
 
 

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{GuestKind, PveTask, TaskLog};
+use pitlane_model::observed::{GuestKind, PveTask, TaskLog, parse_migration_target};
 use pitlane_model::rates::{MeasuredMigration, MeasuredTransfer, TransferProgress};
 use pitlane_model::time::Time;
 
@@ -78,8 +78,8 @@ impl LogParser {
 
     fn parse_line(&mut self, timestamp_secs: Option<i64>, text: &str) {
         self.first = self.first.or(timestamp_secs);
-        if let Some(rest) = text.strip_prefix("starting migration of ") {
-            self.to = rest.split_once("to node '").and_then(|(_, rest)| parse_node_name(rest.split('\'').next()?));
+        if text.starts_with("starting migration of ") {
+            self.to = parse_migration_target(text);
         } else if text.starts_with("starting online/live migration") {
             self.live = true;
         } else if text.starts_with("start migrate command") {
@@ -194,12 +194,6 @@ fn bytes_per_second_without_stalls(timestamped_bytes_sent: &[(i64, u64)]) -> Opt
     let flowing = steps.filter(|(secs, more)| (0..=STALL_SECS).contains(secs) && more.is_some());
     let (secs, sent) = flowing.fold((0, 0_u64), |(s, b), (secs, more)| (s + secs, b.saturating_add(more.unwrap_or(0))));
     bytes_per_second(sent, secs)
-}
-
-/// Parses a node name and validates it, because a log is untrusted input.
-fn parse_node_name(text: &str) -> Option<NodeName> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
-    (!text.is_empty() && text.len() <= 63 && text.chars().all(fits)).then(|| text.into())
 }
 
 fn parse_millis(text: &str) -> Option<u64> {

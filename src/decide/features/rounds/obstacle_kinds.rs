@@ -198,6 +198,7 @@ fn classify_drain_wait(reason: &DrainWait) -> ObstacleKind {
         | DrainWait::FirstMoves { .. }
         | DrainWait::MoveFails { .. }
         | DrainWait::EmptyNotConfirmed { .. }
+        | DrainWait::MigrationTargetUnknown { .. }
         | DrainWait::GuestsStartedOnNode { .. }
         | DrainWait::GuestsStartedAtBoot { .. }
         | DrainWait::UndoneByHand { .. }

@@ -8,7 +8,7 @@ use crate::http::call::{CallResult, SimApiCall};
 use crate::http::response::SimResponse;
 use crate::world::{SimRefusal, SimTask, SimTaskState};
 
-/// How many tasks per node `/cluster/tasks` lists.
+/// `/cluster/tasks` lists a node's running tasks, and fills up to this number with finished ones.
 const RECENT_PER_NODE: usize = 25;
 /// Proxmox's default page size for task lists and logs.
 const DEFAULT_PAGE_SIZE: usize = 50;
@@ -18,7 +18,10 @@ impl SimApiCall<'_> {
         let mut rows = Vec::new();
         for name in self.world.nodes.keys() {
             let of_node = self.world.tasks.iter().rev().filter(|task| &task.node == name);
-            let seen = of_node.filter(|task| self.may_read_task(task)).take(RECENT_PER_NODE);
+            let (running, mut finished): (Vec<&SimTask>, Vec<&SimTask>) = of_node.partition(|task| task.is_running());
+            finished.truncate(RECENT_PER_NODE.saturating_sub(running.len()));
+
+            let seen = running.into_iter().chain(finished).filter(|task| self.may_read_task(task));
             rows.extend(seen.map(|task| {
                 let mut row = self.cluster_task_row(task);
                 row["saved"] = json!(if task.is_running() { "0" } else { "1" });

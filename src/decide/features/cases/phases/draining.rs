@@ -1,5 +1,5 @@
 //! The phase in which the node is emptied: the Ceph manager fails over, HA maintenance and noout are set, and the
-//! guests leave. It ends when the node has been observed empty twice.
+//! guests leave. It ends when the node is proved to be empty.
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::journal::{DiskEvent, DrainEvent, JournalEvent, PlanEvent, RepairEvent, WorkEvent};
@@ -21,6 +21,7 @@ use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
 use crate::rules::cluster_needs::{check_drain_keeps_storages, obstacle_to_power_off};
 use crate::rules::emptiness::confirm_node_is_empty;
+use crate::rules::task_evidence::{is_task_evidence_complete, wait_for_unknown_targets};
 use crate::view::Reading;
 
 pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
@@ -35,10 +36,9 @@ pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wai
     }
 
     if let (Phase::Draining { empty, .. }, Err(wait)) = (&mut context.case.phase, &next)
-        && !matches!(wait, Wait::Drain(DrainWait::EmptyNotConfirmed { .. }))
+        && !matches!(wait, Wait::Drain(DrainWait::EmptyNotConfirmed { .. } | DrainWait::MigrationTargetUnknown { .. }))
     {
-        // The node must be observed empty twice, and stay empty in between. So any other wait discards the first
-        // observation.
+        // The node must stay empty from its first observation on. So any other wait discards that observation.
         *empty = None;
     }
 
@@ -111,16 +111,12 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     wait_until_down_guests_reported(context)?;
     ensure_no_ha_guest_is_in_error(context)?;
 
-    let second = confirm_node_is_empty(&context.case.node, context.view)?;
-    let first = wait_until_node_stays_empty(context, &second)?;
-    let emptied = first.at;
-    let proof = DrainedProof::from_observations(first, second)
-        .ok_or(DrainWait::EmptyNotConfirmed { since: context.view.now })?;
+    let proof = prove_node_is_empty(context)?;
 
     let node = context.case.node.clone();
-    context.record_event(DrainEvent::NodeEmpty { node: node.clone() });
+    context.record_event(DrainEvent::NodeEmpty { node: node.clone(), has_task_evidence: proof.has_task_evidence() });
     if let Some(timer) = context.case.drain_timer.as_mut() {
-        timer.until = Some(emptied);
+        timer.until = Some(proof.empty_since());
         timer.total_secs = Some(age_at(context.view.now, context.case.phase.since()).as_secs());
         let took = *timer;
         // Journal the drain's duration only if it had a forecast. A plan without guests to move has none.
@@ -189,23 +185,31 @@ fn hand_over_disks_without_drain(context: &mut CaseContext) -> Result<Phase, Wai
     Ok(context.handed_over_phase(Handover::InPlace { osds, host_osds_at_handover }, None))
 }
 
-/// Returns the first observation of the empty node, once enough time has passed since then. If there is no first
-/// observation yet, `current` is recorded as the first. It is stored in the case, so even a process that restarts every
-/// few seconds makes progress.
-fn wait_until_node_stays_empty(
-    context: &mut CaseContext,
-    current: &EmptyObservation,
-) -> Result<EmptyObservation, Wait> {
-    let apart = context.view.rules.limits.empty_apart.0;
+/// One observation is enough if the cluster's tasks show that no guest is on its way. Otherwise it takes two.
+fn prove_node_is_empty(context: &mut CaseContext) -> Result<DrainedProof, Wait> {
+    let current = confirm_node_is_empty(&context.case.node, context.view)?;
+    let first = keep_first_empty_observation(context, &current);
+    let since = first.at;
+    wait_for_unknown_targets(&context.case.node, since, context.view)?;
+
+    let proof = if is_task_evidence_complete(&context.case.node, context.view)? {
+        DrainedProof::from_task_evidence(first, current)
+    } else if age_at(current.at, since) >= context.view.rules.limits.empty_apart.0 {
+        DrainedProof::from_observations(first, current)
+    } else {
+        None
+    };
+    proof.ok_or_else(|| DrainWait::EmptyNotConfirmed { since }.into())
+}
+
+/// Returns the first observation of the empty node, which is `current` if there is none yet. It is stored in the case,
+/// so even a process that restarts every few seconds makes progress.
+fn keep_first_empty_observation(context: &mut CaseContext, current: &EmptyObservation) -> EmptyObservation {
     // Unreachable: only the draining phase calls this.
-    let Phase::Draining { empty, .. } = &mut context.case.phase else { return Ok(current.clone()) };
-    match empty {
-        Some(first) if age_at(current.at, first.at) >= apart => Ok(first.clone()),
-        // An observation dated in the future predates a clock correction, and is replaced below.
-        Some(first) if first.at <= current.at => Err(DrainWait::EmptyNotConfirmed { since: first.at }.into()),
-        _ => {
-            *empty = Some(current.clone());
-            Err(DrainWait::EmptyNotConfirmed { since: current.at }.into())
-        }
-    }
+    let Phase::Draining { empty, .. } = &mut context.case.phase else { return current.clone() };
+
+    // An observation dated in the future predates a clock correction.
+    let first = empty.take().filter(|first| first.at <= current.at).unwrap_or_else(|| current.clone());
+    *empty = Some(first.clone());
+    first
 }
