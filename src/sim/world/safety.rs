@@ -46,7 +46,7 @@ use super::permissions::SimPermissions;
 use super::served_storage::SimStorageProvider;
 use super::stop_judge::SimStopJudge;
 use super::stop_rules::SimStopFacts;
-use super::task::SimTaskWork;
+use super::task::{SimTaskState, SimTaskWork};
 use super::{SimActor, SimCluster, SimNode, SimNodeState, SimRunState};
 
 /// How old a reading may be when pitlane acts on it.
@@ -267,7 +267,16 @@ impl SimCluster {
                     && !self.ha.is_managed(*id)
                     && guest.run == SimRunState::Running
                     && self.safety.taken_from.contains(&(*id, home.clone()))
+                    && !self.has_failed_to_leave(*id, home)
             })
+    }
+
+    /// Such a guest is on the node without having returned to it.
+    fn has_failed_to_leave(&self, id: GuestId, node: &NodeName) -> bool {
+        let last = self.tasks.iter().rev().find(|task| task.guest == Some(id) && task.migration_target().is_some());
+        last.is_some_and(|task| {
+            &task.node == node && matches!(&task.state, SimTaskState::Ended { status, .. } if status != "OK")
+        })
     }
 
     /// Forbids a live migration that loses a CPU feature. Such a migration succeeds, but the guest crashes later.
