@@ -1,10 +1,83 @@
 """What drain-speed measures on a node."""
 import concurrent.futures
+import contextlib
+import http.client
+import json
+import os
 import re
+import sys
 import time
+import urllib.parse
 
 from .state import find_guest_processes, list_configs
-from .system import NODE, is_ours, read_file, run, wait_for
+from .system import NODE, PVE, is_ours, read_file, read_json, run, wait_for
+
+PVEDAEMON_PORT = 85
+PRINT_TICKET = """PVE::Cluster::cfs_update();
+print PVE::AccessControl::assemble_ticket('root@pam'), ' ', PVE::AccessControl::assemble_csrf_prevention_token('root@pam');"""
+
+
+class LocalApi:
+    """The node's running daemon, which also forks pitlane's migrations. Starting `qm` for each would add seconds."""
+
+    def __init__(self) -> None:
+        ticket, csrf_token = run("perl", "-MPVE::AccessControl", "-e", PRINT_TICKET).split()
+        self.headers = {"Cookie": f"PVEAuthCookie={urllib.parse.quote(ticket)}", "CSRFPreventionToken": csrf_token,
+                        "Content-Type": "application/json"}
+
+    def call_migrate(self, method: str, guest: int, parameters: dict | None = None) -> dict:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", PVEDAEMON_PORT, timeout=60)) as connection:
+            body = json.dumps(parameters) if parameters else None
+            connection.request(method, f"/api2/json/nodes/{NODE}/qemu/{guest}/migrate", body, self.headers)
+            response = connection.getresponse()
+            if response.status != http.client.OK:
+                sys.exit(f"the migration of {guest} is refused: {response.reason}")
+            return json.load(response)
+
+
+def migrate_without_pauses(moves: list[tuple[int, str]], ha_guests: list[int], workers: int) -> tuple[float, float]:
+    """Sends the migrations as pitlane does: HA chooses its targets first, and its migrations count as workers.
+
+    Returns the seconds until the last has ended and HA has recorded it, and the processor seconds of this script itself.
+    """
+    api = LocalApi()
+    options = {"online": 1}
+    if moves and api.call_migrate("GET", moves[0][0])["data"].get("has-dbus-vmstate"):
+        options["with-conntrack-state"] = 1
+    preparation = os.times()
+
+    def read_ha_status() -> dict:
+        return read_json(PVE / "ha/manager_status")
+
+    def is_empty() -> bool:
+        services = read_ha_status().get("service_status", {})
+        return not count_running_migrations() and all(services[f"vm:{guest}"]["node"] != NODE for guest in ha_guests)
+
+    began = time.monotonic()
+    if ha_guests:
+        run("ha-manager", "crm-command", "node-maintenance", "enable", NODE)
+        wait_for(f"{NODE} is in maintenance", lambda: read_ha_status()["node_status"][NODE] == "maintenance", poll_seconds=0.1)
+    for guest, target in moves:
+        wait_for("a worker is free", lambda: count_running_migrations() < workers, poll_seconds=0.1)
+        api.call_migrate("POST", guest, options | {"target": target})
+    wait_for("all migrations have ended", is_empty, poll_seconds=0.1)
+    return time.monotonic() - began, time.process_time() + preparation.children_user + preparation.children_system
+
+
+def count_running_migrations() -> int:
+    return len(re.findall(r"^UPID:\S+:qmigrate:\S+ 0$", read_file("/var/log/pve/tasks/active"), re.MULTILINE))
+
+
+def read_processor_seconds() -> float:
+    """What the node has used since its boot, without its VMs. Unlike /proc/stat, this holds for nodes that share a kernel."""
+    def read_usage(path: str) -> float:
+        found = re.search(r"usage_usec (\d+)", read_file(path))
+        return int(found[1]) / 1e6 if found else 0
+
+    total = read_usage("/sys/fs/cgroup/cpu.stat")
+    if not total:
+        sys.exit("the processor time cannot be read without cgroup v2")
+    return total - read_usage("/sys/fs/cgroup/qemu.slice/cpu.stat")
 
 
 def migrate_all(guests: list[int], target: str, workers: int) -> float:
