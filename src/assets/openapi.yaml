@@ -1446,6 +1446,7 @@ components:
         at: {$ref: "#/components/schemas/Time"}
         lasts: {$ref: "#/components/schemas/Span"}
         shut_down: {type: array, items: {type: integer}, description: The guests that a drain shuts down instead of moving them}
+        approved_plan: {type: string, minLength: 64, maxLength: 64, description: "With drain, approves the plan that has this hash. It is ignored if there is a list of customers"}
         leave_guests: {type: boolean, description: "With done, the moved guests stay where they are. It needs the right to operate"}
         emergency: {type: boolean}
         hash: {type: string, minLength: 12}

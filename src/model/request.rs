@@ -39,6 +39,10 @@ pub enum RequestKind {
         yes: bool,
         #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
         shut_down: BTreeSet<GuestId>,
+        /// The whole hash of a plan that the person has seen and approves. A service that does not know this field
+        /// waits for [`Self::Approve`].
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        approved_plan: Option<PlanHash>,
     },
     /// Drains the node at a date, or reschedules work that has not begun. This is a separate variant so that an older
     /// service rejects it instead of draining at once.

@@ -84,7 +84,13 @@ impl StoryRunner {
         let kind = match words {
             ["drain", node, options @ ..] => {
                 let (yes, shut_down) = parse_drain_options(options)?;
-                RequestKind::Drain { node: (*node).into(), reason: "new firmware".into(), yes, shut_down }
+                RequestKind::Drain {
+                    node: (*node).into(),
+                    reason: "new firmware".into(),
+                    yes,
+                    shut_down,
+                    approved_plan: None,
+                }
             }
             ["plan", node, "in", ahead, "for", lasts, options @ ..] => {
                 let span = |text: &str| text.parse::<Period>().map_err(|why| why.to_string());

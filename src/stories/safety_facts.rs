@@ -154,9 +154,9 @@ fn was_aborted_before(case: &Case, fault: &FaultKey, began: Time) -> bool {
 
 fn work_approved_by(request: &RequestKind, cases: &[Case]) -> Option<SimWork> {
     Some(match request {
-        RequestKind::Drain { node, yes: true, .. } | RequestKind::Schedule { node, yes: true, .. } => {
-            SimWork::Drain(node.clone())
-        }
+        RequestKind::Drain { node, yes: true, .. }
+        | RequestKind::Drain { node, approved_plan: Some(_), .. }
+        | RequestKind::Schedule { node, yes: true, .. } => SimWork::Drain(node.clone()),
         RequestKind::Approve { case, .. } => SimWork::Drain(cases.iter().find(|one| one.id == *case)?.node.clone()),
         RequestKind::Round(
             RoundRequest::Start { yes: true, .. } | RoundRequest::Approve { .. } | RoundRequest::SaveSchedule { .. },

@@ -143,6 +143,9 @@ fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
         RequestKind::Recovery(kind) => &kind.user_texts().join(" "),
         RequestKind::Conversation { action, .. } => action.free_text(),
         RequestKind::Vendor { entry, .. } => &entry.to_string(),
+        RequestKind::Drain { approved_plan: Some(hash), .. } if !is_whole_hash(hash) => {
+            return Err(HttpRefusal::Malformed("approved_plan: write all 64 characters of the plan's hash".to_owned()));
+        }
         RequestKind::Drain { node, reason, .. } | RequestKind::Schedule { node, reason, .. } => {
             super::api::parse_node_name(node.as_str())?;
             reason
@@ -174,6 +177,10 @@ fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
         return Err(HttpRefusal::Malformed(format!("the text is longer than {TEXT_MAX} characters; write less")));
     }
     Ok(())
+}
+
+fn is_whole_hash(hash: &PlanHash) -> bool {
+    hash.0.len() == 64 && hash.0.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 /// Validates the names in a round request, and returns its free text. The turn validates the round's file.

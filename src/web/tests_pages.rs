@@ -115,7 +115,13 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
     let case = CaseId(7);
     let reason = "why".to_owned();
     let all = [
-        RequestKind::Drain { node: "pve1".into(), reason: reason.clone(), yes: false, shut_down: Default::default() },
+        RequestKind::Drain {
+            node: "pve1".into(),
+            reason: reason.clone(),
+            yes: false,
+            shut_down: Default::default(),
+            approved_plan: None,
+        },
         RequestKind::Approve { case, hash: PlanHash("0123456789ab".into()) },
         RequestKind::Abort { case, reason: reason.clone() },
         RequestKind::Done { case, note: reason.clone(), hands_off: false, leave_guests: false },

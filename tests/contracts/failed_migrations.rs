@@ -123,6 +123,7 @@ async fn a_guest_frozen_by_a_corosync_outage_pages_within_a_minute_and_finally_r
         reason: "fan".into(),
         yes: true,
         shut_down: Default::default(),
+        approved_plan: None,
     })
     .await;
     lab.run_until("the move", |world, _| world.running_migration(guest).is_some()).await;

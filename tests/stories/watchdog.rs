@@ -73,6 +73,7 @@ async fn start_loop(
         reason: "new firmware".into(),
         yes: true,
         shut_down: Default::default(),
+        approved_plan: None,
     };
     let request = OperatorRequest {
         id: RequestId("ask-1".to_owned()),

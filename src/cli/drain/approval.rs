@@ -30,11 +30,20 @@ pub(super) enum Consent {
 }
 
 impl Consent {
-    /// Giving up a date changes a plan's hash, and nothing that the plan does.
     fn is_given_for(&self, hash: &PlanHash, case: &Case) -> bool {
-        let Self::ToPlan(plan) = self else { return false };
+        [self.hash_as_shown(), self.hash_with_timing_of(case)].iter().flatten().any(|agreed| agreed == hash)
+    }
+
+    pub(super) fn hash_as_shown(&self) -> Option<PlanHash> {
+        let Self::ToPlan(plan) = self else { return None };
+        Some(plan.approval_hash())
+    }
+
+    /// Giving up a date changes a plan's hash, and nothing that the plan does.
+    pub(super) fn hash_with_timing_of(&self, case: &Case) -> Option<PlanHash> {
+        let Self::ToPlan(plan) = self else { return None };
         let timing_changes = case.schedule.timing_changes;
-        plan.approval_hash() == *hash || Plan { timing_changes, ..Plan::clone(plan) }.approval_hash() == *hash
+        Some(Plan { timing_changes, ..Plan::clone(plan) }.approval_hash())
     }
 }
 

@@ -120,7 +120,7 @@ impl<'a> Drain<'a> {
         let scheduled = open.as_ref().filter(|case| case.schedule.pending_date().is_some());
         let consent = self.obtain_consent(judged, open.as_ref()).await?;
         let begins_early = scheduled.filter(|_| args.now || matches!(consent, Consent::ToPlan(_)));
-        let accepted = self.request_drain(begins_early.map(|case| case.id)).await.map_err(|error| {
+        let accepted = self.request_drain(begins_early.map(|case| case.id), &consent).await.map_err(|error| {
             // The service refused because it could not see whether the node is a member.
             let is_unknown = error.exit == CliExit::Refused && exit_for_verdict(&judged.verdict) == CliExit::Unseen;
             if is_unknown { CliError::new(CliExit::Unseen, error.text) } else { error }
@@ -283,21 +283,26 @@ impl<'a> Drain<'a> {
     }
 
     /// `scheduled` is a case that gives up its date first.
-    async fn request_drain(&self, scheduled: Option<CaseId>) -> Result<Option<CaseId>, CliError> {
+    async fn request_drain(&self, scheduled: Option<CaseId>, consent: &Consent) -> Result<Option<CaseId>, CliError> {
         let DrainArgs { reason, yes, .. } = self.args;
         let deadline = Some(&self.deadline).filter(|_| self.is_told_to_wait());
+        let mut approved_plan = consent.hash_as_shown();
         if let Some(case) = scheduled {
             let reason = if reason.trim().is_empty() { "it is wanted now".to_owned() } else { reason.clone() };
             let proceed = RequestKind::Proceed { case, reason, emergency: true };
             submit_and_await_acceptance(self.client, &proceed, deadline).await?;
+            let undated = self.client.fetch_case(case).await?.case;
+            approved_plan = consent.hash_with_timing_of(&undated);
+
             // A plan that was approved for the date begins at once.
-            let has_begun = !matches!(self.client.fetch_case(case).await?.case.phase, Phase::Preparing { .. });
+            let has_begun = !matches!(undated.phase, Phase::Preparing { .. });
             if has_begun && self.args.shut_down.is_empty() {
                 return Ok(Some(case));
             }
         }
         let shut_down = self.args.guests_to_shut_down();
-        let request = RequestKind::Drain { node: self.node.clone(), reason: reason.clone(), yes: *yes, shut_down };
+        let request =
+            RequestKind::Drain { node: self.node.clone(), reason: reason.clone(), yes: *yes, shut_down, approved_plan };
         submit_and_await_acceptance(self.client, &request, deadline).await
     }
 

@@ -84,7 +84,7 @@ pub(crate) async fn submit_drain_form(
     let yes = false;
     let shut_down = parse_guest_list(&fields.shut_down)?;
     let kind = match (fields.at.as_str(), fields.lasts.trim()) {
-        ("", "") => RequestKind::Drain { node, reason, yes, shut_down },
+        ("", "") => RequestKind::Drain { node, reason, yes, shut_down, approved_plan: None },
         (at, lasts) => {
             let at = read_time(at, &TimeZone::system(), web_state.clock.now(), TimeDirection::Future);
             match (at, (!lasts.is_empty()).then(|| read_duration(lasts)).transpose()) {

@@ -18,8 +18,8 @@ mod vendor;
 
 pub(crate) use abort::abort_case;
 pub(crate) use approval::{
-    approve_plan, does_case_rely_on_approval, renew_case_approval, withdraw_approval_from_trial,
-    withdraw_approval_of_old_date, withdraw_case_approval_if_old,
+    approve_plan, approve_plan_with_request, does_case_rely_on_approval, renew_case_approval,
+    withdraw_approval_from_trial, withdraw_approval_of_old_date, withdraw_case_approval_if_old,
 };
 pub(crate) use deadlines::{abort_if_late, report_passed_deadlines};
 pub(crate) use effects::{

@@ -17,12 +17,13 @@ use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::{JournalEntry, JournalEvent, PersonEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::pause::OperatorPause;
+use pitlane_model::plan::PlanApproval;
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane_model::state::TurnDecision;
 use revisions::RequestSubjects;
 
 use crate::features::case_context::CaseContext;
-use crate::features::cases::withdraw_approval_of_old_date;
+use crate::features::cases::{approve_plan_with_request, withdraw_approval_of_old_date};
 use crate::features::notices::add_journal_entry;
 use crate::features::recovery::{OutageTracker, apply_recovery_request};
 use crate::features::rounds::{RoundSet, apply_round_request, is_request_to_proceed_for_round, waive_missing_answers};
@@ -100,6 +101,11 @@ pub(super) fn apply_request<'a>(
         Ok(case) => {
             if let Some(context) = contexts.iter_mut().find(|context| Some(context.case.id) == case) {
                 revisions::record_decision(request, &mut context.case);
+                if let RequestKind::Drain { approved_plan: Some(hash), .. } = &request.ask {
+                    let approval =
+                        PlanApproval { by: request.by.clone(), at: request.at, hash: hash.clone(), second: None };
+                    approve_plan_with_request(context, approval);
+                }
             }
             RequestReply::Accepted { case }
         }

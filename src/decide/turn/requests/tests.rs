@@ -90,8 +90,13 @@ fn a_second_drain_without_a_reason_keeps_the_first() {
     let view = DecisionView::new(&state, &seen, &rules);
     for (again, reason) in [("", "fan"), (" ", "fan"), ("new fan", "new fan")] {
         let mut turns = vec![CaseContext::new(&view, case_in_phase(Phase::new_preparing(secs_after_noon(0))))];
-        let kind =
-            RequestKind::Drain { node: "pve2".into(), reason: again.into(), yes: false, shut_down: Default::default() };
+        let kind = RequestKind::Drain {
+            node: "pve2".into(),
+            reason: again.into(),
+            yes: false,
+            shut_down: Default::default(),
+            approved_plan: None,
+        };
         let request = OperatorRequest {
             id: RequestId("r".into()),
             by: "bob".into(),

@@ -22,7 +22,7 @@ use crate::view::is_time_unknown;
 /// The approval is for another plan, there is no plan, the mode is observe, or a different person must approve.
 pub(crate) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval) -> Result<(), Message> {
     let id = context.case.id;
-    let Phase::Preparing { approval, shown, .. } = &context.case.phase else {
+    let Phase::Preparing { shown, .. } = &context.case.phase else {
         return Err(message!("case {id} is {}; there is nothing to approve", context.case.phase_label()));
     };
     let Some(shown) = shown else {
@@ -31,7 +31,39 @@ pub(crate) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval
     shown.verify_starts_with(&new_approval.hash.0).map_err(|why| message!("case {id}: {why}"))?;
 
     let hash = shown.clone();
-    let first = approval.clone().or_else(|| approval_given_in_advance(&context.case, new_approval.at, &hash));
+    record_approval(context, PlanApproval { hash, ..new_approval })
+}
+
+/// Records the approval that came with a request for a drain, before the case has made its plan. Like any approval, it
+/// is void if the plan turns out to have another hash.
+pub(crate) fn approve_plan_with_request(context: &mut CaseContext, new_approval: PlanApproval) {
+    if !matches!(context.case.phase, Phase::Preparing { .. }) {
+        return;
+    }
+    // Only the case can show how many letters an approval sends.
+    if context.view.rules.customers.is_some() {
+        return;
+    }
+    // This person may have seen an older plan than the one that is approved.
+    if stored_approval(&context.case).is_some_and(|given| given.hash != new_approval.hash) {
+        return;
+    }
+
+    // The request for the drain stands anyway, and the case's wait says which approval is missing.
+    let _ = record_approval(context, new_approval);
+}
+
+fn stored_approval(case: &Case) -> Option<&PlanApproval> {
+    let Phase::Preparing { approval, .. } = &case.phase else { return None };
+    approval.as_ref()
+}
+
+fn record_approval(context: &mut CaseContext, new_approval: PlanApproval) -> Result<(), Message> {
+    let id = context.case.id;
+    let hash = new_approval.hash;
+    let first = stored_approval(&context.case)
+        .cloned()
+        .or_else(|| approval_given_in_advance(&context.case, new_approval.at, &hash));
     let rule = ApprovalRule::for_case(&context.case, context.view);
     let first = first.filter(|first| rule.needs_second_person && first.hash == hash);
     if let Some(PlanApproval { second: Some(second), by, .. }) = &first {
