@@ -45,6 +45,8 @@ pub enum LoopTask {
     Look(LookAt),
     /// Stores and answers requests, but lets no case go on.
     Requests,
+    /// Waits for a request about this node, and lets its case go on from the turn that accepts it.
+    WorkOnceAccepted(NodeName),
     /// Also lets the case of this node go on.
     Work(NodeName),
     /// Lets the stop or the start of the whole cluster go on, instead of a case.
@@ -62,7 +64,7 @@ pub enum LookAt {
 impl LoopTask {
     /// Whether the hardware's faults have to be known.
     pub fn needs_hardware(&self) -> bool {
-        matches!(self, Self::Look(LookAt::Hardware) | Self::Work(_))
+        matches!(self, Self::Look(LookAt::Hardware) | Self::WorkOnceAccepted(_) | Self::Work(_))
     }
 }
 

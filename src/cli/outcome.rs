@@ -23,7 +23,7 @@ use super::{Printer, next_steps, node_state, recovery, rounds, text};
 
 /// The service answers a request before it has published all results of that poll. This is how long to wait for them.
 const SETTLE_WITHIN: Duration = Duration::from_secs(5);
-const SETTLE_POLL_INTERVAL: Duration = Duration::from_millis(100);
+const SETTLE_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Prints the state after an accepted request. A failure to read it does not fail the command.
 pub(crate) async fn print_outcome(client: &ServiceClient, kind: &RequestKind, case: Option<CaseId>, printer: Printer) {

@@ -23,7 +23,9 @@ use super::{Printer, outcome};
 
 /// How long to wait for a reply. It comes from the next turn, which may be delayed by a slow read.
 pub(crate) const REPLY_TIMEOUT: Period = Period::secs(60);
-const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(300);
+/// The same while the loop is healthy. The running turn and the next may each read a large node for a minute.
+const SLOW_REPLY_TIMEOUT: Period = Period::mins(3);
+const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Submits a request, then waits for and prints the reply. Returns the case that it concerns, if any. A caller without
 /// a deadline does not follow the case, so the state after the request is printed too.
@@ -61,10 +63,11 @@ pub(crate) async fn submit_and_await_acceptance(
     kind: &RequestKind,
     wait_deadline: Option<&WaitDeadline>,
 ) -> Result<Option<CaseId>, CliError> {
-    client.ensure_loop_does(LoopTask::Requests).await?;
+    client.ensure_loop_does(choose_task_for_request(client, kind).await).await?;
     let receipt = submit_request(client, kind).await?;
+    let usual_reply = WaitDeadline::from_timeout(REPLY_TIMEOUT);
     let reply = WaitDeadline::from_timeout(Period(
-        wait_deadline.map_or(REPLY_TIMEOUT.0, |wait_deadline| wait_deadline.time_left().min(REPLY_TIMEOUT.0)),
+        wait_deadline.map_or(SLOW_REPLY_TIMEOUT.0, |wait_deadline| wait_deadline.time_left().min(SLOW_REPLY_TIMEOUT.0)),
     ));
     loop {
         let answered: RequestStatus =
@@ -75,12 +78,13 @@ pub(crate) async fn submit_and_await_acceptance(
                 );
                 CliError::new(CliExit::Waiting, text)
             })?;
+        let is_overdue = reply.has_passed() || (usual_reply.has_passed() && !is_loop_healthy(client).await);
         match answered.reply {
             Some(RequestReply::Accepted { case }) => return Ok(case),
             Some(RequestReply::Refused { why, .. }) => {
                 return Err(CliError::new(CliExit::Refused, message!("refused: {why}")));
             }
-            None if reply.has_passed() => {
+            None if is_overdue => {
                 let text = message!(
                     "the request is stored, and the service has not answered it in time; see `[pitlane status]`. {}",
                     describe_pending_request(kind)
@@ -90,6 +94,34 @@ pub(crate) async fn submit_and_await_acceptance(
             None => tokio::time::sleep(REPLY_POLL_INTERVAL.min(reply.time_left())).await,
         }
     }
+}
+
+/// Without the service, a command follows the case about which it decides, so the turn that accepts may also act.
+async fn choose_task_for_request(client: &ServiceClient, kind: &RequestKind) -> LoopTask {
+    if client.is_advancing_cases() {
+        return LoopTask::Requests;
+    }
+
+    match kind {
+        RequestKind::Drain { node, .. } => LoopTask::WorkOnceAccepted(node.clone()),
+        RequestKind::Approve { case, .. }
+        | RequestKind::Abort { case, .. }
+        | RequestKind::Done { case, .. }
+        | RequestKind::Retire { case, .. }
+        | RequestKind::Accept { case, .. }
+        | RequestKind::Heal { case } => match client.fetch_case(*case).await {
+            Ok(view) => LoopTask::WorkOnceAccepted(view.case.node),
+            // The reply says what is wrong with the case.
+            Err(_) => LoopTask::Requests,
+        },
+        _ => LoopTask::Requests,
+    }
+}
+
+async fn is_loop_healthy(client: &ServiceClient) -> bool {
+    let Ok(status) = client.fetch_status().await else { return false };
+    let is_first_turn_of_command = !client.has_service() && status.turn_at.is_none();
+    status.failing.is_none() && (is_first_turn_of_command || (status.turns && status.blind.is_none()))
 }
 
 /// Sends the request to the service, which stores it. A failed attempt is retried once. If neither attempt is

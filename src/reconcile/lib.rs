@@ -281,9 +281,9 @@ impl Reconciler {
                 () = self.run_turns(stop) => {}
                 () = learning => {}
                 () = self.run_letter_sender() => {}
-                () = self.maintain_recovery_catalog() => {}
+                () = self.maintain_recovery_catalog_once_needed() => {}
                 () = self.run_monitor() => {}
-                () = self.maintain_patch_state() => {}
+                () = self.maintain_patch_state(), if self.command.is_none() => {}
                 () = self.watch_access() => {}
                 () = self.renew_readings_beside_turns() => {}
             }
@@ -317,6 +317,7 @@ impl Reconciler {
             ..backoff::ExponentialBackoff::default()
         };
         self.show_stored_state_until_first_turn().await;
+        self.wait_until_command_is_ready(&stop).await;
         sleep::wait_for_first_turn(self.spread.first_turn_delay(), &self.wake, &stop).await;
         let mut gap = TurnGap::starting_at(Instant::now());
         let mut slowness = sleep::TurnTimeEstimate::default();

@@ -42,8 +42,13 @@ impl Reconciler {
 
             let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
             let previous = Arc::clone(&self.snapshot.borrow());
-            let (observed, DecidedTurn { mut decision, actions }) =
-                self.observe_and_decide(&inputs, &state, &previous).await?;
+            let (observed, DecidedTurn { mut decision, actions }) = tokio::select! {
+                decided = self.observe_and_decide(&inputs, &state, &previous) => decided?,
+                // Nothing is stored yet, so a command that has ended need not wait for this turn.
+                () = self.wait_until_command_ends(), if state.requests.is_empty() => {
+                    return Ok(inputs.rules.limits.turn_busy);
+                }
+            };
             commit_decision(ports, &decision, observed.at).await?;
             log_journal_entries(&decision.notes);
             log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);

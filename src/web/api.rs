@@ -35,6 +35,9 @@ use crate::json::Json;
 /// The overall deadline for a fresh verdict; the individual reads have shorter ones.
 const VERDICT_TIMEOUT: Duration = Duration::from_secs(15);
 
+/// How long a turn may take from storing its decision to publishing it.
+const TURN_PUBLISHED_WITHIN: Duration = Duration::from_secs(1);
+
 /// The most cases or journal entries in one response.
 pub(crate) const LIST_MAX: usize = 1_000;
 
@@ -266,6 +269,7 @@ pub(crate) async fn get_case(
     Query(page): Query<PageQuery>,
 ) -> JsonResult<CaseView> {
     let case = load_case(&web_state, CaseId(id)).await?;
+    wait_for_letter_drafts(&web_state, &case).await;
     let journal = web_state.archive.read_journal(Some(CaseId(id)), page.after, page.capped_limit()).await?;
     let mut case_view = build_case_view(&web_state, case, journal);
     case_view.objections = crate::customers::objections::load_objections(&web_state, &caller, CaseId(id)).await;
@@ -274,6 +278,19 @@ pub(crate) async fn get_case(
         case_view.checklist = load_checklist(&web_state, CaseId(id)).await?;
     }
     Ok(Json(case_view))
+}
+
+/// A turn stores a plan a moment before it publishes the drafts. In between, an approval would seem to send no letter.
+async fn wait_for_letter_drafts(web_state: &WebState, case: &Case) {
+    if web_state.rules.customers.is_none() || case.approvable_plan().is_none() {
+        return;
+    }
+
+    let has_same_plan = |shown: &Case| shown.id == case.id && shown.approvable_plan() == case.approvable_plan();
+    let mut turns = web_state.last_turn.clone();
+    let published = turns.wait_for(|snapshot| snapshot.state.cases.iter().any(has_same_plan));
+    // The case is shown also while no turn ends.
+    let _ = tokio::time::timeout(TURN_PUBLISHED_WITHIN, published).await;
 }
 
 /// The steps that the job sheet shows. They depend on the whole journal, not only on the page that was asked for.

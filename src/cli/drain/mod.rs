@@ -29,7 +29,7 @@ use super::{DrainArgs, LoopTask, Printer, outcome, plan, question, verdict};
 const OBSERVE_ONLY: Wait = Wait::Approval(ApprovalWait::ObserveOnly);
 /// The clearance to power off follows the hand-over by a turn or two.
 const CLEARANCE_WITHIN: Period = Period::secs(30);
-const CLEARANCE_POLL_INTERVAL: Duration = Duration::from_millis(500);
+const CLEARANCE_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// `--timeout` counts from the start of this call.
 pub(crate) async fn run_drain(client: &ServiceClient, args: &DrainArgs, printer: Printer) -> CliResult {
@@ -327,7 +327,11 @@ impl<'a> Drain<'a> {
             let text = message!("case {id} is open and waits: {OBSERVE_ONLY}; {}", OBSERVE_ONLY.remedy());
             Err(CliError::new(CliExit::Waiting, text))
         } else {
-            self.follow_with_consent(self.create_follower(id), consent).await
+            let mut follower = self.create_follower(id);
+            if self.args.yes {
+                follower.begin_at_plan();
+            }
+            self.follow_with_consent(follower, consent).await
         };
         let is_waiting = matches!(&result, Err(error) if error.exit == CliExit::Waiting);
         if is_waiting && (self.may_ask() || !client.has_service()) {

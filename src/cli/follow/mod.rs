@@ -12,7 +12,7 @@ pub(crate) use deadline::WaitDeadline;
 use pitlane_model::api::views::{CaseView, JournalLine};
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::{CaseEvent, JournalEvent};
+use pitlane_model::journal::{CaseEvent, JournalEvent, PlanEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::wait::{ApprovalWait, Wait};
 use progress::ProgressDisplay;
@@ -24,6 +24,8 @@ use super::exit::{CliError, CliExit, CliResult};
 use super::{Printer, cluster_stop, next_steps, outcome};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// The interval while the case may reach its goal at any moment.
+const BUSY_POLL_INTERVAL: Duration = Duration::from_millis(150);
 /// How long `--wait` tolerates an unreachable service. The service may just be restarting, and a restart loses no
 /// request.
 pub(crate) const UNREACHABLE_MAX: Duration = Duration::from_secs(120);
@@ -59,6 +61,8 @@ pub(crate) struct CaseFollower<'a> {
     last_seen: Option<CaseView>,
     /// An earlier command has begun the case.
     is_case_under_way: bool,
+    /// No question has shown the plan's warnings.
+    is_plan_unseen: bool,
 }
 
 impl<'a> CaseFollower<'a> {
@@ -78,6 +82,7 @@ impl<'a> CaseFollower<'a> {
             after: 0,
             last_seen: None,
             is_case_under_way: goal == WaitGoal::Closed,
+            is_plan_unseen: false,
         }
     }
 
@@ -88,6 +93,11 @@ impl<'a> CaseFollower<'a> {
     /// Leaves out the entries of earlier phases.
     pub(crate) fn begin_at_current_phase(&mut self) {
         self.is_case_under_way = true;
+    }
+
+    /// Also shows what followed the plan in the turn that accepted the request.
+    pub(crate) fn begin_at_plan(&mut self) {
+        self.is_plan_unseen = true;
     }
 
     pub(crate) async fn follow(mut self) -> CliResult {
@@ -153,7 +163,9 @@ impl<'a> CaseFollower<'a> {
                     self.unfinished_case_error(CliExit::Waiting, message!("the wait ended after {}", deadline.timeout))
                 );
             }
-            tokio::time::sleep(POLL_INTERVAL.min(deadline.time_left())).await;
+            let is_busy = self.last_seen.as_ref().is_some_and(|view| is_moving_guests(&view.case));
+            let interval = if is_busy { BUSY_POLL_INTERVAL } else { POLL_INTERVAL };
+            tokio::time::sleep(interval.min(deadline.time_left())).await;
         }
     }
 
@@ -179,7 +191,9 @@ impl<'a> CaseFollower<'a> {
     /// printed, and a program gets all.
     fn find_last_entry_to_skip<'v>(&self, view: &'v CaseView) -> Option<&'v JournalLine> {
         if self.printer.is_interactive() {
-            return view.story.last();
+            let is_plan = |line: &&JournalLine| matches!(line.note.what, JournalEvent::Plan(PlanEvent::Planned { .. }));
+            let unseen_plan = if self.is_plan_unseen { view.story.iter().rfind(is_plan) } else { None };
+            return unseen_plan.or(view.story.last());
         }
         if self.printer.json || !self.is_case_under_way {
             return None;
@@ -195,6 +209,11 @@ impl<'a> CaseFollower<'a> {
             message!("The state of case {id} could not be read: {error}.\nLook again: [pitlane show {id}]")
         }));
     }
+}
+
+fn is_moving_guests(case: &Case) -> bool {
+    matches!(case.phase, Phase::Draining { .. } | Phase::GivingBack { .. })
+        && !case.wait.as_ref().is_some_and(Wait::is_open_ended)
 }
 
 fn is_reported_by_last_entry(view: &CaseView, wait: &Wait) -> bool {

@@ -9,8 +9,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observation::Observed;
 use pitlane_model::rules::Rules;
 use pitlane_model::state::StoredState;
-use pitlane_model::step::StepAction;
-use pitlane_model::time::Period;
+use pitlane_model::time::Time;
 
 use super::cluster_turn::{ClusterTurn, DecidedTurn};
 use super::stop_turn::{StopTurnScope, decide_stop_turn};
@@ -25,10 +24,22 @@ pub enum CommandScope {
     Look,
     /// Answers requests. So a request is known before its case goes on, and a refused one changes nothing.
     Requests,
+    /// Like `Node` from the turn that accepts a decision about the node's case, and like `Requests` until then. Only a
+    /// decision that was requested at `since` or later counts.
+    NodeOnceAccepted { node: NodeName, since: Time },
     /// Answers requests, and advances the case of this node.
     Node(NodeName),
     /// Answers requests, and advances the stop or the start of the whole cluster.
     ClusterStop,
+}
+
+impl CommandScope {
+    /// Whether this scope waits for a decision, and one of `cases` has it.
+    pub fn is_awaited_decision_in(&self, cases: &[Case]) -> bool {
+        let Self::NodeOnceAccepted { node, since } = self else { return false };
+        let is_decided = |case: &Case| case.last_decision.as_ref().is_some_and(|decision| decision.at >= *since);
+        cases.iter().any(|case| &case.node == node && is_decided(case))
+    }
 }
 
 /// Like [`crate::decide`], within `scope`.
@@ -38,11 +49,21 @@ pub fn decide_for_command(
     observed: &Observed,
     rules: &Rules,
 ) -> DecidedTurn {
+    if let CommandScope::NodeOnceAccepted { node, .. } = scope {
+        let advanced = decide_for_command(&CommandScope::Node(node.clone()), state, observed, rules);
+        if scope.is_awaited_decision_in(&state.cases) || scope.is_awaited_decision_in(&advanced.decision.cases) {
+            return advanced;
+        }
+        return decide_for_command(&CommandScope::Requests, state, observed, rules);
+    }
+
     let mut view = DecisionView::new(state, observed, rules);
     if plan_stop_reads(state).is_some() {
         let scope = match scope {
             CommandScope::Look => StopTurnScope::Look,
-            CommandScope::Requests | CommandScope::Node(_) => StopTurnScope::Requests,
+            CommandScope::Requests | CommandScope::NodeOnceAccepted { .. } | CommandScope::Node(_) => {
+                StopTurnScope::Requests
+            }
             CommandScope::ClusterStop => StopTurnScope::Work,
         };
         return decide_stop_turn(scope, &view);
@@ -69,13 +90,7 @@ pub fn decide_for_command(
         return DecidedTurn { decision, actions: ClearedActions::default() };
     }
     turn.advance_cases(is_in_scope);
-    let mut decided = turn.into_decision();
-
-    // The command ends after the hand-over, and no later turn would record that the work order is written.
-    if decided.decision.steps.iter().any(|step| matches!(step.action, StepAction::OpenWorkOrder { .. })) {
-        decided.decision.pace = Period::secs(0);
-    }
-    decided
+    turn.into_decision()
 }
 
 fn keys_of_cases(state: &StoredState, is_chosen: impl Fn(&Case) -> bool) -> BTreeSet<WorkKey> {

@@ -18,6 +18,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::message::message;
 use pitlane_model::roles::Role;
 use pitlane_ports::random_hex;
+use pitlane_reconcile::KeptReadings;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;
 use tracing::level_filters::LevelFilter;
@@ -40,6 +41,7 @@ pub(super) struct InProcessLoop {
     /// The caller's token, if the configuration knows it. Its name and role then apply, as with the service.
     caller_token: Option<String>,
     hardware: Arc<HardwareReader>,
+    readings: KeptReadings,
     own: SharedLoop,
 }
 
@@ -61,7 +63,15 @@ impl InProcessLoop {
         config.file.http.tls = None;
         start_logging(&config, global, LevelFilter::ERROR);
         let hardware = Arc::new(HardwareReader::new(config.clone()));
-        Ok(Self { config, config_path: global.config.clone(), own_token, caller_token, hardware, own: Arc::default() })
+        Ok(Self {
+            config,
+            config_path: global.config.clone(),
+            own_token,
+            caller_token,
+            hardware,
+            readings: KeptReadings::default(),
+            own: Arc::default(),
+        })
     }
 
     fn state_dir(&self) -> &Path {
@@ -81,9 +91,15 @@ impl InProcessLoop {
         if let Some(own) = slot.as_ref().filter(|own| own.is_doing(task)) {
             return Ok(Some(self.route_to(own.url(), &self.own_token)));
         }
-        let Some(alerts) = self.run_unless_service_starts(self.read_hardware_if_needed(task)).await.transpose()? else {
-            return Ok(None);
+        let (task, alerts) = match self.run_unless_service_starts(self.read_hardware_if_needed(task)).await {
+            None => return Ok(None),
+            Some(Ok(alerts)) => (task.clone(), alerts),
+            // The request is stored all the same, but no case goes on while the hardware's faults are unknown.
+            Some(Err(_)) if matches!(task, LoopTask::WorkOnceAccepted(_)) => (LoopTask::Requests, Vec::new()),
+            Some(Err(error)) => return Err(error),
         };
+        let task = &task;
+
         if !slot.as_ref().is_some_and(OwnLoop::is_working) {
             if let Some(looking) = slot.take() {
                 looking.shut_down().await;
@@ -108,12 +124,12 @@ impl InProcessLoop {
 
     async fn start_own_loop(&self, task: &LoopTask, alerts: Vec<AlertEpisode>) -> Result<Option<OwnLoop>, CliError> {
         if let LoopTask::Look(_) = task {
-            return OwnLoop::start_looking(&self.config, alerts).await.map(Some);
+            return OwnLoop::start_looking(&self.config, alerts, self.readings.clone()).await.map(Some);
         }
         let failed = |error: store::StoreError| command_failed_error("the state", error.full_message());
         store::validate_state_dir(self.state_dir()).map_err(failed)?;
         let Some(claim) = store::claim_for_command(self.state_dir()).map_err(failed)? else { return Ok(None) };
-        let own = OwnLoop::start_working(&self.config, claim).await?;
+        let own = OwnLoop::start_working(&self.config, claim, self.readings.clone()).await?;
         state_owner::record_state_owner(&self.config_path);
         tokio::spawn(give_way_to_service(self.config.state.clone(), self.own.clone()));
         Ok(Some(own))
@@ -141,7 +157,7 @@ impl CommandLoop for InProcessLoop {
                 LoopHolder::Command(_) if own.as_ref().is_some_and(OwnLoop::is_working) => LoopHolder::Nobody,
                 LoopHolder::Command(Some(other)) if is_process_stopped(other.process) => match task {
                     LoopTask::Look(_) => LoopHolder::Nobody,
-                    LoopTask::Requests | LoopTask::Work(_) | LoopTask::ClusterStop => {
+                    LoopTask::Requests | LoopTask::WorkOnceAccepted(_) | LoopTask::Work(_) | LoopTask::ClusterStop => {
                         return Err(stopped_command_error(other.process));
                     }
                 },
@@ -252,7 +268,7 @@ fn stopped_command_error(process: u32) -> CliError {
 
 fn is_command_doing(other: &RunningCommand, task: &LoopTask) -> bool {
     match task {
-        LoopTask::Look(_) | LoopTask::Requests => true,
+        LoopTask::Look(_) | LoopTask::Requests | LoopTask::WorkOnceAccepted(_) => true,
         LoopTask::Work(node) => other.node.as_ref() == Some(node),
         LoopTask::ClusterStop => other.advances_cluster_stop,
     }

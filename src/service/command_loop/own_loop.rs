@@ -9,8 +9,10 @@ use pitlane_cli::{CliError, CliExit, LookAt, LoopTask};
 use pitlane_config::{ClusterConfig, ServiceConfig};
 use pitlane_decide::CommandScope;
 use pitlane_model::alert::AlertEpisode;
+use pitlane_model::ids::NodeName;
+use pitlane_model::state::StoredState;
 use pitlane_model::time::Time;
-use pitlane_reconcile::CommandRun;
+use pitlane_reconcile::{CommandRun, KeptReadings, Reconciler};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -32,16 +34,25 @@ pub(super) struct OwnLoop {
 }
 
 impl OwnLoop {
-    pub(super) async fn start_looking(config: &ClusterConfig, alerts: Vec<AlertEpisode>) -> Result<Self, CliError> {
+    pub(super) async fn start_looking(
+        config: &ClusterConfig,
+        alerts: Vec<AlertEpisode>,
+        readings: KeptReadings,
+    ) -> Result<Self, CliError> {
         let mut config = config.clone();
         // The BMCs' adapter writes into the state directory.
         config.file.bmc = Default::default();
-        Self::start(config, CommandRun { scope: CommandScope::Look, alerts }, None).await
+        Self::start(config, CommandRun { scope: CommandScope::Look, alerts, readings }, None).await
     }
 
-    /// The loop only answers requests until it takes up a node.
-    pub(super) async fn start_working(config: &ClusterConfig, claim: CommandClaim) -> Result<Self, CliError> {
-        Self::start(config.clone(), CommandRun { scope: CommandScope::Requests, alerts: Vec::new() }, Some(claim)).await
+    /// The loop runs no turn until it takes up a task.
+    pub(super) async fn start_working(
+        config: &ClusterConfig,
+        claim: CommandClaim,
+        readings: KeptReadings,
+    ) -> Result<Self, CliError> {
+        let run = CommandRun { scope: CommandScope::Requests, alerts: Vec::new(), readings };
+        Self::start(config.clone(), run, Some(claim)).await
     }
 
     async fn start(config: ClusterConfig, run: CommandRun, claim: Option<CommandClaim>) -> Result<Self, CliError> {
@@ -68,6 +79,10 @@ impl OwnLoop {
         match task {
             LoopTask::Look(_) => true,
             LoopTask::Requests => self.is_working(),
+            LoopTask::WorkOnceAccepted(wanted) => match &self.command.borrow().scope {
+                CommandScope::NodeOnceAccepted { node, .. } | CommandScope::Node(node) => node == wanted,
+                CommandScope::Look | CommandScope::Requests | CommandScope::ClusterStop => false,
+            },
             LoopTask::Work(node) => self.command.borrow().scope == CommandScope::Node(node.clone()),
             LoopTask::ClusterStop => self.command.borrow().scope == CommandScope::ClusterStop,
         }
@@ -88,57 +103,126 @@ impl OwnLoop {
         });
     }
 
-    /// Returns when the loop has something to show. `token` is what other commands may use to reach it.
+    /// Returns when the loop has something to show, or is ready for the request. `token` is what other commands may use
+    /// to reach it.
     pub(super) async fn take_up_task(
         &mut self,
         task: &LoopTask,
         alerts: Vec<AlertEpisode>,
         token: &str,
     ) -> Result<(), CliError> {
-        let url = self.url();
-        let cluster = self.running.only_cluster();
-        let node = match task {
-            LoopTask::Look(subject) => {
-                let Some(reconciler) = cluster.local_reconciler() else { return Ok(()) };
-                let looked = reconciler.look_at_cluster(*subject == LookAt::Backups).await;
-                return looked.map_err(|error| CliError::new(CliExit::Unseen, error.to_string()));
+        match task {
+            LoopTask::Look(subject) => return self.look_at(*subject).await,
+            LoopTask::WorkOnceAccepted(node) => {
+                self.prepare_for_request(node, alerts).await?;
+                return self.announce_task(task, token);
             }
-            LoopTask::Requests | LoopTask::ClusterStop => None,
-            LoopTask::Work(node) => Some(node.clone()),
-        };
-        let advances_cluster_stop = *task == LoopTask::ClusterStop;
-        if let Some(node) = &node {
-            self.command.send_replace(CommandRun { scope: CommandScope::Node(node.clone()), alerts });
-        } else if advances_cluster_stop {
-            self.command.send_replace(CommandRun { scope: CommandScope::ClusterStop, alerts });
-            cluster.context.wake.notify_one();
+            LoopTask::Work(node) => return self.take_up_node(node, alerts, token).await,
+            LoopTask::ClusterStop => self.set_scope(CommandScope::ClusterStop, alerts),
+            LoopTask::Requests => {}
         }
-        // The case's wait is old until a turn has advanced it, and the turn that runs now may have the earlier scope.
-        let turns_to_await = if node.is_some() { 2 } else { 0 };
-        if let Some(claim) = &mut self.claim {
-            let command = RunningCommand {
-                process: std::process::id(),
-                url,
-                token: token.to_owned(),
-                node,
-                advances_cluster_stop,
-            };
-            claim.announce(&command).map_err(|error| command_failed_error("the state", error))?;
+
+        self.announce_task(task, token)?;
+        self.running.only_cluster().context.wake.notify_one();
+        self.wait_for_first_turn().await;
+        Ok(())
+    }
+
+    async fn look_at(&self, subject: LookAt) -> Result<(), CliError> {
+        let Some(reconciler) = self.running.only_cluster().local_reconciler() else { return Ok(()) };
+        let looked = reconciler.look_at_cluster(subject == LookAt::Backups).await;
+        looked.map_err(|error| CliError::new(CliExit::Unseen, error.to_string()))
+    }
+
+    /// Storing the request wakes the loop.
+    async fn prepare_for_request(&self, node: &NodeName, alerts: Vec<AlertEpisode>) -> Result<(), CliError> {
+        let cluster = self.running.only_cluster();
+        // A request that got its time from a wrong clock could expire at once.
+        if let Some(reconciler) = cluster.local_reconciler() {
+            reconciler.correct_clock_if_due().await;
         }
-        let mut snapshots = cluster.leadership.subscribe_snapshot();
-        // An error means that the loop has ended, which the next call reports.
-        let _ = snapshots.wait_for(|snapshot| snapshot.turn_at != Time::MIN || snapshot.failing.is_some()).await;
-        for _ in 0..turns_to_await {
+        let since = cluster.context.clock.now();
+        self.set_scope(CommandScope::NodeOnceAccepted { node: node.clone(), since }, alerts);
+
+        // The request may have been stored through another command, which has ended since.
+        if !self.load_state().await?.requests.is_empty() {
             cluster.context.wake.notify_one();
-            let _ = snapshots.changed().await;
         }
         Ok(())
     }
 
-    /// Lets the running turn finish. The claim ends only after the store is closed, so the next holder finds it free.
+    /// Returns when a turn has advanced the node's case, because its wait is old until then.
+    async fn take_up_node(&mut self, node: &NodeName, alerts: Vec<AlertEpisode>, token: &str) -> Result<(), CliError> {
+        let cases = self.load_state().await?.cases;
+        let is_closed = cases.iter().all(|case| &case.node != node);
+        let is_advanced = is_closed || self.command.borrow().scope.is_awaited_decision_in(&cases);
+
+        self.set_scope(CommandScope::Node(node.clone()), alerts);
+        let has_begun_a_turn = *self.running.only_cluster().begun.borrow();
+        self.announce_task(&LoopTask::Work(node.clone()), token)?;
+        if has_begun_a_turn && is_advanced {
+            self.wait_for_first_turn().await;
+            return Ok(());
+        }
+
+        self.wake_and_wait_for_turn().await;
+        // A turn that was already running had the earlier scope.
+        if has_begun_a_turn || self.running.only_cluster().local_reconciler().is_some_and(Reconciler::needs_second_turn)
+        {
+            self.wake_and_wait_for_turn().await;
+        }
+        Ok(())
+    }
+
+    async fn load_state(&self) -> Result<StoredState, CliError> {
+        let store = &self.running.only_cluster().context.stored.store;
+        store.load_state_read_only().await.map_err(|error| CliError::new(CliExit::Unseen, error.to_string()))
+    }
+
+    fn set_scope(&self, scope: CommandScope, alerts: Vec<AlertEpisode>) {
+        self.command.send_modify(|run| {
+            run.scope = scope;
+            run.alerts = alerts;
+        });
+    }
+
+    /// Tells other commands what this loop does, and how to reach it.
+    fn announce_task(&mut self, task: &LoopTask, token: &str) -> Result<(), CliError> {
+        let command = RunningCommand {
+            process: std::process::id(),
+            url: self.url(),
+            token: token.to_owned(),
+            node: if let LoopTask::Work(node) = task { Some(node.clone()) } else { None },
+            advances_cluster_stop: *task == LoopTask::ClusterStop,
+        };
+        let Some(claim) = &mut self.claim else { return Ok(()) };
+        claim.announce(&command).map_err(|error| command_failed_error("the state", error))
+    }
+
+    async fn wait_for_first_turn(&self) {
+        let mut snapshots = self.running.only_cluster().leadership.subscribe_snapshot();
+        // An error means that the loop has ended, which the next call reports.
+        let _ = snapshots.wait_for(|snapshot| snapshot.turn_at != Time::MIN || snapshot.failing.is_some()).await;
+    }
+
+    async fn wake_and_wait_for_turn(&self) {
+        let cluster = self.running.only_cluster();
+        let mut snapshots = cluster.leadership.subscribe_snapshot();
+        cluster.context.wake.notify_one();
+        // An error means that the loop has ended, which the next call reports.
+        let _ = snapshots.changed().await;
+    }
+
+    /// Lets a turn finish that has decided, or has a request to answer. The claim ends only after the store is closed,
+    /// so the next holder finds it free.
     pub(super) async fn shut_down(self) {
-        self.running.shut_down().await;
-        let Some(claim) = self.claim else { return };
+        let Self { running, command, claim, hardware_refresh } = self;
+        // The loop gives up its observation when the last sender is gone.
+        drop(hardware_refresh);
+        drop(command);
+        running.shut_down().await;
+
+        let Some(claim) = claim else { return };
         let began = Instant::now();
         while claim.is_store_open() && began.elapsed() < STORE_CLOSES_WITHIN {
             tokio::time::sleep(STORE_POLL_INTERVAL).await;
