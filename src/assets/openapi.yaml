@@ -33,6 +33,12 @@ paths:
       responses:
         "200": {description: The verdict and the plan, content: {application/json: {schema: {$ref: "#/components/schemas/Judged"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/verdicts:
+    get:
+      summary: The verdict of every member, each for that node alone. Reads the cluster again
+      responses:
+        "200": {description: Empty while the members are unknown, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Judged"}}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/nodes/{node}/hardware:
     get:
       summary: Like /api/v1/hardware, for one node

@@ -171,11 +171,15 @@ async fn fetch_verdicts(
     status: &ServiceStatus,
     node: Option<&NodeName>,
 ) -> Result<Vec<VerdictWithPlan>, CliError> {
-    let nodes = node.map_or(status.members.as_slice(), std::slice::from_ref);
-    let mut all = Vec::new();
-    for node in nodes {
-        all.push(client.get_json(&format!("/api/v1/nodes/{node}/verdict")).await?);
+    if let Some(node) = node {
+        return fetch_verdicts_one_by_one(client, std::slice::from_ref(node)).await;
     }
+
+    let all: Vec<VerdictWithPlan> = match client.get_verdict_json("/api/v1/verdicts").await {
+        // An older service does not have this route.
+        Err(error) if error.exit != CliExit::Unseen => fetch_verdicts_one_by_one(client, &status.members).await?,
+        answer => answer?,
+    };
     if all.is_empty() {
         return Err(CliError::new(
             CliExit::Unseen,
@@ -183,6 +187,17 @@ async fn fetch_verdicts(
         ));
     }
     Ok(all)
+}
+
+async fn fetch_verdicts_one_by_one(
+    client: &ServiceClient,
+    nodes: &[NodeName],
+) -> Result<Vec<VerdictWithPlan>, CliError> {
+    let mut verdicts = Vec::new();
+    for node in nodes {
+        verdicts.push(plan::fetch_plan(client, node, &Default::default()).await?);
+    }
+    Ok(verdicts)
 }
 
 /// A longer reason is printed only for the first node that has it.

@@ -44,7 +44,7 @@ pub(crate) async fn fetch_plan(
 ) -> Result<VerdictWithPlan, CliError> {
     let guests: Vec<String> = shut_down.iter().map(GuestId::to_string).collect();
     let query = if guests.is_empty() { String::new() } else { format!("?shut_down={}", guests.join(",")) };
-    client.get_json(&format!("/api/v1/nodes/{node}/verdict{query}")).await
+    client.get_verdict_json(&format!("/api/v1/nodes/{node}/verdict{query}")).await
 }
 
 /// The drain that would get a YES, if there is one. `other_options` are those to repeat.

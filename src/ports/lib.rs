@@ -45,7 +45,7 @@ pub use pve::{MaintenanceCallError, MigrationRequest, PvePort};
 pub use random::random_hex;
 pub use records::{RecordPort, parse_record_documents};
 pub use restore::RestorePort;
-pub use service::{ConfigPort, DoctorPort, LiveQueries};
+pub use service::{ConfigPort, DoctorPort, LiveQueries, VERDICTS_WITHIN};
 pub use shared_budgets::{SharedBudgetPort, SlotClaimResult};
 pub use sign_in::{
     OIDC_CALLBACK_PATH, PasswordLogin, PasswordSignIn, RedirectSignIn, RenewalStore, SignInProviders, SignInRealm,

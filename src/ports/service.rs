@@ -2,6 +2,7 @@
 //! live queries.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use pitlane_model::api::cluster_stop::StopPreview;
@@ -35,16 +36,29 @@ pub trait DoctorPort: Send + Sync {
     }
 }
 
+/// Verdicts are waited for as long as the cluster answers, because the work grows with the guests. Each reading has its
+/// own deadline, so this limit only frees the connection of a query that hangs.
+pub const VERDICTS_WITHIN: Duration = Duration::from_secs(900);
+
 /// Queries that observe the cluster on request and never change it.
 #[async_trait]
 pub trait LiveQueries: Send + Sync {
-    /// Computes a fresh verdict and plan within 15 s. Failed reads appear in the verdict; an error means that there is
+    /// Computes a fresh verdict and plan. Failed reads appear in the verdict; an error means that there is
     /// no verdict. The guests in `shut_down` are shut down instead of moved.
     async fn assess_drain(&self, node: &NodeName, shut_down: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError>;
 
     /// Assesses a drain that names no guest.
     async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
         self.assess_drain(node, &BTreeSet::new()).await
+    }
+
+    /// Assesses a drain of each node alone, and keeps their order.
+    async fn assess_nodes(&self, nodes: &[NodeName]) -> Result<Vec<VerdictWithPlan>, PortError> {
+        let mut verdicts = Vec::new();
+        for node in nodes {
+            verdicts.push(self.assess_node(node).await?);
+        }
+        Ok(verdicts)
     }
 
     /// Builds the recovery view from the stored recovery info. The cluster is read only if the query asks for a node's

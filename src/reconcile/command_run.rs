@@ -104,13 +104,12 @@ impl Reconciler {
     }
 
     /// Reads the slow lists that a verdict needs, if no background task has read them.
-    pub(crate) async fn prepare_verdict_of_command(&self, node: &NodeName) {
+    pub(crate) async fn prepare_verdict_of_command(&self, node: &NodeName, lister: &BackupLister) {
         let snapshot = Arc::clone(&self.snapshot.borrow());
         let is_member =
             snapshot.observed.pve.first.last_value().is_some_and(|cluster| cluster.nodes.contains_key(node));
         if is_member && self.command_scope() == Some(CommandScope::Look) {
-            let lister = BackupLister::from_ports(&self.current_inputs().ports);
-            self.prefetch_survey(node, &lister, snapshot.observed.pve.privileges.last_value()).await;
+            self.prefetch_survey(node, lister, snapshot.observed.pve.privileges.last_value()).await;
         }
     }
 }

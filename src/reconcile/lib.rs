@@ -387,7 +387,12 @@ impl LiveQueries for Reconciler {
 
     async fn assess_drain(&self, node: &NodeName, shut_down: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {
         let state = self.store_cache.load_state(&self.current_inputs().ports.for_reading()).await?;
-        self.prepare_verdict_of_command(node).await;
-        self.assess_node_with_state(node, shut_down, &state).await
+        self.prepare_verdict_of_command(node, &BackupLister::from_ports(&self.current_inputs().ports)).await;
+        self.observe_and_assess_node(node, shut_down, &state).await.map(|(_, assessed)| assessed)
+    }
+
+    async fn assess_nodes(&self, nodes: &[NodeName]) -> Result<Vec<VerdictWithPlan>, PortError> {
+        let state = self.store_cache.load_state(&self.current_inputs().ports.for_reading()).await?;
+        self.assess_nodes_with_state(nodes, &state).await
     }
 }

@@ -1,37 +1,62 @@
-//! Observes and assesses one node on an operator's request. Nothing is stored or changed.
+//! Observes and assesses nodes on an operator's request. Nothing is stored or changed.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use futures::stream::{self, StreamExt as _};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observation::Observed;
-use pitlane_model::seen::PortError;
+use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 
-use super::{Reconciler, TurnInputs, observe};
+use super::{BackupLister, Reconciler, TurnInputs, observe};
+
+/// Most calls for a verdict concern its own node, and the adapter limits the calls in flight for each node.
+const NODES_AT_ONCE: usize = 8;
 
 impl Reconciler {
-    /// Assesses `node` against `state`, which may come from another process's store.
+    /// Assesses a drain of each node alone against `state`, which may come from another process's store.
     ///
     /// # Errors
-    /// Fails if the store cannot be read, or if there is no policy by which to assess the node.
-    pub fn assess_node_with_state<'a>(
+    /// Fails if the store cannot be read, or if there is no policy by which to assess a node.
+    pub fn assess_nodes_with_state<'a>(
         &'a self,
-        node: &'a NodeName,
-        shut_down: &'a BTreeSet<GuestId>,
+        nodes: &'a [NodeName],
         state: &'a StoredState,
-    ) -> BoxFuture<'a, Result<VerdictWithPlan, PortError>> {
-        Box::pin(
-            async move { self.observe_and_assess_node(node, shut_down, state).await.map(|(_, assessed)| assessed) },
-        )
+    ) -> BoxFuture<'a, Result<Vec<VerdictWithPlan>, PortError>> {
+        Box::pin(async move {
+            let lister = &BackupLister::from_ports(&self.current_inputs().ports);
+            let no_guests = &BTreeSet::new();
+            let mut checks = Vec::new();
+            for node in nodes {
+                checks.push(async move {
+                    self.prepare_verdict_of_command(node, lister).await;
+                    let result = self.observe_and_assess_node(node, no_guests, state).await;
+                    result.map(|(observed, assessed)| (assessed, is_ceph_late(&observed)))
+                });
+            }
+            let results: Vec<_> = stream::iter(checks).buffered(NODES_AT_ONCE).collect().await;
+
+            let mut verdicts = Vec::new();
+            for result in results {
+                let (mut assessed, was_ceph_late) = result?;
+                // Ceph's client runs one command at a time, so the other nodes may have used up this one's time.
+                if was_ceph_late && nodes.len() > 1 {
+                    let node = assessed.verdict.node.clone();
+                    (_, assessed) = self.observe_and_assess_node(&node, no_guests, state).await?;
+                }
+                verdicts.push(assessed);
+            }
+            Ok(verdicts)
+        })
     }
 
-    /// Also returns the readings on which the verdict rests.
+    /// Returns the verdict with the readings on which it rests.
     ///
     /// # Errors
-    /// As for [`Self::assess_node_with_state`].
+    /// As for [`Self::assess_nodes_with_state`].
     pub fn observe_and_assess_node<'a>(
         &'a self,
         node: &'a NodeName,
@@ -73,4 +98,12 @@ impl Reconciler {
             Ok((observed, assessed))
         })
     }
+}
+
+fn is_ceph_late(observed: &Observed) -> bool {
+    is_late(&observed.ceph) || observed.ok_to_stop.values().chain(observed.may_stop.values()).any(is_late)
+}
+
+fn is_late<T>(reading: &Seen<T>) -> bool {
+    matches!(reading, Seen::Unknown { why: PortError::TooSlow(_) })
 }

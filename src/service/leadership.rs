@@ -215,6 +215,10 @@ impl LiveQueries for Leadership {
         self.reconciler_for_queries().assess_drain(node, shut_down).await
     }
 
+    async fn assess_nodes(&self, nodes: &[NodeName]) -> Result<Vec<VerdictWithPlan>, PortError> {
+        self.reconciler_for_queries().assess_nodes(nodes).await
+    }
+
     async fn query_recovery_view(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError> {
         self.reconciler_for_queries().query_recovery_view(query).await
     }

@@ -1,16 +1,15 @@
-//! Implements `check --standalone`: observes the cluster once and computes a verdict for each node, in this process. It
-//! needs no running service and writes nothing. If a service's store is readable, its open cases are taken into
-//! account.
+//! Implements `check --standalone` and the verdicts of `init` with the loop of a command that looks. It needs no token
+//! and no listener, works beside a service with any store, and writes nothing.
 
-use std::collections::BTreeSet;
+use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use pitlane_adapters::pve::{DetectedCeph, ProxmoxAdapter};
 use pitlane_adapters::store::{self, SqlStore};
 use pitlane_cli::{CliError, CliExit};
 use pitlane_config::{ClusterConfig, StoreLocation};
+use pitlane_decide::CommandScope;
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::CephSetup;
@@ -18,16 +17,14 @@ use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::text::words::format_list;
 use pitlane_ports::{Clock, StorePort};
-use pitlane_reconcile::{BackupLister, Ports, Reconciler};
-use tokio::sync::Semaphore;
+use pitlane_reconcile::{CommandRun, KeptReadings, Ports, Reconciler};
+use tokio::sync::watch;
 
 use super::hardware_reader::HardwareReader;
 use super::store_handles::{self, StoreHandles};
 use super::telemetry::ServiceMetrics;
 use super::{ClusterContext, SystemClock, command_failed_error, systemd, wiring};
 
-/// How many nodes are checked concurrently: the work is mostly waiting, but the members should not be overloaded.
-const CONCURRENT_NODES: usize = 4;
 /// How long to wait for the store. The command must also work while the database is down.
 const STORE_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -47,14 +44,22 @@ pub(crate) async fn compute_verdicts(
     }
     let memory = StoreHandles::from_sqlite(&SqlStore::in_memory(clock), None);
     let ports = build_standalone_ports(&config, memory.clone())?;
-    let pve = ports.pve.clone();
-    let lister = &BackupLister::from_ports(&ports);
-    // Ceph's client runs one command at a time, so concurrent polls would use up each other's timeout.
-    let poll_permits = &Semaphore::new(if ports.ceph.is_some() { 1 } else { CONCURRENT_NODES });
-    let reconciler = Reconciler::new(ports, config.rules.clone(), Arc::default());
+    let look = CommandRun { scope: CommandScope::Look, alerts: Vec::new(), readings: KeptReadings::default() };
+    let command = watch::Sender::new(look);
+    let reconciler =
+        Reconciler::new(ports, config.rules.clone(), Arc::default()).with_command_run(Some(command.subscribe()));
+
+    let hardware = HardwareReader::new(config.clone());
+    let (looked, alerts, state) = tokio::join!(
+        reconciler.look_at_cluster(false),
+        hardware.read_unless_recent(),
+        load_service_state_or_warn(state, &memory)
+    );
     let unseen = |why: &dyn std::fmt::Display| CliError::new(CliExit::Unseen, why.to_string());
-    let nobody = Default::default();
-    let view = pve.observe_cluster(&nobody, &Default::default(), &nobody).await;
+    looked.map_err(|why| unseen(&why))?;
+
+    let snapshot = Arc::clone(&reconciler.subscribe_snapshots().borrow());
+    let view = &snapshot.observed.pve;
     let members = view.first.last_value().map(|seen| seen.nodes.keys().cloned().collect::<Vec<NodeName>>());
     let nodes = match (only_node, members) {
         (Some(node), Some(members)) if !members.contains(node) => {
@@ -72,37 +77,33 @@ pub(crate) async fn compute_verdicts(
             return Err(unseen(&why));
         }
     };
-    let stored = tokio::time::timeout(STORE_TIMEOUT, load_service_state(state, &memory)).await;
-    let state = &stored.ok().flatten().unwrap_or_default();
-    let reconciler = &reconciler;
-    let is_seen = view.first.last_value().is_some();
-    if is_seen {
-        let alerts = HardwareReader::new(config.clone()).read_unless_recent().await?;
+    if view.first.last_value().is_some() {
+        let alerts = alerts?;
         memory.inbox.ingest_alerts(alerts).await.map_err(|why| unseen(&why))?;
     }
-    let mut checks = Vec::new();
-    let privileges = view.privileges.last_value();
-    for node in &nodes {
-        checks.push(async move {
-            if is_seen {
-                reconciler.prefetch_survey(node, lister, privileges).await;
-            }
-            let _permit = poll_permits.acquire().await;
-            reconciler.assess_node_with_state(node, &BTreeSet::new(), state).await
-        });
-    }
-    let judged: Vec<VerdictWithPlan> =
-        stream::iter(checks).buffered(CONCURRENT_NODES).try_collect().await.map_err(|why| unseen(&why))?;
+
+    let judged = reconciler.assess_nodes_with_state(&nodes, &state).await.map_err(|why| unseen(&why))?;
     // This command does not query Alertmanager. So return only the verdict for a drain that an operator requests, and
     // not one for an alarm.
     Ok(judged.iter().map(|one| VerdictWithPlan { in_place: None, ..one.for_manual_drain().clone() }).collect())
 }
 
-/// Loads the service's state, and copies its firing alerts into `memory_store`. Returns `None` if there is no store or
-/// this user cannot read it.
-async fn load_service_state(location: Option<&StoreLocation>, memory_store: &StoreHandles) -> Option<StoredState> {
-    let store: Box<dyn StorePort> = match location? {
-        StoreLocation::Dir(dir) => Box::new(store::open_store_read_only(dir, Arc::new(SystemClock), false).ok()?),
+async fn load_service_state_or_warn(location: Option<&StoreLocation>, memory_store: &StoreHandles) -> StoredState {
+    let Some(location) = location else { return StoredState::default() };
+    if let Ok(Some(state)) = tokio::time::timeout(STORE_TIMEOUT, load_service_state(location, memory_store)).await {
+        return state;
+    }
+
+    // Ignore write errors: the reader may have closed the pipe.
+    let _ = writeln!(std::io::stderr(), "Warning: the store cannot be read, so open cases are not taken into account.");
+    StoredState::default()
+}
+
+/// Loads the service's state, and copies its firing alerts into `memory_store`. Returns `None` if there is a store that
+/// this user cannot read.
+async fn load_service_state(location: &StoreLocation, memory_store: &StoreHandles) -> Option<StoredState> {
+    let store: Box<dyn StorePort> = match location {
+        StoreLocation::Dir(dir) => Box::new(store::copy_store_into_memory(dir, Arc::new(SystemClock)).ok()?),
         StoreLocation::Database { database, cluster, .. } => {
             Box::new(store_handles::open_postgres_reader(database, cluster).await.ok()?)
         }

@@ -1,4 +1,4 @@
-//! The read-only API endpoints: the last turn, the archive, and fresh verdicts.
+//! The read-only API endpoints: the last turn and the archive.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -9,20 +9,15 @@ use axum::response::IntoResponse;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::api::views::{
     ActiveConfig, CaseListEntry, CaseView, ChecklistStep, JournalLine, MoveProgress, NodeSummary, OwedView,
-    PartHistory, RecordedTurn, RefusedConfig, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
-    collect_guest_moves,
+    PartHistory, RecordedTurn, RefusedConfig, ServiceStatus, UnreadableDeliveries, collect_guest_moves,
 };
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::{CaseId, GuestId, NodeName};
 use pitlane_model::journal::JournalEntry;
-use pitlane_model::plan::PlanEffect;
 use pitlane_model::recovery::CardColour;
-use pitlane_model::seen::PortError;
-use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::wait::{ClusterWait, Wait};
 use serde::Deserialize;
 
 use super::WebState;
@@ -31,9 +26,6 @@ use super::error::HttpRefusal;
 use super::extract::{Path, Query};
 use crate::console::job_journal::{checklist_steps, completed_steps};
 use crate::json::Json;
-
-/// The overall deadline for a fresh verdict; the individual reads have shorter ones.
-const VERDICT_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// How long a turn may take from storing its decision to publishing it.
 const TURN_PUBLISHED_WITHIN: Duration = Duration::from_secs(1);
@@ -164,77 +156,12 @@ pub(crate) async fn get_part_histories(State(web_state): State<WebState>) -> Jso
     Json(web_state.last_turn.borrow().clone().part_histories())
 }
 
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct VerdictQuery {
-    /// The guests that would be shut down instead of moved.
-    shut_down: String,
-}
-
-pub(crate) async fn get_verdict(
-    State(web_state): State<WebState>,
-    Path(node): Path<String>,
-    Query(query): Query<VerdictQuery>,
-) -> JsonResult<VerdictWithPlan> {
-    fresh_verdict(&web_state, &node, &parse_guest_list(&query.shut_down)?).await.map(Json)
-}
-
 /// Reads guest IDs that are separated by commas or spaces.
 pub(crate) fn parse_guest_list(text: &str) -> Result<BTreeSet<GuestId>, HttpRefusal> {
     let words = text.split(|c: char| c == ',' || c.is_whitespace()).filter(|word| !word.is_empty());
     let guests: Result<_, _> = words.map(|word| word.parse().map(GuestId)).collect();
     guests
         .map_err(|_| HttpRefusal::Malformed(format!("{text:?} is not a list of guest IDs; write for example 101, 102")))
-}
-
-/// Reads the cluster and computes a verdict for `node`, within 15 s.
-pub(crate) async fn fresh_verdict(
-    web_state: &WebState,
-    node: &str,
-    shut_down: &BTreeSet<GuestId>,
-) -> Result<VerdictWithPlan, HttpRefusal> {
-    let node = parse_node_name(node)?;
-    let _turn = web_state.rate_limiter.acquire_query_permit()?;
-    match tokio::time::timeout(VERDICT_TIMEOUT, web_state.live_queries.assess_drain(&node, shut_down)).await {
-        Ok(judged) => {
-            let mut judged = refuse_verdict_for_non_member(judged?, web_state)?;
-            let snapshot = web_state.last_turn.borrow().clone();
-            let cluster = snapshot.observed.pve.first.last_value();
-            if let Some(why) = cluster.and_then(|cluster| cluster.describe_guests_not_on(shut_down, &node)) {
-                return Err(HttpRefusal::Malformed(why));
-            }
-            judged.effect = judged.plan.as_ref().map(|plan| PlanEffect::from_plan(plan, cluster));
-            if shut_down.is_empty() {
-                web_state.recent_verdicts.store_verdict(&judged.verdict, &snapshot);
-            }
-            Ok(judged)
-        }
-        Err(_) => Err(PortError::TooSlow(
-            "reading the cluster took more than 15 s, so the verdict is unknown, which counts as no; try again".into(),
-        )
-        .into()),
-    }
-}
-
-/// Refuses a verdict about a node that is not a member. The results of its checks would be misleading.
-fn refuse_verdict_for_non_member(
-    verdict_with_plan: VerdictWithPlan,
-    web_state: &WebState,
-) -> Result<VerdictWithPlan, HttpRefusal> {
-    let node = &verdict_with_plan.verdict.node;
-    if !verdict_with_plan
-        .verdict
-        .blocking_reasons()
-        .iter()
-        .any(|why| matches!(why, Wait::Cluster(ClusterWait::NotAMember { .. })))
-    {
-        return Ok(verdict_with_plan);
-    }
-    let members = match web_state.last_turn.borrow().member_names() {
-        none if none.is_empty() => String::new(),
-        members => format!("; its nodes are {}", format_list(members)),
-    };
-    Err(HttpRefusal::Malformed(format!("{node} is not a node of this cluster{members}")))
 }
 
 pub(crate) async fn get_unreadable_deliveries(

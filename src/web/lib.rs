@@ -37,6 +37,7 @@ mod serve;
 mod sign_in;
 pub mod status_page;
 mod system;
+mod verdicts;
 mod write_timeout;
 
 use std::sync::Arc;
@@ -71,7 +72,7 @@ use tower_http::catch_panic::CatchPanicLayer;
 /// The size limit for request bodies, which are only a few lines of JSON.
 const BODY_MAX: usize = 64 << 10;
 
-/// The time limit for a response. It is longer than the 15 s that a fresh verdict may take.
+/// The time limit for a response.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Everything that the pages and API responses of one cluster are built from.
@@ -177,7 +178,6 @@ fn cluster_routes() -> Routes<WebState> {
     Routes::new()
         .get("/api/v1/status", Api(View), api::get_status)
         .get("/api/v1/nodes", Api(View), api::get_nodes)
-        .get("/api/v1/nodes/{node}/verdict", Api(View), api::get_verdict)
         .get("/api/v1/nodes/{node}/hardware", Api(View), hardware::get_node_hardware)
         .get("/api/v1/hardware", Api(View), hardware::get_hardware)
         .get("/api/v1/nodes/{node}/patches", Api(View), patches::get_node_patches)
@@ -224,6 +224,7 @@ fn cluster_routes() -> Routes<WebState> {
         .merge(rounds::pages::round_plan_page_routes())
         .merge(status_page::transfer::transfer_routes())
         .merge(system::system_page_routes())
+        .merge(verdicts::verdict_routes())
         .with_webhook_access_rule("/alerts/alertmanager", Api(DeliverAlerts))
         .with_webhook_access_rule("/alerts/webhook", Api(DeliverAlerts))
         // The ticket system's webhook checks a secret of its own.

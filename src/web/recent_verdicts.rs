@@ -110,7 +110,7 @@ pub(crate) fn refresh_old_verdicts(web_state: &WebState, nodes: &[NodeSummary]) 
         for node in due {
             // Stop at the first error, for example when the limit on live queries is reached. Verdicts that users
             // request have priority over this refresh.
-            if super::api::fresh_verdict(&web_state, node.as_str(), &BTreeSet::new()).await.is_err() {
+            if super::verdicts::fresh_verdict(&web_state, node.as_str(), &BTreeSet::new()).await.is_err() {
                 break;
             }
         }

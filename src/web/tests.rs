@@ -69,6 +69,7 @@ async fn unauthenticated_callers_see_nothing() {
         "/api/v1/observed",
         "/api/v1/journal",
         "/api/v1/nodes/pve1/verdict",
+        "/api/v1/verdicts",
         "/api/v1/requests/x",
         "/metrics",
     ] {
@@ -149,10 +150,12 @@ async fn errors_are_reported_as_json() {
     let fixture = web_fixture();
     let big = json!({"ask": "note", "case": 7, "text": "x".repeat(70 << 10)});
     let long = json!({"ask": "note", "case": 7, "text": "x".repeat(5000)});
+    let short_hash = json!({"ask": "drain", "node": "pve1", "reason": "", "yes": false, "approved_plan": "abc"});
     let odd = json!({"ask": "drain", "node": "a/b", "reason": "", "yes": false});
     for (request, expected, words) in [
         (api_post_request("operate", &big), StatusCode::PAYLOAD_TOO_LARGE, "larger than 64 KiB"),
         (api_post_request("operate", &long), StatusCode::BAD_REQUEST, "write less"),
+        (api_post_request("operate", &short_hash), StatusCode::BAD_REQUEST, "all 64 characters"),
         (api_post_request("operate", &odd), StatusCode::BAD_REQUEST, "not a valid node name"),
         (api_post_request("operate", &json!({"ask": "explode"})), StatusCode::BAD_REQUEST, "write for example"),
         (api_get_request("/api/v1/cases/9", "read"), StatusCode::NOT_FOUND, "no case 9"),

@@ -17,6 +17,7 @@ use pitlane_model::locks::MutexExt;
 use pitlane_model::message::{TYPED_MESSAGES_HEADER, message};
 use pitlane_model::revision::{REVISION_HEADER, Revision};
 use pitlane_net::http::HttpCallError;
+use pitlane_ports::VERDICTS_WITHIN;
 use pitlane_readers::FromJson;
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Method, StatusCode};
@@ -27,6 +28,8 @@ use super::exit::{CliError, CliExit};
 use super::systemd_unit::instructions_for_starting_service;
 
 pub(crate) const REQUESTS_PATH: &str = "/api/v1/requests";
+/// How often the service is asked for a sign of life while it works on a verdict.
+const LIVENESS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 pub(crate) struct ServiceClient {
     endpoint: Mutex<Arc<Endpoint>>,
@@ -120,8 +123,29 @@ impl ServiceClient {
     /// # Errors
     /// The service returned an error or did not respond.
     pub(crate) async fn get_json<T: FromJson>(&self, path: &str) -> Result<T, CliError> {
-        let response = self.send_request(Method::GET, path, None, None).await.map_err(|failed| failed.stop)?;
+        let response = self.send_request(Method::GET, path, None, None, None).await.map_err(|failed| failed.stop)?;
         self.parse_response(&response)
+    }
+
+    /// Like [`Self::get_json`] for one verdict or several. It waits as long as the service answers other calls.
+    ///
+    /// # Errors
+    /// As for [`Self::get_json`].
+    pub(crate) async fn get_verdict_json<T: FromJson>(&self, path: &str) -> Result<T, CliError> {
+        let response = tokio::select! {
+            response = self.send_request(Method::GET, path, None, None, Some(VERDICTS_WITHIN)) => response,
+            error = self.wait_until_service_stops_answering() => return Err(error),
+        };
+        self.parse_response(&response.map_err(|failed| failed.stop)?)
+    }
+
+    async fn wait_until_service_stops_answering(&self) -> CliError {
+        loop {
+            tokio::time::sleep(LIVENESS_POLL_INTERVAL).await;
+            if let Err(error) = self.fetch_status().await {
+                return error;
+            }
+        }
     }
 
     /// Posts `body`. Calls with the same `idempotency_key` count as one request.
@@ -149,7 +173,13 @@ impl ServiceClient {
             .to_json()
             .map_err(|why| CliError::new(CliExit::Failed, format!("the request cannot be written: {why}")))?;
         let response = self
-            .send_request(Method::POST, path, Some(("application/json", body.into_bytes())), Some(idempotency_key))
+            .send_request(
+                Method::POST,
+                path,
+                Some(("application/json", body.into_bytes())),
+                Some(idempotency_key),
+                None,
+            )
             .await?;
         Ok(self.parse_response(&response)?)
     }
@@ -159,7 +189,7 @@ impl ServiceClient {
     /// # Errors
     /// As for [`Self::get_json`].
     pub(crate) async fn get_file(&self, path: &str) -> Result<Bytes, CliError> {
-        self.send_request(Method::GET, path, None, None).await.map_err(|failed| failed.stop)
+        self.send_request(Method::GET, path, None, None, None).await.map_err(|failed| failed.stop)
     }
 
     /// Uploads a file as the request's body.
@@ -168,7 +198,9 @@ impl ServiceClient {
     /// As for [`Self::get_json`].
     pub(crate) async fn post_file<T: FromJson>(&self, path: &str, content: Vec<u8>) -> Result<T, CliError> {
         let body = Some(("application/octet-stream", content));
-        self.parse_response(&self.send_request(Method::POST, path, body, None).await.map_err(|failed| failed.stop)?)
+        self.parse_response(
+            &self.send_request(Method::POST, path, body, None, None).await.map_err(|failed| failed.stop)?,
+        )
     }
 
     /// Returns the body of a successful response. `body` is the request's content type and content.
@@ -178,6 +210,7 @@ impl ServiceClient {
         path: &str,
         body: Option<(&'static str, Vec<u8>)>,
         idempotency_key: Option<&str>,
+        unusual_deadline: Option<Duration>,
     ) -> Result<Bytes, ServiceCallError> {
         let mut may_have_arrived = false;
         let mut first_failure = None;
@@ -196,7 +229,7 @@ impl ServiceClient {
             if let Some(revision) = self.revision.lock_ignoring_poison().as_ref().filter(|_| method == Method::POST) {
                 request = request.header(REVISION_HEADER, revision.as_str());
             }
-            let failure = match http.send(request).await {
+            let failure = match http.send_within(request, unusual_deadline.unwrap_or(http.deadline)).await {
                 Ok(answer) => break answer,
                 Err(failure) => failure,
             };

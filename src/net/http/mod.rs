@@ -136,6 +136,18 @@ impl HttpClient {
     /// # Errors
     /// No complete response arrived within the deadline, or its body is too large.
     pub async fn send(&self, request: RequestBuilder) -> Result<http::Response<Bytes>, HttpCallError> {
+        self.send_within(request, self.deadline).await
+    }
+
+    /// Like [`Self::send`], with another deadline than the client's.
+    ///
+    /// # Errors
+    /// As for [`Self::send`].
+    pub async fn send_within(
+        &self,
+        request: RequestBuilder,
+        deadline: Duration,
+    ) -> Result<http::Response<Bytes>, HttpCallError> {
         let whole = async {
             let mut response = self.send_without_deadline(request).await?;
             let mut body = BytesMut::new();
@@ -150,7 +162,7 @@ impl HttpClient {
             let (head, _) = http::Response::<reqwest::Body>::from(response).into_parts();
             Ok(http::Response::from_parts(head, body.freeze()))
         };
-        tokio::time::timeout(self.deadline, whole).await.unwrap_or(Err(HttpCallError::TooSlow(self.deadline)))
+        tokio::time::timeout(deadline, whole).await.unwrap_or(Err(HttpCallError::TooSlow(deadline)))
     }
 
     /// Sends the request and returns the response as soon as its headers arrive, whatever its status.

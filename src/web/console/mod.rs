@@ -70,8 +70,6 @@ pub(crate) fn console_routes() -> Routes<WebState> {
         .get("/live.js", Open, serve_live_script)
         .merge(crate::sign_in::sign_in_routes())
         .get("/sessions", Page(View), crate::sign_in::session_list::show_session_page)
-        .get("/nodes/{node}", Page(View), node::show_node_page)
-        .get("/verdict", Page(View), node::show_node_page_by_query)
         .get("/cases", Page(View), cases::show_case_list)
         .get("/cases/{case}", Page(View), case::show_case_page)
         .get("/cases/{case}/report", Page(View), report::show_case_report)
@@ -100,6 +98,15 @@ pub(crate) fn console_routes() -> Routes<WebState> {
         .post("/job/{code}/off", Open, job_failed_node::submit_power_off_form)
         .get("/job/{code}/photos/{photo}", Open, job_message::serve_job_photo)
         .post("/job/{code}/{what}", Open, job_forms::submit_job_form)
+}
+
+/// These pages wait for a fresh verdict.
+pub(crate) fn node_page_routes() -> Routes<WebState> {
+    Routes::new().get("/nodes/{node}", Page(View), node::show_node_page).get(
+        "/verdict",
+        Page(View),
+        node::show_node_page_by_query,
+    )
 }
 
 /// Photo uploads get their own size and time limits, because they are large and often sent over a weak network.

@@ -29,12 +29,13 @@ use super::login::ConsoleUser;
 use super::marks::StatusMark;
 use super::{error_page, formatting, hardware, paused, tiles, words};
 use crate::WebState;
-use crate::api::{fresh_verdict, parse_node_name};
+use crate::api::parse_node_name;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 use crate::hardware::build_hardware_report;
 use crate::rounds::patch_cards::render_node_patch_card;
+use crate::verdicts::fresh_verdict;
 
 /// How many of the newest cases are searched for this node's history.
 const CASES_READ: usize = 200;
