@@ -21,18 +21,23 @@ use crate::view::{DecisionView, Reading};
 const MAX_READS_PER_NODE: usize = 8;
 const MAX_READS: usize = 32;
 
-/// The guests on other nodes that may be moved to make room: their details are known and they can be migrated live.
+/// The `chosen` guests that may be moved to make room: their details are known and they can be migrated live.
 ///
 /// # Errors
 /// A required fact cannot be observed.
 pub(crate) fn guests_movable_to_make_room(
     leaving_node: &NodeName,
+    chosen: &BTreeSet<GuestId>,
     policy: &Policy,
     is_reviewed_by_person: bool,
     view: &DecisionView,
 ) -> Result<BTreeMap<GuestId, MoveMethod>, Wait> {
     let mut all = BTreeMap::new();
     for (id, guest) in candidate_guests_for_making_room(leaving_node, view)? {
+        // Other guests are known only by chance, as through another node's case, and that must not change the plan.
+        if !chosen.contains(&id) {
+            continue;
+        }
         if !is_reviewed_by_person && needs_consent_to_move(id, guest.kind, policy, view) {
             continue;
         }
@@ -56,11 +61,11 @@ pub(crate) fn guests_wanting_room<'a>(placement: &'a GuestPlacement, view: &Deci
 
 /// Returns the guests on other nodes whose details should be read, because moving them might make room for a guest that
 /// has no target. From each available node it picks the largest guests, but none with more memory than the largest
-/// guest that needs room. Guests whose details are already known are left out.
+/// guest that needs room.
 ///
 /// # Errors
 /// A required fact cannot be observed.
-pub(crate) fn room_making_guests_needing_details(
+pub(crate) fn choose_guests_that_might_make_room(
     leaving_node: &NodeName,
     placement: &GuestPlacement,
     view: &DecisionView,
@@ -83,7 +88,7 @@ pub(crate) fn room_making_guests_needing_details(
         chosen.append(all);
     }
     chosen.truncate(MAX_READS);
-    Ok(chosen.into_iter().map(|(_, id)| id).filter(|id| view.guest_detail(*id).is_err()).collect())
+    Ok(chosen.into_iter().map(|(_, id)| id).collect())
 }
 
 /// Returns the running VMs on available nodes that are free to move: not managed by HA, not owed a return, and not

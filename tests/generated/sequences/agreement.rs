@@ -155,12 +155,7 @@ async fn compare_with_standalone(
     let served = of_the_cluster(&judged.for_manual_drain().verdict);
     let alone_reasons = alone.verdict.blocking_reasons();
     let alone = of_the_cluster(&alone.verdict);
-    // The service has read the guests of a node with an open case, so it may find more of them to make room.
-    let knows_more_guests = run.turn_snapshot().state.cases.iter().any(|case| case.is_open() && &case.node != node);
-    let places_more_guests = !served.is_empty()
-        && served.is_subset(&alone)
-        && alone.difference(&served).all(|subject| subject.starts_with("no-target/"));
-    let agrees = served == alone || (is_interrupted && !alone.is_empty()) || (knows_more_guests && places_more_guests);
+    let agrees = served == alone || (is_interrupted && !alone.is_empty());
     run.findings.record_check(SequenceProperty::StandaloneAgreesWithCheck, agrees, || {
         let describe = |reasons: &[Wait]| reasons.iter().map(Wait::to_string).collect::<Vec<_>>();
         format!("{node}: the service says {:?}, --standalone {:?}", describe(&reasons), describe(&alone_reasons))

@@ -26,7 +26,7 @@ use crate::rules::migratability::{
 use crate::rules::own_guest::move_guest_running_pitlane_first;
 use crate::rules::pending_moves::targets_planned_by_other_cases;
 use crate::rules::planner_input::{GuestDeparture, PlacedMove, PlacementRequest, place_guests};
-use crate::rules::residents::{guests_movable_to_make_room, guests_wanting_room, room_making_guests_needing_details};
+use crate::rules::residents::{choose_guests_that_might_make_room, guests_movable_to_make_room, guests_wanting_room};
 use crate::rules::targets::MigrationObstacle;
 use crate::view::{DecisionView, Reading};
 
@@ -194,16 +194,18 @@ fn build_plan(
         request.promised = targets_planned_by_other_cases(node, view);
     }
     let mut placement = place_guests(&request, view)?;
+    let mut guests_to_read = choose_guests_that_might_make_room(node, &placement, view)?;
     // Guests that may make room count with their real use, also if they stay. That could spoil a plan that fits.
     if is_first_plan && !guests_wanting_room(&placement, view).is_empty() {
         let is_reviewed = is_reviewed_by_person(case, policy, view.rules);
-        request.residents = guests_movable_to_make_room(node, policy, is_reviewed, view)?;
+        request.residents = guests_movable_to_make_room(node, &guests_to_read, policy, is_reviewed, view)?;
         if !request.residents.is_empty() {
             placement = place_guests(&request, view)?;
         }
     }
     let placement = avoid_one_way_moves(placement, &request, node, case, view)?;
-    let guests_to_read = room_making_guests_needing_details(node, &placement, view)?;
+    let lacks_room = !guests_wanting_room(&placement, view).is_empty();
+    guests_to_read.retain(|id| lacks_room && view.guest_detail(*id).is_err());
 
     let stuck_guests = request.going.iter().filter(|(_, departure)| **departure == GuestDeparture::Stuck);
     let mut guests_in_the_way: BTreeSet<GuestId> = stuck_guests.map(|(id, _)| *id).collect();
