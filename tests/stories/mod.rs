@@ -2,6 +2,7 @@
 //! beside them are played by `histories.rs`, which is a test program of its own.
 
 mod backup_block;
+mod confirmed_drain;
 mod crash;
 mod expired_steps;
 mod first_turn;
