@@ -9,7 +9,7 @@ use pitlane_model::time::Time;
 
 use super::{Ports, Reconciler};
 
-/// The usual timeout for asking the members for their time. It is short because a verdict must be ready in 15 s, and
+/// The usual timeout for asking the members for their time. It is short because a dead cluster must be reported soon, and
 /// observing the cluster may take 11 s.
 const SHORT_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for asking the members again, if they are reachable but did not answer within `SHORT_TIMEOUT`.

@@ -42,7 +42,7 @@ impl Reconciler {
             let mut verdicts = Vec::new();
             for result in results {
                 let (mut assessed, was_ceph_late) = result?;
-                // Ceph's client runs one command at a time, so the other nodes may have used up this one's time.
+                // Ceph's client runs few commands at a time, so the other nodes may have used up this one's time.
                 if was_ceph_late && nodes.len() > 1 {
                     let node = assessed.verdict.node.clone();
                     (_, assessed) = self.observe_and_assess_node(&node, no_guests, state).await?;

@@ -54,7 +54,7 @@ impl Reconciler {
             log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
             self.log_clock_and_visibility_changes(&observed, &state);
             let successful_steps = self.carry_out_decision(&inputs, &observed, &decision, &actions).await;
-            if successful_steps.iter().any(|step| has_effect_to_observe(step, &state, observed.at)) {
+            if successful_steps.iter().any(|step| !is_repeated(step, &state, observed.at)) {
                 decision.pace = Period::secs(0);
             }
 
@@ -184,10 +184,9 @@ impl Reconciler {
     }
 }
 
-/// The end of a guest's task is found by the poll between turns. A step that had to be repeated gets the usual pause.
-fn has_effect_to_observe(step: &Step, state: &StoredState, now: Time) -> bool {
-    let is_repeated = state.ledger.get(&step.id).is_some_and(|last| is_within_last(now, last.at, REPEATED_WITHIN));
-    step.action.guest_task().is_none() && !is_repeated
+/// A step that has to be repeated makes no progress, even if it succeeds.
+fn is_repeated(step: &Step, state: &StoredState, now: Time) -> bool {
+    state.ledger.get(&step.id).is_some_and(|last| is_within_last(now, last.at, REPEATED_WITHIN))
 }
 
 async fn commit_decision(ports: &Ports, decision: &TurnDecision, now: Time) -> Result<(), TurnError> {

@@ -73,13 +73,18 @@ impl Default for CephTimeouts {
     }
 }
 
+/// A check of all nodes asks `ok-to-stop` for several hosts side by side.
+const CALLS_AT_ONCE: usize = 4;
+
 /// A client for one Ceph cluster.
 pub struct CephClient {
     runner: Arc<dyn CephRunner>,
     clock: Arc<dyn Clock>,
     timeouts: CephTimeouts,
-    /// Allows one call at a time, so as not to add load to a struggling monitor.
     call_permit: Semaphore,
+    /// The latest view, and when its reading began. It is locked during a reading, so that a struggling monitor gets
+    /// one at a time, and views follow each other in order.
+    latest_view: tokio::sync::Mutex<Option<(std::time::Instant, Seen<CephView>)>>,
     /// Allows one change of `noout` at a time. A cluster stop asks for all hosts at once, and their reads would
     /// otherwise use up the time before the first write.
     noout_permit: Semaphore,
@@ -148,7 +153,8 @@ impl CephClient {
             runner,
             clock,
             timeouts,
-            call_permit: Semaphore::new(1),
+            call_permit: Semaphore::new(CALLS_AT_ONCE),
+            latest_view: tokio::sync::Mutex::default(),
             noout_permit: Semaphore::new(1),
             map_cache: Mutex::new(None),
             daemon_host_cache: Mutex::new(None),
@@ -391,15 +397,25 @@ impl CephClient {
 #[async_trait]
 impl CephPort for CephClient {
     async fn observe_ceph(&self, avoid: &BTreeSet<NodeName>) -> Seen<CephView> {
+        // Callers that have waited together share the next reading.
+        let asked = std::time::Instant::now();
+        let mut latest = self.latest_view.lock().await;
+        if let Some((_, view)) = latest.as_ref().filter(|(began, _)| *began > asked) {
+            return view.clone();
+        }
+
+        let began = std::time::Instant::now();
         // Date the view at the start of the observation, so that its age is never understated.
         let at = self.clock.now();
-        match self.read_view(avoid).await {
+        let view = match self.read_view(avoid).await {
             Ok(mut view) => {
                 self.noout_tracker.lock_ignoring_poison().update_noout_times(&mut view, at);
                 Seen::known(view, at)
             }
             Err(error) => PortError::from(error).into(),
-        }
+        };
+        *latest = Some((began, view.clone()));
+        view
     }
 
     async fn check_host_ok_to_stop(

@@ -22,7 +22,7 @@ use super::{
     ha_rules::{self, HaResponses},
     manager,
     member_choice::ChosenMember,
-    observe_details::WantedDetails,
+    observe_details::{NodeReadings, WantedDetails},
     proxmox::ProxmoxAdapter,
     request::PveCall,
     snapshot, views,
@@ -42,13 +42,7 @@ pub(super) async fn observe_cluster(
     wanted: WantedDetails<'_>,
     avoided_nodes: &BTreeSet<NodeName>,
 ) -> PveView {
-    let reader = ObservationReader::new(pve, avoided_nodes);
-    let mut view = reader.read_cluster_facts(!wanted.nodes.is_empty()).await;
-    if !wanted.nodes.is_empty() || !wanted.guests.is_empty() {
-        reader.add_node_and_guest_details(&mut view, wanted).await;
-        reader.complete_cluster_tasks(&mut view).await;
-    }
-    view
+    ObservationReader::new(pve, avoided_nodes).read_view(wanted).await
 }
 
 /// Reads only HA's rules, for the recovery cards; an idle observation does not include them.
@@ -95,42 +89,57 @@ impl<'a> ObservationReader<'a> {
         timeout_at(self.until, self.pve.client.send_call(&call, route)).await.unwrap_or_else(|_| Err(late()))
     }
 
-    async fn read_cluster_facts(&self, include_details: bool) -> PveView {
+    async fn read_view(&self, wanted: WantedDetails<'_>) -> PveView {
+        let include_details = !wanted.nodes.is_empty();
         let chosen_member =
             match self.choose_member(&self.route, |status| status.reported_quorum() != Some(false)).await {
                 Ok(chosen_member) => chosen_member,
-                Err(why) => return view_with_all_facts_unknown(&self.explain_avoided_nodes(why), include_details),
+                Err(why) => {
+                    let mut view = view_with_all_facts_unknown(&self.explain_avoided_nodes(why), include_details);
+                    let nodes = self.read_nodes(None, wanted).await;
+                    self.add_node_and_guest_details(&mut view, nodes, wanted).await;
+                    return view;
+                }
             };
+
         let through = self.route.restricted_to_node(chosen_member.member.as_str());
-        let quorate = chosen_member.status.reported_quorum() != Some(false);
-        let read_tasks_then_guests = async {
-            let tasks = self.read_if_wanted(include_details, self.read_cluster_tasks(&through)).await;
-            let (first, second, ha) = tokio::join!(
-                self.read_snapshot(&chosen_member),
-                self.read_if_wanted(include_details, self.read_second_snapshot(&chosen_member.member)),
-                self.read_ha_status(&through, quorate, &chosen_member.member),
-            );
-            (tasks, first, second, ha)
-        };
-        let ((tasks, first, second, ha), ha_rules, votes, privileges) = tokio::join!(
-            read_tasks_then_guests,
+        let ((mut view, nodes), ha_rules, votes, privileges) = tokio::join!(
+            self.read_state_in_order(&chosen_member, &through, wanted),
             self.read_if_wanted(include_details, self.read_rules_and_groups(&through)),
             self.read_if_wanted(include_details, self.read_votes(&through, &chosen_member)),
             self.read_privileges(&through),
         );
+        view.votes = votes;
+        view.privileges = observation_from_reading(privileges);
+        view.ha_rules = self.add_scheduler_counting_mode(ha_rules, &view.ha, &view.first, &through).await;
+
+        self.add_node_and_guest_details(&mut view, nodes, wanted).await;
+        self.complete_cluster_tasks(&mut view).await;
+        view
+    }
+
+    /// Reads the cluster's tasks, then its lists and HA, then the nodes. A migration that ends meanwhile therefore
+    /// shows in at least one of them.
+    async fn read_state_in_order(
+        &self,
+        chosen_member: &ChosenMember,
+        through: &MemberRoute,
+        wanted: WantedDetails<'_>,
+    ) -> (PveView, NodeReadings) {
+        let include_details = !wanted.nodes.is_empty();
+        let quorate = chosen_member.status.reported_quorum() != Some(false);
+        let tasks = self.read_if_wanted(include_details, self.read_cluster_tasks(through)).await;
+
+        let (first, second, ha) = tokio::join!(
+            self.read_snapshot(chosen_member),
+            self.read_if_wanted(include_details, self.read_second_snapshot(&chosen_member.member)),
+            self.read_ha_status(through, quorate, &chosen_member.member),
+        );
         let first = observation_from_reading(first);
         let ha = observation_from_reading(ha);
-        let ha_rules = self.add_scheduler_counting_mode(ha_rules, &ha, &first, &through).await;
-        PveView {
-            first,
-            second,
-            tasks,
-            ha,
-            ha_rules,
-            votes,
-            privileges: observation_from_reading(privileges),
-            ..PveView::default()
-        }
+
+        let nodes = self.read_nodes(first.last_value(), wanted).await;
+        (PveView { first, second, tasks, ha, ..PveView::default() }, nodes)
     }
 
     /// "No node answers" would mislead if a node that may well answer was left out.

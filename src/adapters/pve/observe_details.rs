@@ -50,6 +50,11 @@ pub(super) struct WantedDetails<'a> {
     pub skipped_guests: &'a BTreeSet<GuestId>,
 }
 
+pub(super) struct NodeReadings {
+    details: BTreeMap<NodeName, Seen<NodeDetail>>,
+    live_states: LiveStatesByNode,
+}
+
 /// The facts that are already known when guests are read.
 struct GuestReadContext<'a> {
     snapshot: Option<&'a ClusterSnapshot>,
@@ -71,9 +76,12 @@ impl<'a> GuestReadContext<'a> {
 }
 
 impl ObservationReader<'_> {
-    pub(super) async fn add_node_and_guest_details(&self, view: &mut PveView, wanted: WantedDetails<'_>) {
-        let WantedDetails { nodes, services, guests, run_states, skipped_guests } = wanted;
-        let snapshot = view.first.last_value();
+    pub(super) async fn read_nodes(
+        &self,
+        snapshot: Option<&ClusterSnapshot>,
+        wanted: WantedDetails<'_>,
+    ) -> NodeReadings {
+        let WantedDetails { nodes, services, .. } = wanted;
         let reads: Vec<_> =
             nodes.iter().map(|name| self.read_node_detail(name, services.contains(name), snapshot)).collect();
         let mut live_states = LiveStatesByNode::new();
@@ -86,7 +94,21 @@ impl ObservationReader<'_> {
             live_states.insert(name.clone(), live);
             details.insert(name.clone(), detail);
         }
+        NodeReadings { details, live_states }
+    }
 
+    pub(super) async fn add_node_and_guest_details(
+        &self,
+        view: &mut PveView,
+        NodeReadings { details, live_states }: NodeReadings,
+        wanted: WantedDetails<'_>,
+    ) {
+        let WantedDetails { nodes, guests, run_states, skipped_guests, .. } = wanted;
+        if nodes.is_empty() && guests.is_empty() {
+            return;
+        }
+
+        let snapshot = view.first.last_value();
         let context = GuestReadContext::new(snapshot, &live_states, run_states);
         let is_wanted = |id: &GuestId, guest: &Guest| {
             (nodes.contains(&guest.node) || guests.contains(id)) && !skipped_guests.contains(id)
