@@ -7,7 +7,7 @@ use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{Guest, PowerState, PveTask};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::owner_stops::record_owner_stop;
@@ -51,6 +51,10 @@ pub(super) fn try_leave_guest_moved_by_person(
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<bool, Wait> {
+    if debt.at == GuestLocation::ShutDown {
+        return try_leave_guest_that_was_shut_down(context, id, guest, debt);
+    }
+
     let GuestLocation::Away { node: previous } = &debt.at else { return Ok(false) };
     if !context.view.cluster()?.is_online(previous) || may_other_work_have_moved_guest(context, id) {
         return Ok(false);
@@ -64,6 +68,32 @@ pub(super) fn try_leave_guest_moved_by_person(
         leave_guest_on_node(context, id, debt, &guest.node, &format!("somebody has moved it to {}", guest.node));
     }
     Ok(is_left)
+}
+
+/// The case has not moved this guest, so it owes only the start. A person has moved it, or an earlier case has returned
+/// it to its original node.
+fn try_leave_guest_that_was_shut_down(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<bool, Wait> {
+    let state = context.view.state;
+    if guest.ha || state.outages.iter().any(|outage| outage.find_restore(id).is_some()) {
+        return Ok(false);
+    }
+
+    // A container is down until its migration ends.
+    let mut debts = state.cases.iter().filter_map(|case| case.owed.guests.get(&id));
+    if debts.any(|other| other.home == guest.node && matches!(other.at, GuestLocation::Returning { .. })) {
+        return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into());
+    }
+
+    let is_running = context.view.guest_detail(id)?.current_power(guest.power) == PowerState::Running;
+    if is_running {
+        leave_guest_on_node(context, id, debt, &guest.node, &format!("it was moved to {} and runs there", guest.node));
+    }
+    Ok(is_running)
 }
 
 /// HA's own moves are migrations too, so for an HA guest only the task that asks HA counts.
