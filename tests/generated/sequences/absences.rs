@@ -114,8 +114,10 @@ fn list_moves_home(run: &SequenceRun) -> Vec<String> {
     let mut lines = Vec::new();
     for (id, home) in &run.old_approval_watch.homes {
         let Some(guest) = world.guests.get(id).filter(|guest| guest.node != *home) else { continue };
-        let moves_live =
-            guest.kind == GuestKind::Qemu && guest.run == SimRunState::Running && guest.local_disks.is_empty();
+        let moves_live = guest.kind == GuestKind::Qemu
+            && guest.run == SimRunState::Running
+            && guest.local_disks.is_empty()
+            && world.cpu_feature_lost_on(*id, home).is_none();
         let is_idle = guest.lock.is_none() && world.running_migration(*id).is_none();
         let are_nodes_up = world.has_quorum(home) && world.has_quorum(&guest.node);
 
