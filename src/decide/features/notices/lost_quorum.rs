@@ -43,7 +43,7 @@ pub(crate) fn add_quorum_notices(view: &DecisionView, decision: &mut TurnDecisio
 fn is_confirmed(lost: &LostQuorum, view: &DecisionView) -> bool {
     let age = age_at(view.now, lost.since);
     let is_explained = lost.votes_left * 2 <= lost.votes_total;
-    !age.is_zero() && (is_explained || age >= UNEXPLAINED_MAX.0)
+    age >= CONFIRM_AFTER.0 && (is_explained || age >= UNEXPLAINED_MAX.0)
 }
 
 /// The ID, without its last segment, of the page that was not taken back. It outlasts a restart of the process.
@@ -84,4 +84,32 @@ fn take_page_back(stem: &str, view: &DecisionView, decision: &mut TurnDecision) 
     );
     let draft = NoticeDraft { over: true, ..NoticeDraft::new(text, view) };
     add_notice(draft, false, view, decision);
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::fixture::{observed_cluster, test_rules};
+
+    #[test]
+    fn a_turn_that_follows_at_once_confirms_nothing() {
+        let state = StoredState::default();
+        let observed = observed_cluster();
+        let rules = test_rules();
+        let view = DecisionView::new(&state, &observed, &rules);
+        let lost_for = |age: Duration| LostQuorum {
+            since: view.now - age,
+            member: "pve1".into(),
+            present: vec!["pve1".into()],
+            missing: Vec::new(),
+            votes_left: 1,
+            votes_total: 3,
+            commands: Vec::new(),
+        };
+
+        assert!(!is_confirmed(&lost_for(Duration::from_millis(100)), &view));
+        assert!(is_confirmed(&lost_for(CONFIRM_AFTER.0), &view));
+    }
 }
