@@ -14,6 +14,7 @@ mod call;
 mod ceph_json;
 mod cert;
 mod handlers;
+mod in_process;
 mod listen;
 mod params;
 mod request;
@@ -31,6 +32,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 pub use handlers::{SimAccount, SimSecondFactor};
+pub use in_process::InProcessApi;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::time::time_after;

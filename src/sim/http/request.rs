@@ -6,6 +6,7 @@ use bytes::Bytes;
 use http_body_util::{BodyExt, Limited};
 use hyper::body::{Body, Incoming};
 use hyper::header::CONTENT_TYPE;
+use hyper::http::request::Parts;
 use hyper::{Method, Request};
 use serde_json::Value;
 
@@ -35,12 +36,7 @@ impl SimApiRequest {
 /// Parses the request. A malformed request gets the same error response no matter who sent it.
 pub(super) async fn parse_request(request: Request<Incoming>) -> Result<SimApiRequest, SimResponse> {
     let (head, body) = request.into_parts();
-    let Some(below) = head.uri.path().strip_prefix("/api2/json") else {
-        return Err(SimResponse::from_error(501, format!("Path '{}' not found", head.uri.path())));
-    };
-    let path = below.split('/').filter(|part| !part.is_empty()).map(percent_decode).collect();
-    let mut params = BTreeMap::new();
-    parse_form_pairs(head.uri.query().unwrap_or_default(), &mut params);
+    let mut parsed = parse_head(&head)?;
     if !body.is_end_stream() {
         if !matches!(head.method, Method::POST | Method::PUT) {
             return Err(SimResponse::plain_text_error(
@@ -54,10 +50,28 @@ pub(super) async fn parse_request(request: Request<Incoming>) -> Result<SimApiRe
             Ok(collected) => collected.to_bytes(),
             Err(_) => return Err(SimResponse::plain_text_error(501, "for data too large")),
         };
-        parse_body(&kind, &bytes, &mut params)?;
+        parse_body(&kind, &bytes, &mut parsed.params.0)?;
     }
+    Ok(parsed)
+}
+
+/// Parses a request that is already in memory, and whose body is a form or empty.
+pub(super) fn parse_form_request(request: Request<Bytes>) -> Result<SimApiRequest, SimResponse> {
+    let (head, body) = request.into_parts();
+    let mut parsed = parse_head(&head)?;
+    parse_body("application/x-www-form-urlencoded", &body, &mut parsed.params.0)?;
+    Ok(parsed)
+}
+
+fn parse_head(head: &Parts) -> Result<SimApiRequest, SimResponse> {
+    let Some(below) = head.uri.path().strip_prefix("/api2/json") else {
+        return Err(SimResponse::from_error(501, format!("Path '{}' not found", head.uri.path())));
+    };
+    let path = below.split('/').filter(|part| !part.is_empty()).map(percent_decode).collect();
+    let mut params = BTreeMap::new();
+    parse_form_pairs(head.uri.query().unwrap_or_default(), &mut params);
     let authorization = head.headers.get("authorization").and_then(|value| value.to_str().ok()).map(str::to_owned);
-    Ok(SimApiRequest { method: head.method, path, params: CallParams(params), authorization })
+    Ok(SimApiRequest { method: head.method.clone(), path, params: CallParams(params), authorization })
 }
 
 fn parse_body(content_type: &str, bytes: &Bytes, params: &mut BTreeMap<String, Value>) -> Result<(), SimResponse> {

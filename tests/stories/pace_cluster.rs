@@ -1,0 +1,198 @@
+//! Runs the real loop and the real Proxmox adapter against a simulated cluster that follows tokio's paused clock.
+//!
+//! Only calls and sleeps take time. Nothing uses a socket or another thread, so the machine's speed does not count.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::LocalBoxFuture;
+use pitlane::adapters::pve::{ApiToken, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, TlsTrust};
+use pitlane::model::api::views::VerdictWithPlan;
+use pitlane::model::case::{Case, Phase};
+use pitlane::model::ids::{CaseId, NodeName, Person, RequestId};
+use pitlane::model::request::{OperatorRequest, RequestKind};
+use pitlane::model::rules::Rules;
+use pitlane::model::time::{age_at, time_after};
+use pitlane::ports::{CephPort, LiveQueries as _};
+use pitlane::reconcile::Reconciler;
+use pitlane::sim::SimulatedPorts;
+use pitlane::sim::world::SimTaskState;
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::build_ports;
+use pitlane_stories::script::parse_story_script;
+use pitlane_stories::setup::build_cluster_and_rules;
+use pitlane_stories::story_store::StoryStore;
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::pace_ports::{CallBehaviour, TOKEN_SECRET, TimedPorts};
+
+pub(super) const DRAINED_NODE: &str = "pve2";
+const TICK: Duration = Duration::from_millis(100);
+const SOAK: Duration = Duration::from_secs(10);
+const WORK_TIMEOUT: Duration = Duration::from_secs(900);
+
+pub(super) struct TimedCluster {
+    pub rules: Rules,
+    simulation: SimulatedPorts,
+    timed_ports: Arc<TimedPorts>,
+    store: Arc<StoryStore>,
+    reconciler: Reconciler,
+    wake: Arc<Notify>,
+}
+
+pub(super) struct Measurement {
+    pub took: Duration,
+    pub calls: Vec<String>,
+    /// How long each finished migration took, in the order in which they began.
+    pub migrations: Vec<Duration>,
+}
+
+impl Measurement {
+    pub(super) fn count_calls(&self, suffix: &str) -> usize {
+        self.calls.iter().filter(|call| call.ends_with(suffix)).count()
+    }
+}
+
+impl TimedCluster {
+    /// `setup` has the setup lines of a story.
+    pub(super) fn new(setup: &str, behaviour: CallBehaviour) -> Self {
+        let script = parse_story_script(&format!("{setup}\nsoak {}s", SOAK.as_secs())).expect("a valid script");
+        let (world, rules) = build_cluster_and_rules(&script).expect("a valid setup");
+        let members = world.nodes.keys().map(|node| ProxmoxMember {
+            node: node.clone(),
+            url: format!("https://{node}.invalid:8006"),
+            trust: TlsTrust::System,
+        });
+        let options = ProxmoxOptions::new(members.collect(), ApiToken::new("pitlane@pve!ctl", TOKEN_SECRET));
+
+        let simulation = SimulatedPorts::new(world);
+        let timed_ports = Arc::new(TimedPorts::new(&simulation, behaviour));
+        let store = StoryStore::in_memory(&simulation);
+        let crashes = CrashInjector::never_crashing();
+        let mut ports = build_ports(&simulation, &store, &crashes, &rules, &Arc::default(), &Default::default());
+        ports.pve = Arc::new(ProxmoxAdapter::with_transport(timed_ports.clone(), options, ports.clock.clone()));
+        ports.helper = Some(timed_ports.clone());
+        ports.ceph = ports.ceph.is_some().then(|| timed_ports.clone() as Arc<dyn CephPort>);
+
+        let wake = Arc::new(Notify::new());
+        let reconciler = Reconciler::new(ports, rules.clone(), wake.clone());
+        Self { rules, simulation, timed_ports, store, reconciler, wake }
+    }
+
+    /// Lets the cluster's time pass until `work` ends.
+    pub(super) async fn run_without_loop<T>(&self, mut work: LocalBoxFuture<'_, T>) -> T {
+        let began = Instant::now();
+        let origin = self.simulation.lock_cluster().now;
+        loop {
+            if let Ok(result) = timeout(TICK, &mut work).await {
+                return result;
+            }
+
+            let mut world = self.simulation.lock_cluster();
+            world.advance_to(time_after(origin, began.elapsed()));
+            assert_eq!(world.safety.violations, Vec::<String>::new());
+        }
+    }
+
+    /// `work` begins when the service has made the readings that follow its start.
+    pub(super) async fn run_with_loop<T>(&self, work: LocalBoxFuture<'_, T>) -> T {
+        let delayed_work = async {
+            sleep(Duration::from_secs(20)).await;
+            work.await
+        };
+        let both = async {
+            tokio::select! {
+                biased;
+                result = delayed_work => result,
+                () = self.reconciler.run(CancellationToken::new()) => panic!("the loop has ended"),
+            }
+        };
+        self.run_without_loop(Box::pin(both)).await
+    }
+
+    pub(super) async fn assess_nodes(&self, nodes: &[NodeName]) -> (Vec<VerdictWithPlan>, Measurement) {
+        let (verdicts, measurement) = self.measure(self.reconciler.assess_nodes(nodes)).await;
+        (verdicts.expect("the store is in memory"), measurement)
+    }
+
+    /// Asks for the verdict and confirms its plan. Returns what the verdict took.
+    pub(super) async fn request_drain(&self) -> Measurement {
+        let (verdicts, measurement) = self.assess_nodes(&[NodeName::from(DRAINED_NODE)]).await;
+        let VerdictWithPlan { verdict, plan, .. } = &verdicts[0];
+        assert!(verdict.is_clear(), "{:?}", verdict.blocking_reasons());
+
+        let ask = RequestKind::Drain {
+            node: DRAINED_NODE.into(),
+            reason: "new firmware".into(),
+            yes: false,
+            shut_down: BTreeSet::new(),
+            approved_plan: Some(plan.as_ref().expect("a plan").approval_hash()),
+        };
+        self.submit_request("drain", ask).await;
+        measurement
+    }
+
+    pub(super) async fn wait_for_handover(&self) -> Measurement {
+        self.wait_for_cases(|cases| cases.iter().any(|case| matches!(case.phase, Phase::HandedOver { .. }))).await
+    }
+
+    /// Reports the work as done after a while. Measures from then until the case is closed, without the soak.
+    pub(super) async fn return_node(&self) -> Measurement {
+        sleep(Duration::from_secs(30)).await;
+        let ask =
+            RequestKind::Done { case: CaseId(1), note: "installed".into(), hands_off: false, leave_guests: false };
+        self.submit_request("done", ask).await;
+
+        let measurement = self.wait_for_cases(|cases| !cases.iter().any(Case::is_open)).await;
+        Measurement { took: measurement.took - SOAK, ..measurement }
+    }
+
+    pub(super) async fn count_turns_within(&self, period: Duration) -> (usize, Measurement) {
+        let mut snapshots = self.reconciler.subscribe_snapshots();
+        let mut turn_times = BTreeSet::new();
+        let record_turns = async {
+            while snapshots.changed().await.is_ok() {
+                turn_times.insert(snapshots.borrow().turn_at);
+            }
+        };
+        let (_, measurement) = self.measure(timeout(period, record_turns)).await;
+        (turn_times.len(), measurement)
+    }
+
+    async fn submit_request(&self, id: &str, ask: RequestKind) {
+        let at = self.simulation.lock_cluster().now;
+        let request =
+            OperatorRequest { id: RequestId::from(id), by: Person::from("operator"), at, ask, revision: None };
+        self.store.submit_request(&request).await.expect("the store is in memory");
+        self.wake.notify_one();
+    }
+
+    async fn wait_for_cases(&self, is_reached: fn(&[Case]) -> bool) -> Measurement {
+        let mut snapshots = self.reconciler.subscribe_snapshots();
+        let wait = async { snapshots.wait_for(|snapshot| is_reached(&snapshot.state.cases)).await.is_ok() };
+        let (outcome, measurement) = self.measure(timeout(WORK_TIMEOUT, wait)).await;
+
+        let waits: Vec<_> = snapshots.borrow().state.cases.iter().map(|case| case.wait.clone()).collect();
+        assert_eq!(outcome, Ok(true), "the case still waits: {waits:?}");
+        measurement
+    }
+
+    async fn measure<T>(&self, work: impl Future<Output = T>) -> (T, Measurement) {
+        self.timed_ports.take_calls();
+        let began = Instant::now();
+        let since = self.simulation.lock_cluster().now;
+        let result = work.await;
+
+        let world = self.simulation.lock_cluster();
+        let mut migrations = Vec::new();
+        for task in world.tasks.iter().filter(|task| task.started >= since && task.migration_target().is_some()) {
+            if let SimTaskState::Ended { at, .. } = &task.state {
+                migrations.push(age_at(*at, task.started));
+            }
+        }
+        (result, Measurement { took: began.elapsed(), calls: self.timed_ports.take_calls(), migrations })
+    }
+}

@@ -1,0 +1,203 @@
+//! Proxmox's API, Ceph and the root helper of a simulated cluster, with calls that take time and are recorded.
+
+use std::collections::BTreeSet;
+use std::sync::{LazyLock, Mutex};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use http::{Request, Response};
+use http_body_util::BodyExt as _;
+use pitlane::adapters::pve::{HttpTransport, PveEndpoint, TransportError};
+use pitlane::model::helper_job::HelperJob;
+use pitlane::model::ids::{HostName, NodeName, OsdId};
+use pitlane::model::locks::MutexExt;
+use pitlane::model::observed::software::NodeSoftware;
+use pitlane::model::observed::{CephView, GuestBackup, HelperView, OkToStop};
+use pitlane::model::on_off::OnOff;
+use pitlane::model::seen::{PortError, Seen};
+use pitlane::ports::{CephPort, HelperPort};
+use pitlane::sim::SimulatedPorts;
+use pitlane::sim::http::{InProcessApi, SimApiToken};
+use regex::RegexSet;
+
+pub(super) const TOKEN_SECRET: &str = "simulated-secret";
+
+/// The first pattern that matches a call gives its milliseconds. They are near the medians of recorded calls; those of
+/// the services and the helper are estimates. A node's three workers need no queue, because the adapter uses only two.
+const LATENCIES: [(&str, u64); 15] = [
+    ("^helper show", 1000),
+    ("^helper", 1500),
+    ("^ceph (noout|fail)", 1400),
+    ("^ceph", 400),
+    ("/services$", 1000),
+    ("/apt/", 800),
+    ("/disks/", 370),
+    ("/nodes/.*/storage", 150),
+    ("^POST|^DELETE", 90),
+    ("/(qemu|lxc)$", 100),
+    ("/migrate$", 50),
+    ("/(status/current|tasks)$", 70),
+    ("/ceph/", 110),
+    ("/(status|log)$", 60),
+    ("", 30),
+];
+static PATTERNS: LazyLock<RegexSet> =
+    LazyLock::new(|| RegexSet::new(LATENCIES.map(|(pattern, _)| pattern)).expect("valid patterns"));
+
+/// A call is named like `GET /cluster/status` or `ceph noout`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum CallBehaviour {
+    Normal,
+    SlowerBy(u32),
+    Hangs(&'static str),
+    /// Applies to the calls of Proxmox's API and to `ceph noout`.
+    Fails(&'static str),
+}
+
+pub(super) struct TimedPorts {
+    simulation: SimulatedPorts,
+    api: InProcessApi,
+    behaviour: CallBehaviour,
+    calls: Mutex<Vec<String>>,
+}
+
+impl TimedPorts {
+    pub(super) fn new(simulation: &SimulatedPorts, behaviour: CallBehaviour) -> Self {
+        let api = InProcessApi::new(simulation.shared_cluster(), SimApiToken::for_pitlane(TOKEN_SECRET));
+        Self { simulation: simulation.clone(), api, behaviour, calls: Mutex::default() }
+    }
+
+    pub(super) fn take_calls(&self) -> Vec<String> {
+        std::mem::take(&mut *self.calls.lock_ignoring_poison())
+    }
+
+    async fn record_and_delay(&self, call: &str) {
+        self.calls.lock_ignoring_poison().push(call.to_owned());
+
+        let row = PATTERNS.matches(call).into_iter().next().expect("the last pattern matches every call");
+        let latency = Duration::from_millis(LATENCIES[row].1);
+        match self.behaviour {
+            CallBehaviour::SlowerBy(factor) => tokio::time::sleep(latency * factor).await,
+            CallBehaviour::Hangs(hanging) if hanging == call => std::future::pending::<()>().await,
+            _ => tokio::time::sleep(latency).await,
+        }
+    }
+
+    fn is_failing(&self, call: &str) -> bool {
+        matches!(self.behaviour, CallBehaviour::Fails(failing) if failing == call)
+    }
+}
+
+#[async_trait]
+impl HttpTransport for TimedPorts {
+    async fn send_request(
+        &self,
+        endpoint: &PveEndpoint,
+        request: Request<Bytes>,
+    ) -> Result<Response<Bytes>, TransportError> {
+        let call = format!("{} {}", request.method(), request.uri().path().trim_start_matches("/api2/json"));
+        self.record_and_delay(&call).await;
+        if self.is_failing(&call) {
+            let body = Bytes::from_static(br#"{"data":null,"message":"unable to fork worker"}"#);
+            return Ok(Response::builder().status(500).body(body).expect("a valid status"));
+        }
+
+        let (head, body) = self.api.answer_request(&NodeName::from(endpoint.node.as_str()), request).into_parts();
+        Ok(Response::from_parts(head, body.collect().await.expect("the body is in memory").to_bytes()))
+    }
+}
+
+#[async_trait]
+impl CephPort for TimedPorts {
+    async fn observe_ceph(&self, avoid: &BTreeSet<NodeName>) -> Seen<CephView> {
+        self.record_and_delay("ceph status").await;
+        CephPort::observe_ceph(&self.simulation, avoid).await
+    }
+
+    async fn check_host_ok_to_stop(
+        &self,
+        host: &HostName,
+        view: &CephView,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Seen<OkToStop> {
+        self.record_and_delay("ceph ok-to-stop").await;
+        CephPort::check_host_ok_to_stop(&self.simulation, host, view, avoid).await
+    }
+
+    async fn check_osds_ok_to_stop(
+        &self,
+        osds: &BTreeSet<OsdId>,
+        view: &CephView,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Seen<OkToStop> {
+        self.record_and_delay("ceph ok-to-stop").await;
+        CephPort::check_osds_ok_to_stop(&self.simulation, osds, view, avoid).await
+    }
+
+    async fn set_noout(&self, host: &HostName, state: OnOff, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
+        self.record_and_delay("ceph noout").await;
+        if self.is_failing("ceph noout") {
+            return Err(PortError::Unreachable("no monitor answers".into()));
+        }
+        CephPort::set_noout(&self.simulation, host, state, avoid).await
+    }
+
+    async fn fail_mgr(&self, mgr: &str, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
+        self.record_and_delay("ceph fail").await;
+        CephPort::fail_mgr(&self.simulation, mgr, avoid).await
+    }
+}
+
+#[async_trait]
+impl HelperPort for TimedPorts {
+    async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView> {
+        self.record_and_delay("helper show").await;
+        HelperPort::read_helper_status(&self.simulation, avoid).await
+    }
+
+    async fn find_helper_failure(&self, node: &NodeName, reads_ceph: bool) -> Option<PortError> {
+        self.record_and_delay("helper show").await;
+        HelperPort::find_helper_failure(&self.simulation, node, reads_ceph).await
+    }
+
+    async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {
+        self.record_and_delay("helper probe").await;
+        HelperPort::probe_node_ssh(&self.simulation, node).await
+    }
+
+    async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError> {
+        self.record_and_delay("helper maintenance").await;
+        HelperPort::set_maintenance(&self.simulation, node, state).await
+    }
+
+    async fn set_ha_armed(&self, state: OnOff) -> Result<(), PortError> {
+        self.record_and_delay("helper arm").await;
+        HelperPort::set_ha_armed(&self.simulation, state).await
+    }
+
+    async fn end_backup(&self, node: &NodeName) -> Result<(), PortError> {
+        self.record_and_delay("helper end-backup").await;
+        HelperPort::end_backup(&self.simulation, node).await
+    }
+
+    async fn list_backups(
+        &self,
+        storage: &str,
+        nodes: &[NodeName],
+        timeout: Duration,
+    ) -> Result<Vec<GuestBackup>, PortError> {
+        self.record_and_delay("helper backups").await;
+        HelperPort::list_backups(&self.simulation, storage, nodes, timeout).await
+    }
+
+    async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {
+        self.record_and_delay("helper software").await;
+        HelperPort::read_software(&self.simulation, node).await
+    }
+
+    async fn begin_job(&self, node: &NodeName, job_id: &str, job: &HelperJob) -> Result<(), PortError> {
+        self.record_and_delay("helper job").await;
+        HelperPort::begin_job(&self.simulation, node, job_id, job).await
+    }
+}
