@@ -319,6 +319,11 @@ impl SimCluster {
         );
     }
 
+    /// QEMU stops executing the guest after an error. No task shows that.
+    pub fn guest_hangs(&mut self, guest: GuestId) {
+        self.set_run_state(guest, SimRunState::InternalError);
+    }
+
     pub fn human_pauses_guest(&mut self, guest: GuestId) {
         if self.guests.get(&guest).is_some_and(SimGuest::has_booted) {
             self.set_run_state(guest, SimRunState::Paused);
