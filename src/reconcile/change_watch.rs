@@ -28,7 +28,7 @@ const HA_REACTS_WITHIN: Duration = Duration::from_secs(60);
 pub(super) struct ChangeWatch {
     /// The guests with a task whose end no poll has seen, by the node where it runs.
     busy_guests: BTreeMap<NodeName, BTreeSet<GuestId>>,
-    /// What the last turn saw of HA, while a case waits for it.
+    /// What the last turn or poll saw of HA, while a case waits for it.
     ha: Option<HaView>,
     /// The last turn that took a step or found a task to watch.
     active_at: Option<Time>,
@@ -87,8 +87,9 @@ impl ChangeWatch {
             let tasks = timeout(POLL_TIMEOUT, pve.read_active_tasks(&node, avoid)).await;
             (node, tasks)
         });
-        let (task_lists, mut has_changed) = tokio::join!(join_all(task_reads), self.has_ha_changed(pve));
+        let (task_lists, ha) = tokio::join!(join_all(task_reads), self.read_ha_if_watched(pve));
 
+        let mut has_changed = ha.is_some_and(|ha| self.record_ha_status(ha));
         for (node, tasks) in task_lists {
             if let (Ok(Ok(tasks)), Some(before)) = (tasks, self.busy_guests.get_mut(&node)) {
                 let now = list_busy_guests(&tasks);
@@ -99,11 +100,18 @@ impl ChangeWatch {
         has_changed
     }
 
-    async fn has_ha_changed(&self, pve: &dyn PvePort) -> bool {
-        let Some(before) = &self.ha else { return false };
-        let Ok(Ok(now)) = timeout(POLL_TIMEOUT, pve.read_ha_status(&self.avoid)).await else { return false };
+    async fn read_ha_if_watched(&self, pve: &dyn PvePort) -> Option<HaView> {
+        self.ha.as_ref()?;
+        timeout(POLL_TIMEOUT, pve.read_ha_status(&self.avoid)).await.ok()?.ok()
+    }
+
+    /// Returns whether it has changed. A change counts once, or it would cut short every pause after a failed turn.
+    fn record_ha_status(&mut self, now: HaView) -> bool {
+        let Some(before) = &mut self.ha else { return false };
         let node_states = |ha: &HaView| ha.nodes.values().map(|node| (node.state, node.lrm)).collect::<Vec<_>>();
-        now.services != before.services || node_states(&now) != node_states(before)
+        let has_changed = now.services != before.services || node_states(&now) != node_states(before);
+        *before = now;
+        has_changed
     }
 }
 
@@ -119,4 +127,27 @@ fn is_waiting_for_ha(case: &Case) -> bool {
     let has_arrived = |location: &GuestLocation| is_draining && matches!(location, GuestLocation::Away { .. });
     matches!(case.wait, Some(Wait::Maintenance(_)))
         || case.owed.guests_to_return().any(|(_, debt)| debt.ha && !has_arrived(&debt.at))
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::observed::HaService;
+
+    use super::*;
+
+    #[test]
+    fn a_change_of_ha_wakes_the_loop_once() {
+        let service = HaService {
+            node: "pve1".into(),
+            state: "started".to_owned(),
+            target: None,
+            command: false,
+            maintenance_node: None,
+        };
+        let changed = HaView { services: [(GuestId(7), service)].into(), ..HaView::default() };
+        let mut watch = ChangeWatch { ha: Some(HaView::default()), ..ChangeWatch::default() };
+
+        assert!(watch.record_ha_status(changed.clone()));
+        assert!(!watch.record_ha_status(changed));
+    }
 }
