@@ -18,7 +18,11 @@ use pitlane_model::wait::Wait;
 use pitlane_ports::PvePort;
 use tokio::time::timeout;
 
-pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// Each poll is a line in a node's access log, and a second matters little beside a long migration.
+const SLOW_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// A minute of polls.
+const FRUITLESS_FAST_POLLS_MAX: u32 = 240;
 /// The timeout of one poll: longer than a member needs to answer, shorter than the interval between turns.
 const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 /// A working HA reacts to a step or to the end of a task within four of its rounds, which take ten seconds each.
@@ -32,6 +36,7 @@ pub(super) struct ChangeWatch {
     ha: Option<HaView>,
     /// The last turn that took a step or found a task to watch.
     active_at: Option<Time>,
+    polls_since_change: u32,
     avoid: BTreeSet<NodeName>,
 }
 
@@ -80,6 +85,13 @@ impl ChangeWatch {
         self.busy_guests.is_empty() && self.ha.is_none()
     }
 
+    /// `None` if there is nothing to poll.
+    pub(super) fn poll_interval(&self) -> Option<Duration> {
+        let interval =
+            if self.polls_since_change < FRUITLESS_FAST_POLLS_MAX { POLL_INTERVAL } else { SLOW_POLL_INTERVAL };
+        (!self.is_idle()).then_some(interval)
+    }
+
     /// Polls once, and returns whether a turn is due.
     pub(super) async fn poll_for_change(&mut self, pve: &dyn PvePort) -> bool {
         let avoid = &self.avoid;
@@ -97,6 +109,7 @@ impl ChangeWatch {
                 *before = now;
             }
         }
+        self.polls_since_change = if has_changed { 0 } else { self.polls_since_change.saturating_add(1) };
         has_changed
     }
 

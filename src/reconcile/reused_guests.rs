@@ -17,7 +17,7 @@ use super::observe::SOURCE_TIMEOUT;
 /// It leaves the turn a minute before the decision would refuse the reading.
 const REREAD_AFTER: Duration = REUSED_GUEST_MAX_AGE.saturating_sub(Duration::from_secs(60));
 
-/// The guests that the next observation need not read.
+/// The guests that the next observation reads only if they have changed.
 pub(super) fn list_reusable_guests(
     previous: &Observed,
     read_plan: &ReadPlan,
@@ -28,11 +28,11 @@ pub(super) fn list_reusable_guests(
 
     let mut reusable = BTreeSet::new();
     for (id, seen) in &previous.pve.guests {
-        let (Some(guest), Ok(detail)) = (cluster.guests.get(id), seen.fresh_value(now, REREAD_AFTER)) else { continue };
+        let (Some(guest), Ok(_)) = (cluster.guests.get(id), seen.fresh_value(now, REREAD_AFTER)) else { continue };
         let is_always_read = read_plan.watched_guests.contains(id)
             || shortcuts.fully_read_guests.contains(id)
             || shortcuts.fully_read_nodes.contains(&guest.node);
-        if !is_always_read && is_as_listed(detail, guest) {
+        if !is_always_read {
             reusable.insert(*id);
         }
     }
@@ -100,6 +100,7 @@ fn is_unchanged(id: GuestId, previous: &PveView, view: &PveView) -> bool {
         .is_none_or(|seen| seen.last_value().is_some_and(|node| node.live.get(&id) == Some(&now.power)));
 
     does_node_agree
+        && previous.guests.get(&id).and_then(Seen::last_value).is_some_and(|detail| is_as_listed(detail, before))
         && (&before.node, before.power, &before.lock, before.ha) == (&now.node, now.power, &now.lock, now.ha)
         && list_tasks_of(id, view).is_subset(&list_tasks_of(id, previous))
 }

@@ -9,8 +9,8 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
+use super::Reconciler;
 use super::heartbeat::{self, Heartbeat};
-use super::{Reconciler, change_watch};
 
 /// A sleeping loop reports at least this often that it is alive.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
@@ -35,7 +35,7 @@ const SAFETY_RECHECK_MAX: Duration = SAFE_FOR.saturating_sub(Duration::from_secs
 /// needs six.
 const TURNS_IN_A_ROW_MAX: u32 = 10;
 /// A shorter sleep than this does not end such a row.
-const SLEEP_MIN: Duration = Duration::from_millis(400);
+const SLEEP_MIN: Duration = Duration::from_millis(200);
 
 /// Keeps the loop from spinning if each turn makes the next one due.
 #[derive(Default)]
@@ -115,13 +115,12 @@ impl Reconciler {
         self.record_heartbeat(Duration::MAX);
         // Use a fixed deadline, so that polling a node that does not answer cannot lengthen the pause.
         let end = tokio::time::Instant::now() + pause;
-        let is_watching = self.has_something_to_watch().await;
-        let interval = if is_watching { change_watch::POLL_INTERVAL } else { HEARTBEAT_INTERVAL };
+        let poll_interval = self.change_watch.lock().await.poll_interval().filter(|_| !pause.is_zero());
         loop {
             let inputs = self.current_inputs();
             inputs.ports.meter.record_idle_tick();
-            let next_poll = end.min(tokio::time::Instant::now() + interval);
-            if is_watching && !pause.is_zero() && self.poll_for_change().await {
+            let next_poll = end.min(tokio::time::Instant::now() + poll_interval.unwrap_or(HEARTBEAT_INTERVAL));
+            if poll_interval.is_some() && tokio::time::timeout_at(end, self.poll_for_change()).await == Ok(true) {
                 return;
             }
 

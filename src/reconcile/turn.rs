@@ -54,7 +54,11 @@ impl Reconciler {
             log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
             self.log_clock_and_visibility_changes(&observed, &state);
             let successful_steps = self.carry_out_decision(&inputs, &observed, &decision, &actions).await;
-            if successful_steps.iter().any(|step| !is_repeated(step, &state, observed.at)) {
+            // A further task shows with the end of one that runs already.
+            let is_watching = self.has_something_to_watch().await;
+            let mut with_effect =
+                successful_steps.iter().filter(|step| !is_watching || step.action.guest_task().is_none());
+            if with_effect.any(|step| !is_repeated(step, &state, observed.at)) {
                 decision.pace = Period::secs(0);
             }
 

@@ -130,15 +130,17 @@ impl<'a> ObservationReader<'a> {
         let quorate = chosen_member.status.reported_quorum() != Some(false);
         let tasks = self.read_if_wanted(include_details, self.read_cluster_tasks(through)).await;
 
-        let (first, second, ha) = tokio::join!(
-            self.read_snapshot(chosen_member),
-            self.read_if_wanted(include_details, self.read_second_snapshot(&chosen_member.member)),
-            self.read_ha_status(through, quorate, &chosen_member.member),
-        );
-        let first = observation_from_reading(first);
-        let ha = observation_from_reading(ha);
-
-        let nodes = self.read_nodes(first.last_value(), wanted).await;
+        let read_lists_then_nodes = async {
+            let (first, ha) = tokio::join!(
+                self.read_snapshot(chosen_member),
+                self.read_ha_status(through, quorate, &chosen_member.member)
+            );
+            let first = observation_from_reading(first);
+            let nodes = self.read_nodes(first.last_value(), wanted).await;
+            (first, observation_from_reading(ha), nodes)
+        };
+        let read_second = self.read_if_wanted(include_details, self.read_second_snapshot(&chosen_member.member));
+        let ((first, ha, nodes), second) = tokio::join!(read_lists_then_nodes, read_second);
         (PveView { first, second, tasks, ha, ..PveView::default() }, nodes)
     }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observation::{Observed, ReadPlan};
-use pitlane_model::owed::GuestLocation;
+use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::StepAction;
 use pitlane_model::wait::{DrainWait, FlagWait, MaintenanceWait, Wait};
@@ -156,6 +156,14 @@ fn is_last_guest_leaving(case: &Case) -> bool {
 }
 
 fn has_record_changed(guest: GuestId, stored: &Case, changed: &Case) -> bool {
-    stored.owed.guests.get(&guest) != changed.owed.guests.get(&guest)
-        || stored.owed.unhealthy.get(&guest) != changed.owed.unhealthy.get(&guest)
+    let before = stored.owed.guests.get(&guest);
+    let after = changed.owed.guests.get(&guest);
+    // That HA sends a guest on its way is known from HA's status alone.
+    let is_sent_by_ha = before.zip(after).is_some_and(|(before, after)| {
+        after.ha
+            && matches!(after.at, GuestLocation::Leaving { .. } | GuestLocation::Returning { .. })
+            && *after == GuestDebt { at: after.at.clone(), ..before.clone() }
+    });
+
+    (before != after && !is_sent_by_ha) || stored.owed.unhealthy.get(&guest) != changed.owed.unhealthy.get(&guest)
 }

@@ -91,15 +91,13 @@ fn best_initial_candidate(
     best.unwrap_or_else(|| (ScheduleCandidate { order: Vec::new(), avoid_throttling: true }, ScheduleScore::default()))
 }
 
-/// Orders the migrations: first those that make room, then those without data, then the longest, so that short ones
-/// fill the end.
+/// Orders the migrations: first those that make room, then the longest, so that short ones fill the end.
 fn longest_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
     let mut order: Vec<JobIndex> = (0..workload.jobs.len()).collect();
     order.sort_by(|a, b| {
         let x = &workload.jobs[*a];
         let y = &workload.jobs[*b];
-        let first = |job: &super::job::MoveJob| (job.must_move, job.work.needs_network());
-        first(x).cmp(&first(y)).then(y.secs.total_cmp(&x.secs)).then(a.cmp(b))
+        x.must_move.cmp(&y.must_move).then(y.secs.total_cmp(&x.secs)).then(a.cmp(b))
     });
     order
 }

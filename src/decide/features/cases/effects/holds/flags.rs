@@ -177,14 +177,15 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
     {
         context.record_event(HoldEvent::MaintenanceEndedByOthers { node: node.clone() });
     }
-    if let Some(debt) = &mut context.case.owed.maintenance {
-        // Only the last attempt is stored, so the debt remembers that an earlier one may have had an effect.
-        debt.unsure |= ours;
-    }
 
     if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) && !is_request_queued(context.view, &node) {
         let step = maintenance_step(context.view, &node, OnOff::On)?;
-        context.plan_step_if_due(&SET_MAINTENANCE, step, HA_SETTLE_TIME);
+        if context.plan_step_if_due(&SET_MAINTENANCE, step, HA_SETTLE_TIME)
+            && let Some(debt) = &mut context.case.owed.maintenance
+        {
+            // Only the last attempt is stored, so the debt remembers that an earlier one may have had an effect.
+            debt.unsure |= ours;
+        }
     }
 
     // For an offline node the request is enough; only an online node must show that maintenance is in effect.
