@@ -90,7 +90,7 @@ impl Reconciler {
                 read_plan.guests.extend(more);
                 observed = observe::observe_all(ports, rules, &read_plan, state, &observed).await?;
             }
-            self.readings.keep_survey_of_verdict(node, &observed);
+            self.readings.keep_readings_of_verdict(node, &observed);
             self.add_alerts_of_command(&mut observed);
             observed.hardware = self.monitored_hardware(&inputs, &observed);
             let assessed = pitlane_decide::verdict_and_plan_for_node(node, shut_down, state, &observed, rules)

@@ -1,4 +1,4 @@
-//! Slow readings that are made outside the turns: the survey of a verdict that an operator was shown, and what is
+//! Slow readings that are made outside the turns: those of a verdict that an operator was shown, and what is
 //! renewed beside the turns while guests migrate. A turn treats them like its own earlier readings, by their age.
 
 use std::borrow::Cow;
@@ -11,7 +11,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::description::DescriptionReading;
-use pitlane_model::observed::{CephView, NodeSurvey};
+use pitlane_model::observed::{CephView, NodeSurvey, PveView};
 use pitlane_model::request::RequestKind;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
@@ -31,6 +31,8 @@ pub struct KeptReadings(Arc<Mutex<Readings>>);
 #[derive(Default)]
 struct Readings {
     surveys_of_verdicts: BTreeMap<NodeName, NodeSurvey>,
+    /// What the latest verdict has read of Proxmox.
+    view_of_verdict: Option<PveView>,
     renewed: Option<RenewedReadings>,
 }
 
@@ -41,9 +43,12 @@ struct RenewedReadings {
 }
 
 impl KeptReadings {
-    /// Keeps the survey on which a verdict rests, for the drain that may follow.
-    pub(crate) fn keep_survey_of_verdict(&self, node: &NodeName, observed: &Observed) {
-        let surveys = &mut self.0.lock_ignoring_poison().surveys_of_verdicts;
+    /// Keeps the readings on which a verdict rests, for the drain that may follow.
+    pub(crate) fn keep_readings_of_verdict(&self, node: &NodeName, observed: &Observed) {
+        let mut readings = self.0.lock_ignoring_poison();
+        readings.view_of_verdict = Some(observed.pve.clone());
+
+        let surveys = &mut readings.surveys_of_verdicts;
         surveys.retain(|_, survey| age_at(observed.at, survey.asked_at) < survey::REREAD_AFTER);
         surveys.extend(observed.surveys.get(node).map(|survey| (node.clone(), survey.clone())));
     }
@@ -60,7 +65,13 @@ impl KeptReadings {
             if let RequestKind::Drain { node, .. } = &request.ask
                 && let Some(survey) = readings.surveys_of_verdicts.remove(node)
             {
-                previous.to_mut().surveys.entry(node.clone()).or_insert(survey);
+                let previous = previous.to_mut();
+                previous.surveys.entry(node.clone()).or_insert(survey);
+                if let Some(view) = readings.view_of_verdict.take()
+                    && view.first.observed_at() > previous.pve.first.observed_at()
+                {
+                    previous.pve = PveView { token: previous.pve.token.clone(), ..view };
+                }
             }
         }
         previous

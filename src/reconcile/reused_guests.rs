@@ -8,7 +8,9 @@ use pitlane_decide::{REUSED_GUEST_MAX_AGE, ReadShortcuts};
 use pitlane_model::ids::{GuestId, Upid};
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::{Guest, GuestDetail, PveView};
+use pitlane_model::request::RequestKind;
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
 
 use super::Ports;
@@ -16,6 +18,8 @@ use super::observe::SOURCE_TIMEOUT;
 
 /// It leaves the turn a minute before the decision would refuse the reading.
 const REREAD_AFTER: Duration = REUSED_GUEST_MAX_AGE.saturating_sub(Duration::from_secs(60));
+/// Such a reading is still fresh when the turn decides.
+const JUST_READ_WITHIN: Duration = Duration::from_secs(4);
 
 /// The guests that the next observation reads only if they have changed.
 pub(super) fn list_reusable_guests(
@@ -37,6 +41,22 @@ pub(super) fn list_reusable_guests(
         }
     }
     reusable
+}
+
+/// The guests that the verdict for a requested drain has read moments ago, as with `--yes`.
+pub(super) fn list_guests_just_read_for_drain(
+    previous: &Observed,
+    state: &StoredState,
+    now: Time,
+) -> BTreeSet<GuestId> {
+    let Some(cluster) = previous.pve.first.last_value() else { return BTreeSet::new() };
+    let nodes = state.requests.iter().filter_map(|request| match &request.ask {
+        RequestKind::Drain { node, .. } if state.cases.iter().all(|case| case.node != *node) => Some(node),
+        _ => None,
+    });
+    let is_just_read =
+        |id: &GuestId| previous.pve.guests.get(id).is_some_and(|seen| seen.fresh_value(now, JUST_READ_WITHIN).is_ok());
+    nodes.flat_map(|node| cluster.guests_on(node)).map(|(id, _)| *id).filter(is_just_read).collect()
 }
 
 /// Only then would the cluster's list show the guest's next change.

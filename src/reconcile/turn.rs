@@ -81,12 +81,14 @@ impl Reconciler {
         let TurnInputs { ports, rules } = inputs;
         // The scope is read first, so that a turn that may act has the alerts that came with that permission.
         let scope = self.command_scope();
-        let read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(state), &state.requests);
+        let mut read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(state), &state.requests);
         let has_just_advanced = last_turn.turn_interval.0.is_zero() && last_turn.turn_at != Time::MIN;
         let is_work_advancing = has_just_advanced || self.has_something_to_watch().await;
         let mut shortcuts = ReadShortcuts::for_turn(state, &read_plan, is_work_advancing);
 
         let previous = self.readings.add_to(&last_turn.observed, state);
+        let just_read = reused_guests::list_guests_just_read_for_drain(&previous, state, ports.clock.now());
+        read_plan.skipped_guests = &just_read - &read_plan.guests;
         let mut observed = self.observe_cluster(inputs, state, &read_plan, &previous, &shortcuts).await?;
         // The loop ends, because each pass leaves fewer shortcuts or fewer reused guests.
         loop {

@@ -1,13 +1,14 @@
 //! Reads what a node offers to guests. Only the node's status is required. A list that the Proxmox version or the token
 //! cannot provide stays empty, and guests are not checked against an empty list.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
+use pitlane_model::observed::software::PackageVersions;
 use pitlane_model::observed::{FileSystemUsage, NetworkAndServices, NodeCapabilities, StorageDirectory};
 use pitlane_model::seen::{PortError, Seen};
 use tokio::sync::OnceCell;
@@ -20,7 +21,7 @@ use crate::pve::{calls, wire};
 
 /// How many members are asked concurrently.
 const MACHINES_AT_ONCE: usize = 16;
-const PACKAGES_TIMEOUT: Duration = Duration::from_secs(3);
+const PACKAGES_TIMEOUT: Duration = Duration::from_secs(5);
 /// A start writes only small files. A percentage would not suit ZFS, where the root shrinks as its pool fills.
 const ROOT_AVAILABLE_MIN_BYTES: u64 = 256 << 20;
 
@@ -50,27 +51,34 @@ impl SurveyReader<'_> {
         for name in online {
             reads.push(self.observe_node_capabilities(name, migration_cidr));
         }
-        let mut machines: BTreeMap<_, _> = stream::iter(reads).buffer_unordered(MACHINES_AT_ONCE).collect().await;
-        self.add_guest_packages(&mut machines).await;
+        let read_machines = stream::iter(reads).buffer_unordered(MACHINES_AT_ONCE).collect::<MemberCapabilities>();
+        let (mut machines, packages) = futures::future::join(read_machines, self.read_all_packages(online)).await;
+
+        for (name, installed) in packages {
+            if let Some(Seen::Known { value: machine, .. }) = machines.get_mut(&name) {
+                machine.set_guest_packages(&installed);
+            }
+        }
         machines
     }
 
-    /// The packages are read last and briefly, because Proxmox has to open apt's cache for them.
-    async fn add_guest_packages(&self, machines: &mut MemberCapabilities) {
+    /// The packages queue behind each member's other calls and get little time, because Proxmox has to open apt's cache
+    /// for them.
+    async fn read_all_packages(&self, members: &BTreeSet<NodeName>) -> Vec<(NodeName, PackageVersions)> {
         let until = self.listed_until.min(Instant::now() + PACKAGES_TIMEOUT);
         let mut reads = Vec::new();
-        for (name, seen) in machines {
-            let Seen::Known { value: machine, .. } = seen else { continue };
+        for name in members {
             // All others are compared with the surveyed node, so it comes first.
             let position = if name == self.node { 0 } else { reads.len() };
-            reads.insert(position, self.read_guest_packages(name, machine, until));
+            reads.insert(position, self.read_packages(name, until));
         }
-        stream::iter(reads).buffer_unordered(MACHINES_AT_ONCE).count().await;
+        let answers: Vec<_> = stream::iter(reads).buffer_unordered(MACHINES_AT_ONCE).collect().await;
+        answers.into_iter().flatten().collect()
     }
 
-    async fn read_guest_packages(&self, node: &NodeName, machine: &mut NodeCapabilities, until: Instant) {
-        let Ok(rows) = self.call_before_deadline(&calls::package_versions(node.as_str()), until).await else { return };
-        machine.set_guest_packages(&rows.into_iter().filter_map(|row| Some((row.name.0, row.installed?.0))).collect());
+    async fn read_packages(&self, node: &NodeName, until: Instant) -> Option<(NodeName, PackageVersions)> {
+        let rows = self.call_before_deadline(&calls::package_versions(node.as_str()), until).await.ok()?;
+        Some((node.clone(), rows.into_iter().filter_map(|row| Some((row.name.0, row.installed?.0))).collect()))
     }
 
     /// Without the options no node is ruled out. Proxmox then refuses the migration itself.
