@@ -15,11 +15,11 @@ use super::pace_ports::CallBehaviour;
 const GUEST_COUNT: usize = 24;
 const GUEST_GIBS: [u32; 7] = [4, 16, 8, 2, 32, 12, 8];
 const FLOOR_RATIO_MAX: f64 = 1.1;
-const DRAIN_CALLS_PER_GUEST_MAX: usize = 160;
+const DRAIN_CALLS_PER_GUEST_MAX: usize = 110;
 /// A return also reads the nodes that the guests come from.
-const RETURN_CALLS_PER_GUEST_MAX: usize = 230;
+const RETURN_CALLS_PER_GUEST_MAX: usize = 170;
 /// Each migration causes a turn, so reading every guest in every turn would exceed this.
-const READINGS_PER_GUEST_MAX: usize = 20;
+const READINGS_PER_GUEST_MAX: usize = 10;
 
 #[tokio::test(start_paused = true)]
 async fn a_drain_and_a_return_stay_near_their_floors() {

@@ -191,12 +191,6 @@ impl TimedCluster {
         for task in world.tasks.iter().filter(|task| task.started >= since && task.migration_target().is_some()) {
             if let SimTaskState::Ended { at, .. } = &task.state {
                 migrations.push(age_at(*at, task.started));
-                println!(
-                    "{:.1?} to {:.1?}: {:?}",
-                    age_at(task.started, since),
-                    age_at(*at, since),
-                    task.migration_target()
-                );
             }
         }
         (result, Measurement { took: began.elapsed(), calls: self.timed_ports.take_calls(), migrations })

@@ -91,13 +91,27 @@ fn best_initial_candidate(
     best.unwrap_or_else(|| (ScheduleCandidate { order: Vec::new(), avoid_throttling: true }, ScheduleScore::default()))
 }
 
-/// Orders the migrations: first those that make room, then the longest, so that short ones fill the end.
+/// Orders the migrations: first those that make room, then those with the longest way to the end. That is a migration's
+/// own duration, or the time that its target needs for it and all shorter ones. Otherwise the small guests of one target
+/// would be left at the end, and could not fill the slots.
 fn longest_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
-    let mut order: Vec<JobIndex> = (0..workload.jobs.len()).collect();
+    let jobs = &workload.jobs;
+    let mut order: Vec<JobIndex> = (0..jobs.len()).collect();
+    order.sort_by(|a, b| jobs[*b].secs.total_cmp(&jobs[*a].secs));
+
+    let mut queue_secs_by_target = vec![0.0; workload.nics.len()];
+    let mut remaining_secs = vec![0.0; jobs.len()];
+    for index in order.iter().rev() {
+        let job = &jobs[*index];
+        remaining_secs[*index] = job.secs;
+        if !job.is_moved_by_ha {
+            queue_secs_by_target[job.to] += job.secs / workload.slots_in as f64;
+            remaining_secs[*index] = job.secs.max(queue_secs_by_target[job.to]);
+        }
+    }
+
     order.sort_by(|a, b| {
-        let x = &workload.jobs[*a];
-        let y = &workload.jobs[*b];
-        x.must_move.cmp(&y.must_move).then(y.secs.total_cmp(&x.secs)).then(a.cmp(b))
+        jobs[*a].must_move.cmp(&jobs[*b].must_move).then(remaining_secs[*b].total_cmp(&remaining_secs[*a]))
     });
     order
 }
