@@ -83,7 +83,7 @@ async fn a_detailed_read_never_goes_through_the_node_it_is_about() {
 
 #[tokio::test(start_paused = true)]
 async fn the_lists_of_guests_wait_for_the_tasks() {
-    let delay = std::time::Duration::from_secs(1);
+    let delay = std::time::Duration::from_millis(200);
     let script = Arc::new(healthy_cluster().with_reply("GET /cluster/tasks", ScriptedReply::Slow(delay, json!([]))));
     let adapter = scripted_adapter(&script);
     let nodes = node_set(["pve1"]);

@@ -30,6 +30,7 @@ use super::{
     classify::error_from_response,
     endpoint::PveEndpoint,
     error::PveError,
+    queued_reads::QueuedReads,
     request::{ApiToken, PveCall, UntypedCall},
     transport::{HttpTransport, TransportError},
     wire::ResponseEnvelope,
@@ -108,6 +109,7 @@ pub struct PveClient {
     token: ApiToken,
     limits: PveCallLimits,
     call_slots: Mutex<BTreeMap<String, Arc<Semaphore>>>,
+    queued_reads: QueuedReads,
     unreachable: Mutex<BTreeMap<String, Instant>>,
     /// The member that answered for the cluster in the latest observation.
     observed_member: Mutex<Option<String>>,
@@ -128,6 +130,7 @@ impl PveClient {
             token,
             limits,
             call_slots: Mutex::default(),
+            queued_reads: QueuedReads::default(),
             unreachable: Mutex::default(),
             observed_member: Mutex::default(),
         }
@@ -271,6 +274,32 @@ impl PveClient {
         endpoint: &PveEndpoint,
         until: Instant,
     ) -> Result<Result<http::Response<Bytes>, TransportError>, PveError> {
+        if !call.is_read() || !request.headers().contains_key(http::header::AUTHORIZATION) {
+            return self.send_in_call_slot(call, request, endpoint, until).await;
+        }
+
+        // A failure is not shared: the next caller makes its own attempt.
+        let shared = self.queued_reads.join_or_add(&format_url(endpoint, request));
+        let read = shared.get_or_try_init(|| async {
+            match self.send_in_call_slot(call, request, endpoint, until).await {
+                Ok(Ok(response)) => Ok(response),
+                failure => Err(Box::new(failure)),
+            }
+        });
+        match timeout_at(until, read).await {
+            Ok(Ok(response)) => Ok(Ok(response.clone())),
+            Ok(Err(failure)) => *failure,
+            Err(_) => Err(self.too_slow_error(call)),
+        }
+    }
+
+    async fn send_in_call_slot(
+        &self,
+        call: &UntypedCall,
+        request: &http::Request<Bytes>,
+        endpoint: &PveEndpoint,
+        until: Instant,
+    ) -> Result<Result<http::Response<Bytes>, TransportError>, PveError> {
         let slots = self.call_semaphore_for_node(call.executes_on.as_ref().unwrap_or(&endpoint.node));
         // The slot is acquired before anything is sent, so a busy node never causes an unknown outcome.
         let Ok(slot) = timeout_at(until, slots.acquire()).await else {
@@ -279,6 +308,7 @@ impl PveClient {
             return Err(PveError::Unreachable { call: call.to_string(), attempts: vec![why] });
         };
         let _place = slot.map_err(|_| self.too_slow_error(call))?; // the semaphore is never closed
+        self.queued_reads.record_as_sent(&format_url(endpoint, request));
         self.send_request_until(call, request, endpoint, until).await
     }
 
@@ -333,6 +363,10 @@ impl PveClient {
         let new = || Arc::new(Semaphore::new(self.limits.calls_per_node));
         slots.entry(node.to_owned()).or_insert_with(new).clone()
     }
+}
+
+fn format_url(endpoint: &PveEndpoint, request: &http::Request<Bytes>) -> String {
+    format!("{}{}", endpoint.base, request.uri())
 }
 
 fn connection_error(call: &UntypedCall, error: TransportError) -> PveError {

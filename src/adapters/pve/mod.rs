@@ -46,6 +46,7 @@ mod port_error;
 mod port_names;
 mod probe;
 mod proxmox;
+mod queued_reads;
 mod replication_rows;
 pub mod request;
 mod requirements;

@@ -1,7 +1,7 @@
 //! The cluster's running tasks, as the simulated Proxmox port reports them in an observation.
 
-use pitlane_model::observed::{ClusterTasks, parse_migration_target};
-use pitlane_model::seen::PortError;
+use pitlane_model::observed::{ClusterTasks, PowerState, PveView, parse_migration_target};
+use pitlane_model::seen::{PortError, Seen};
 
 use super::node_detail::to_observed_task;
 use crate::world::SimCluster;
@@ -18,4 +18,16 @@ pub(super) fn read_cluster_tasks(world: &SimCluster) -> Result<ClusterTasks, Por
         }
     }
     Ok(tasks)
+}
+
+/// The adapter reads a migration's log only if another node that it reads in detail runs no guest.
+pub(super) fn drop_unread_targets(view: &mut PveView) {
+    let Seen::Known { value: tasks, .. } = &mut view.tasks else { return };
+    for task in &tasks.running {
+        let mut others =
+            view.nodes.iter().filter(|(node, _)| **node != task.node).filter_map(|(_, seen)| seen.last_value());
+        if !others.any(|node| node.live.values().all(|power| *power == PowerState::Stopped)) {
+            tasks.targets.remove(&task.upid);
+        }
+    }
 }

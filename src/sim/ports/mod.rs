@@ -2,6 +2,7 @@
 //! seconds. They must reveal no more than the real adapters would see.
 
 mod cluster_tasks;
+mod failed_view;
 mod guest_detail;
 mod maintenance;
 mod monitor;

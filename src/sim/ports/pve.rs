@@ -20,7 +20,8 @@ use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
-use super::cluster_tasks::read_cluster_tasks;
+use super::cluster_tasks::{drop_unread_targets, read_cluster_tasks};
+use super::failed_view::view_with_all_readings_failed;
 use super::guest_detail::{confirm_guest_absent, read_guest_detail};
 use super::node_detail::{read_node_activity, read_node_detail, read_qemu_states, to_observed_task};
 use super::{SimulatedPorts, pick_reachable_member};
@@ -72,6 +73,7 @@ impl PvePort for SimulatedPorts {
                 (name.clone(), self.run_timestamped_query(PortCall::PveNode, |w| read_node_detail(w, &member, name)))
             })
             .collect();
+        drop_unread_targets(&mut view);
         if let Some(snapshot) = view.first.last_value() {
             view.guests = self.read_guest_details(snapshot, &member, nodes, guests);
         }
@@ -463,30 +465,6 @@ fn read_second_snapshot(
     }
     pick_reachable_member(world, |name| avoid.contains(name) || name == first_member)
         .map(|via| world.cluster_snapshot(via))
-}
-
-/// Returns the view that a poll gives if no member could be read. Every requested value is unknown, with `error` as the
-/// reason.
-fn view_with_all_readings_failed(
-    error: PortError,
-    detailed: bool,
-    nodes: &BTreeSet<NodeName>,
-    guests: &BTreeSet<GuestId>,
-) -> PveView {
-    let mut view = PveView {
-        first: error.clone().into(),
-        ha: error.clone().into(),
-        privileges: error.clone().into(),
-        ..PveView::default()
-    };
-    if detailed {
-        view.second = error.clone().into();
-        view.ha_rules = error.clone().into();
-        view.votes = error.clone().into();
-        view.nodes = nodes.iter().map(|n| (n.clone(), error.clone().into())).collect();
-        view.guests = guests.iter().map(|g| (*g, error.clone().into())).collect();
-    }
-    view
 }
 
 /// Returns the HA state with its timestamps converted to pitlane's clock, as the real adapter does.
