@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use pitlane_decide::{ClearedActions, DecidedTurn, ReadShortcuts, Rereading};
+use pitlane_model::case::Case;
 use pitlane_model::fault::UnmappedAlert;
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::journal::{JournalEntry, JournalEvent, NoticeEvent};
@@ -15,6 +16,7 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::Step;
 use pitlane_model::time::{Period, Time, is_within_last, time_after};
 use pitlane_model::turn_snapshot::TurnSnapshot;
+use pitlane_model::wait::RepairWait;
 use pitlane_ports::CommitError;
 use tracing::{error, info, warn};
 
@@ -45,7 +47,7 @@ impl Reconciler {
             let (observed, DecidedTurn { mut decision, actions }) = tokio::select! {
                 decided = self.observe_and_decide(&inputs, &state, &previous) => decided?,
                 // Nothing is stored yet, so a command that has ended need not wait for this turn.
-                () = self.wait_until_command_ends(), if state.requests.is_empty() => {
+                () = self.wait_until_command_ends(), if may_abandon_turn(&state) => {
                     return Ok(inputs.rules.limits.turn_busy);
                 }
             };
@@ -188,6 +190,12 @@ impl Reconciler {
             _ => {}
         }
     }
+}
+
+/// A request needs its answer, and no later turn of a command would record that the work order is written.
+fn may_abandon_turn(state: &StoredState) -> bool {
+    let awaits_work_order = |case: &Case| case.wait == Some(RepairWait::WorkOrderPending.into());
+    state.requests.is_empty() && !state.cases.iter().any(awaits_work_order)
 }
 
 /// A step that has to be repeated makes no progress, even if it succeeds.

@@ -125,6 +125,10 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
                 let unhealthy =
                     UnhealthyGuest { since: context.view.now, node: guest.node.clone(), how, is_reported: false };
                 context.case.owed.unhealthy.insert(id, unhealthy);
+                // During the drain, such a crash is reported as a failed arrival.
+                if is_down && !guest.ha && stop_cause::has_stopped_just_after_drain(context, id) {
+                    report_unhealthy_guest(context, id, guest, how);
+                }
             }
         }
     }
