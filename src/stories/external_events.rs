@@ -149,6 +149,7 @@ pub(crate) fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Re
         ["hook", id, to @ ("missing" | "there"), "on", node] => {
             world.set_hook_script_missing(guest(id)?, &(*node).into(), *to == "missing");
         }
+        ["guest", id, "crashes"] => world.guest_crashes(guest(id)?),
         ["guest", id, "hangs"] => world.guest_hangs(guest(id)?),
         ["unlisted", id] => drop(world.unlisted.insert(guest(id)?)),
         ["listed", id] => drop(world.unlisted.remove(&guest(id)?)),

@@ -324,6 +324,11 @@ impl SimCluster {
         self.set_run_state(guest, SimRunState::InternalError);
     }
 
+    /// The guest's process ends. No task shows that.
+    pub fn guest_crashes(&mut self, guest: GuestId) {
+        self.set_run_state(guest, SimRunState::Stopped);
+    }
+
     pub fn human_pauses_guest(&mut self, guest: GuestId) {
         if self.guests.get(&guest).is_some_and(SimGuest::has_booted) {
             self.set_run_state(guest, SimRunState::Paused);

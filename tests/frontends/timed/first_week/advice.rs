@@ -82,7 +82,11 @@ impl Situation {
         let mut lab = Homelab::new(if needs_helpers { Equipment::Full } else { Equipment::Plain }).await;
         match self {
             Self::Verifying => lab.lengthen_soak(),
-            Self::Refused => lab.pin_guest(),
+            Self::Refused => {
+                lab.pin_guest();
+                // The refusal suggests `--shut-down`.
+                lab.world().safety.may_shut_down.insert(pitlane::model::ids::GuestId(301));
+            }
             Self::Observe | Self::UpdateInObserve => lab.set_mode("observe").await,
             _ => {}
         }

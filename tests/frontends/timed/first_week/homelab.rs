@@ -170,7 +170,9 @@ impl Homelab {
     }
 
     pub(super) async fn wait_for_migration(&self) {
-        self.wait_for_cluster("guest 301 migrates", |world| world.running_migration(GuestId(301)).is_some()).await;
+        let vms = [GuestId(301), GuestId(303)];
+        self.wait_for_cluster("a VM migrates", |world| vms.iter().any(|vm| world.running_migration(*vm).is_some()))
+            .await;
     }
 
     pub(super) fn slow_down_migrations(&self) {
