@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::time::Time;
 use pitlane_sim::SimCluster;
-use pitlane_sim::world::{SimActor, SimEffect};
+use pitlane_sim::world::{SimActor, SimEffect, SimTaskState};
 
 use super::{SequenceFindings, SequenceProperty};
 
@@ -27,9 +27,10 @@ struct WorldPosition {
 }
 
 impl OldApprovalWatch {
-    /// Call it while nothing is owed.
+    /// Call it while no guest is on its way. One whose return has failed is not at home, and a retry may still move it.
     pub(super) fn before_work(world: &SimCluster) -> Self {
-        let homes = world.guests.iter().map(|(id, guest)| (*id, guest.node.clone())).collect();
+        let at_home = world.guests.iter().filter(|(id, _)| !has_last_move_back_failed(**id, world));
+        let homes = at_home.map(|(id, guest)| (*id, guest.node.clone())).collect();
         Self { homes, judged_up_to: None }
     }
 
@@ -82,6 +83,14 @@ impl OldApprovalWatch {
     fn is_home(&self, guest: GuestId, node: &NodeName) -> bool {
         self.homes.get(&guest) == Some(node)
     }
+}
+
+/// Whether pitlane has moved the guest from another node, and its last try to move it again has failed.
+fn has_last_move_back_failed(guest: GuestId, world: &SimCluster) -> bool {
+    let own_tasks = world.tasks.iter().filter(|task| task.by == SimActor::Pitlane && task.guest == Some(guest));
+    let moves: Vec<_> = own_tasks.filter(|task| task.kind.ends_with("migrate")).collect();
+    let [first, .., last] = moves[..] else { return false };
+    first.node != last.node && matches!(&last.state, SimTaskState::Ended { status, .. } if status != "OK")
 }
 
 fn find_recovery(world: &SimCluster, since: WorldPosition) -> Option<String> {
