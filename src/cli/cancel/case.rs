@@ -36,7 +36,9 @@ impl Cancellation<'_> {
         if !self.printer.is_interactive() {
             request::print_acceptance(Some(id), self.printer);
         }
-        self.follow_to_end(id, is_hands_off).await
+
+        let may_ask_again = self.may_ask() && !self.args.hands_off && !may_somebody_work_on_server(&case);
+        self.follow_to_end(id, is_hands_off, may_ask_again).await
     }
 
     fn abort_request(&self, case: CaseId) -> RequestKind {
@@ -134,7 +136,7 @@ impl Cancellation<'_> {
     }
 
     /// Follows until the case is closed. It ends at once if only a person can let the case go on.
-    async fn follow_to_end(&self, id: CaseId, mut is_hands_off: bool) -> CliResult {
+    async fn follow_to_end(&self, id: CaseId, mut is_hands_off: bool, mut may_ask_again: bool) -> CliResult {
         let mut follower = CaseFollower::new(self.client, id, WaitGoal::Closed, &self.deadline, self.printer);
         loop {
             let Some(view) = follower.follow_until(|case| find_obstacle(case).is_some()).await? else {
@@ -145,6 +147,13 @@ impl Cancellation<'_> {
             if std::mem::take(&mut is_hands_off) && may_somebody_work_on_server(case) {
                 self.submit(RequestKind::Done { case: id, note: String::new(), hands_off: true, leave_guests: false })
                     .await?;
+                continue;
+            }
+            // The node was handed over while the person answered the first question.
+            let is_handed_over = matches!(case.phase, Phase::HandedOver { .. }) && may_somebody_work_on_server(case);
+            if is_handed_over && std::mem::take(&mut may_ask_again) {
+                let preview = message!("{} was handed over meanwhile. {}", case.node, describe_undoing(case));
+                self.abort_with_hands_off(case, &preview).await?;
                 continue;
             }
             return Err(follower.unfinished_case_error(CliExit::Waiting, find_obstacle(case).unwrap_or_default()));

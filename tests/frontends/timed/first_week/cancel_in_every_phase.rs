@@ -13,6 +13,7 @@ enum State {
     Moving,
     MigrationFails,
     Empty,
+    HandedOverDuringQuestion,
     Paused,
     BackToObserve,
     InterruptedWithoutService,
@@ -37,6 +38,7 @@ async fn cancel_leaves_nothing_behind() {
         Moving,
         MigrationFails,
         Empty,
+        HandedOverDuringQuestion,
         Paused,
         BackToObserve,
         InterruptedWithoutService,
@@ -53,6 +55,10 @@ async fn cancel_in_state(state: State) {
     let lab = reach_state(state).await;
     let mut cancel = lab.start_at_terminal("cancel pve3");
     let question = cancel.wait_for_match(r"\[y/[Nn]\]|already returning").await;
+    if state == State::HandedOverDuringQuestion {
+        lab.speed_up_migrations();
+        lab.wait_for_phase("handed-over").await;
+    }
     cancel.agree_if_asked(&question.unwrap_or_default()).await;
     lab.speed_up_migrations();
     let cancel = cancel.agree_until_end().await;
@@ -70,6 +76,7 @@ async fn cancel_in_state(state: State) {
         State::HandedOver => {
             cancel.assert_ends(0, &["Is anybody working on pve3?", "301", "noout", "maintenance mode"])
         }
+        State::HandedOverDuringQuestion => cancel.assert_ends(0, &["Is anybody working on pve3?"]),
         _ => cancel.assert_ends(0, &[]),
     }
     lab.assert_nothing_is_left().await;
@@ -98,7 +105,7 @@ async fn reach_state(state: State) -> Homelab {
         State::VerdictIsNo => drop(lab.run_ok("drain pve3 --yes --when-clear").await),
         State::Trial => drop(lab.run_ok("drain pve3 --yes").await),
         State::OpenedByAlert => lab.report_fan_fault().await,
-        State::Moving => drop(lab.begin_slow_drain().await),
+        State::Moving | State::HandedOverDuringQuestion => drop(lab.begin_slow_drain().await),
         State::MigrationFails => {
             lab.break_migrations();
             lab.run_ok("drain pve3 --yes").await;
