@@ -5,6 +5,7 @@ pub(super) mod failed_arrivals;
 pub(super) mod hung_guests;
 pub(super) mod owner_stops;
 pub(super) mod restart;
+mod returned_guests;
 mod shut_down_guests;
 mod stop_cause;
 
@@ -74,10 +75,15 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
         context.case.owed.guests.iter().map(|(id, debt)| (*id, debt.clone())).collect();
     for (id, debt) in debts {
         let known = context.case.owed.unhealthy.get(&id).cloned();
-        let (Some(guest), false) = (cluster.guests.get(&id), debt.is_settled()) else {
+        let Some(guest) = cluster.guests.get(&id) else {
             context.case.owed.unhealthy.remove(&id);
             continue;
         };
+        if debt.is_settled() {
+            context.case.owed.unhealthy.remove(&id);
+            returned_guests::owe_guest_again_if_crashed(context, id, guest, &debt);
+            continue;
+        }
 
         owner_stops::track_owner_power_changes(context, id, guest, &debt);
         hung_guests::track_pause_before_return(context, id, guest, &debt);
