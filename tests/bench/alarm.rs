@@ -9,7 +9,7 @@ mod alerts;
 #[allow(dead_code)]
 #[path = "intake/load.rs"]
 mod load;
-#[path = "../minimal_ports.rs"]
+#[path = "../support/minimal_ports.rs"]
 mod minimal_ports;
 mod own_cpu_time;
 

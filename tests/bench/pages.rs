@@ -5,7 +5,7 @@
 //!
 //! `--serve` keeps serving the pages for a browser. `--blind` shows them as they are when no member responds.
 
-#[path = "../minimal_ports.rs"]
+#[path = "../support/minimal_ports.rs"]
 mod minimal_ports;
 mod rules;
 

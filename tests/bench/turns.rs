@@ -9,7 +9,7 @@
 //! With `--cards` it measures the recovery cards of one cluster instead, and with `--descriptions` the reading of its
 //! backups.
 
-#[path = "../minimal_ports.rs"]
+#[path = "../support/minimal_ports.rs"]
 mod minimal_ports;
 mod rules;
 mod turns {

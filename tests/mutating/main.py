@@ -22,7 +22,7 @@ OUT = os.path.join(ROOT, "target", "mutants")
 
 
 def arguments():
-    parser = argparse.ArgumentParser(prog="tests/mutants", description="Are small changes to what decides noticed by the tests?")
+    parser = argparse.ArgumentParser(prog="tests/mutating/run", description="Are small changes to what decides noticed by the tests?")
     parser.add_argument("count", type=int, nargs="?", default=200, help="how many mutants that compile (200)")
     parser.add_argument("seed", type=int, nargs="?", default=1, help="which sample (1)")
     parser.add_argument("--again", action="store_true", help="ask only about those that were not noticed before")

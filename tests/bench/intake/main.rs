@@ -20,7 +20,7 @@ mod cluster;
 mod kills;
 mod load;
 mod memory;
-#[path = "../../minimal_ports.rs"]
+#[path = "../../support/minimal_ports.rs"]
 mod minimal_ports;
 #[path = "../process_usage.rs"]
 mod process_usage;

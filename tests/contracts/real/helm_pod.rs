@@ -120,7 +120,7 @@ impl ChrootPod {
                 write_volume_files(&source, &of("ConfigMap", &map["name"])["data"], 0o644, group);
             } else if let Some(secret) = volume.get("secret") {
                 // 0440 is the chart's `defaultMode`. It is fixed here because YAML parsers disagree about it;
-                // `helm-judge.py` checks it.
+                // `tests/helm/judge.py` checks it.
                 write_volume_files(&source, &secret_data(&secret["secretName"]), 0o440, group);
             }
             chown(&source, None, Some(group)).expect("root");

@@ -1,4 +1,4 @@
-"""What the rendered chart must be: one check a call, silent when it holds. Called by tests/helm."""
+"""What the rendered chart must be: one check a call, silent when it holds. Called by tests/helm/run."""
 
 import ipaddress
 import json

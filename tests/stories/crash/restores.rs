@@ -16,10 +16,10 @@ use pitlane_stories::harness::StoryRunner;
 use pitlane_stories::script::{StoryEnd, StoryScript};
 use pitlane_stories::story_store::story_runtime;
 
-const RESTORE_TESTS_SCRIPT: &str = include_str!("crash-restore-tests.script");
-const APPROVED_RECOVERY_SCRIPT: &str = include_str!("crash-approved-recovery.script");
-const DEAD_STORAGE_SCRIPT: &str = include_str!("crash-dead-storage.script");
-const FAILBACK_SCRIPT: &str = include_str!("crash-failback.script");
+const RESTORE_TESTS_SCRIPT: &str = include_str!("restore-tests.script");
+const APPROVED_RECOVERY_SCRIPT: &str = include_str!("approved-recovery.script");
+const DEAD_STORAGE_SCRIPT: &str = include_str!("dead-storage.script");
+const FAILBACK_SCRIPT: &str = include_str!("failback.script");
 
 /// How long a run goes on after its script, without failing calls.
 const SETTLING_TIME: Duration = Duration::from_secs(600);
@@ -50,7 +50,7 @@ fn a_crash_at_any_point_of_a_failback_moves_each_guest_once() {
 
 #[test]
 fn a_crash_at_any_point_of_a_failback_by_the_api_leaves_no_guest_behind() {
-    check_end_state_and_crashes(include_str!("crash-failback-by-api.script"), &["guests not as they were: none"]);
+    check_end_state_and_crashes(include_str!("failback-by-api.script"), &["guests not as they were: none"]);
 }
 
 /// `expected` shows that the story without crashes does what it is meant to.

@@ -13,7 +13,7 @@ use pitlane_stories::script::{StoryScript, parse_story_script};
 use pitlane_stories::story_store::story_runtime;
 use serde_json::Value;
 
-const SHIPPED_RULES: &str = include_str!("../../src/assets/prometheus/hardware.rules.yaml");
+const SHIPPED_RULES: &str = include_str!("../../../src/assets/prometheus/hardware.rules.yaml");
 
 /// For each policy: the rule whose alert lasts longest, and a part.
 const FAULTS: [(&str, &str, &str); 8] = [

@@ -1,6 +1,6 @@
 """Copies the program's configuration schema into the chart's, so that helm refuses what pitlane would refuse.
 
-  helm-schema.py PROGRAM_SCHEMA      fails if helm/values.schema.json is stale; with PITLANE_BLESS=1 it rewrites the file
+  tests/helm/schema.py PROGRAM_SCHEMA      fails if helm/values.schema.json is stale; with PITLANE_BLESS=1 it rewrites the file
 """
 
 import json
@@ -9,7 +9,7 @@ import pathlib
 import sys
 from typing import Any
 
-CHART_SCHEMA = pathlib.Path(__file__).resolve().parents[1] / "helm" / "values.schema.json"
+CHART_SCHEMA = pathlib.Path(__file__).resolve().parents[2] / "helm" / "values.schema.json"
 # Definitions with this prefix are copies. They stand last in the file, one on each line.
 PREFIX = "pitlane."
 FIRST_COPY = f'    "{PREFIX}config": '
@@ -43,7 +43,7 @@ def main(program_schema: str) -> None:
     if os.environ.get("PITLANE_BLESS"):
         CHART_SCHEMA.write_text(expected, encoding="utf-8")
     elif current != expected:
-        sys.exit("helm/values.schema.json is stale; PITLANE_BLESS=1 tests/helm rewrites it")
+        sys.exit("helm/values.schema.json is stale; PITLANE_BLESS=1 tests/helm/run rewrites it")
 
 
 if __name__ == "__main__":

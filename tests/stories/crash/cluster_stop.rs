@@ -7,8 +7,8 @@ use pitlane_stories::crash_injection::CrashInjector;
 
 use super::{check_crashes_at_every_point, keep_own_part, parse_script, play_to_end_state};
 
-const DEADLINE_SCRIPT: &str = include_str!("crash-cluster-stop.script");
-const HOST_OFF_SCRIPT: &str = include_str!("crash-cluster-stop-host-off.script");
+const DEADLINE_SCRIPT: &str = include_str!("cluster-stop.script");
+const HOST_OFF_SCRIPT: &str = include_str!("cluster-stop-host-off.script");
 
 /// After the shorter time a stop goes on. After the longer one it is interrupted, and an unanswered order has expired.
 const HOST_OFF_SECS: [u64; 2] = [120, 660];

@@ -1,9 +1,7 @@
 //! Crashes pitlane at every crash point, at every pair of them, and at random points while reads fail at random. The
 //! end state must always be the same.
 
-#[path = "crash_cluster_stop.rs"]
 mod cluster_stop;
-#[path = "crash_restores.rs"]
 mod restores;
 
 use std::sync::Arc;
@@ -41,31 +39,31 @@ fn number_from_env(name: &str) -> Option<u64> {
 
 /// A short but complete case: guests with and without HA, a container, a stopped guest, noout, work order, proof and
 /// return.
-pub const FULL_CASE_SCRIPT: &str = include_str!("crash.script");
+pub const FULL_CASE_SCRIPT: &str = include_str!("full-case.script");
 /// A disk is replaced while its node keeps running.
-pub const IN_PLACE_SCRIPT: &str = include_str!("crash-in-place.script");
+pub const IN_PLACE_SCRIPT: &str = include_str!("in-place.script");
 /// A canary migration, and a guest of another node that moves to make room.
-pub const MAKE_ROOM_SCRIPT: &str = include_str!("crash-room.script");
+pub const MAKE_ROOM_SCRIPT: &str = include_str!("room.script");
 /// A second failure occurs and heals while noout is set, and the case is aborted.
-const ABORTED_SCRIPT: &str = include_str!("crash-aborted.script");
-const GUEST_CHOICES_SCRIPT: &str = include_str!("crash-guest-choices.script");
-const SHUTDOWN_CANCELLED_SCRIPT: &str = include_str!("crash-shutdown-cancelled.script");
+const ABORTED_SCRIPT: &str = include_str!("aborted.script");
+const GUEST_CHOICES_SCRIPT: &str = include_str!("guest-choices.script");
+const SHUTDOWN_CANCELLED_SCRIPT: &str = include_str!("shutdown-cancelled.script");
 /// A node dies with guests on it and comes back; a person gives the approvals.
-const STRANDED_SCRIPT: &str = include_str!("crash-stranded.script");
+const STRANDED_SCRIPT: &str = include_str!("stranded.script");
 /// Planned work with letters to customers.
-const LETTERS_SCRIPT: &str = include_str!("crash-letters.script");
+const LETTERS_SCRIPT: &str = include_str!("letters.script");
 /// HA maintenance through the API, without the helper.
-const MAINTENANCE_API_SCRIPT: &str = include_str!("crash-maintenance-api.script");
+const MAINTENANCE_API_SCRIPT: &str = include_str!("maintenance-api.script");
 /// A round that installs and reboots.
-const ROUND_SCRIPT: &str = include_str!("crash-round.script");
+const ROUND_SCRIPT: &str = include_str!("round.script");
 /// A scheduled round that refreshes the package lists and runs the operator's check.
-const SCHEDULE_SCRIPT: &str = include_str!("crash-schedule.script");
+const SCHEDULE_SCRIPT: &str = include_str!("schedule.script");
 /// A round that installs while the guests run.
-const ROUND_IN_PLACE_SCRIPT: &str = include_str!("crash-round-in-place.script");
+const ROUND_IN_PLACE_SCRIPT: &str = include_str!("round-in-place.script");
 /// Saved recovery info, a red card, and the recovery plan for a dead node.
-const RECOVERY_SCRIPT: &str = include_str!("crash-recovery.script");
+const RECOVERY_SCRIPT: &str = include_str!("recovery.script");
 /// The monitor finds a fan's short stops in the event log.
-const MONITOR_SCRIPT: &str = include_str!("crash-monitor.script");
+const MONITOR_SCRIPT: &str = include_str!("monitor.script");
 
 /// Plays the script with these crashes, and with random failures if a seed is given. Returns the end state, without the
 /// counts of actions, which may differ, and the number of crash points passed.

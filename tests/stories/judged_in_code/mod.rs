@@ -1,8 +1,9 @@
 //! Tests that play scripts against the simulated cluster, and judge the outcome in code. The stories in the folders
-//! beside them are played by `histories.rs`, which is a test program of its own.
+//! of the features are played by `../histories`, which is a test program of its own.
 
 mod backup_block;
 mod confirmed_drain;
+#[path = "../crash/mod.rs"]
 mod crash;
 mod expired_steps;
 mod first_turn;

@@ -13,7 +13,7 @@ use pitlane_stories::harness::StoryRunner;
 use pitlane_stories::script::{self, StoryEnd};
 use pitlane_stories::story_store::story_runtime;
 
-const FULL_CASE_SCRIPT: &str = include_str!("crash.script");
+const FULL_CASE_SCRIPT: &str = include_str!("../crash/full-case.script");
 
 /// While each commit takes 1.5 times `step_for`, no step starts. Once commits are fast again, the case finishes
 /// normally.
