@@ -56,14 +56,25 @@ fn repo_root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this crate is in src/stories")
 }
 
-/// The folders of all stories, sorted by name.
+/// The folders of all stories, sorted by the story's name, whatever its feature. Panics if there is none.
 pub fn story_folders() -> Vec<PathBuf> {
-    let here = repo_root().join("tests/stories");
-    let entries = fs::read_dir(&here).expect("the folder of stories is readable");
-    let mut all: Vec<PathBuf> =
-        entries.map(|entry| entry.expect("an entry is readable").path()).filter(|path| path.is_dir()).collect();
-    all.sort();
-    all
+    let mut stories = find_stories(&repo_root().join("tests/stories"));
+    assert!(!stories.is_empty(), "there are no stories");
+
+    stories.sort_by(|left, right| left.file_name().cmp(&right.file_name()));
+    stories
+}
+
+/// A history alone also marks a story, so that one which has lost its script fails instead of being skipped.
+fn find_stories(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).expect("a folder of stories is readable");
+    let paths = entries.map(|entry| entry.expect("an entry is readable").path());
+    let mut stories: Vec<PathBuf> = paths.filter(|path| path.is_dir()).flat_map(|path| find_stories(&path)).collect();
+
+    if folder.join("script").exists() || folder.join("history").exists() {
+        stories.push(folder.to_owned());
+    }
+    stories
 }
 
 /// Runs the check on all items in parallel and collects the failure messages. It uses one thread per core, or two if

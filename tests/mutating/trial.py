@@ -29,11 +29,18 @@ MEMORY_MAX = 6 << 30
 LOG_MAX = 1 << 20
 
 
+def list_story_names(tree):
+    root = os.path.join(tree, "tests", "stories")
+    names = sorted(os.path.basename(folder) for folder, _, files in os.walk(root) if "script" in files)
+    if not names:
+        raise SystemExit(f"there are no stories in {root}")
+    return names
+
+
 class Trial:
     def __init__(self, programs, tree, scratch):
         self.programs, self.tree, self.scratch, self.limits = programs, tree, scratch, {}
-        folder = os.path.join(tree, "tests", "stories")
-        self.stories = sorted(name for name in os.listdir(folder) if os.path.isdir(os.path.join(folder, name)))
+        self.stories = list_story_names(tree)
         # Which stories noticed what: those that noticed something near it are asked first. That changes no answer, only how soon it is found.
         self.fame, self.lock = collections.Counter(), threading.Lock()
 

@@ -1,6 +1,6 @@
 //! Story tests: each plays an incident from a script and compares the history that pitlane writes, word for word.
 //!
-//! Each folder here is one story, with a three-line `README.md`, a `script` and the expected `history`.
+//! A story is a folder below that of its feature, with a three-line `README.md`, a `script` and the expected `history`.
 //! `PITLANE_BLESS=1` rewrites the histories; review the diff as you would an incident report. `PITLANE_STORE=sqlite` or
 //! `PITLANE_STORE=postgres` uses a real store and must give the same histories. `STORY=TEXT` runs only the stories
 //! whose name contains the text; commas separate several texts. `PITLANE_FACTS=1` prints the facts that `expect` lines
@@ -44,7 +44,6 @@ fn every_story_has_its_expected_history() {
 fn selected_stories(only: &str) -> Vec<PathBuf> {
     let parts: Vec<&str> = only.split(',').map(str::trim).filter(|part| !part.is_empty()).collect();
     let mut folders = story_folders();
-    assert!(!folders.is_empty(), "there are no stories");
     for part in &parts {
         assert!(folders.iter().any(|folder| story_name(folder).contains(part)), "no story's name contains {part}");
     }
