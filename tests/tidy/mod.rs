@@ -7,6 +7,7 @@ mod model_floors;
 mod module_graph;
 mod readings;
 mod statements;
+mod story_folders;
 mod suggested_commands;
 mod supplied_files;
 mod wording;
