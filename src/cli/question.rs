@@ -46,7 +46,10 @@ pub(crate) async fn ask_without_default(preview: impl Into<Message>, question: &
 async fn ask(preview: impl Into<Message>, prompt: &str) -> Option<bool> {
     let preview = crate::screen::fit_to_terminal(preview.into().trim_end());
     let gap = if preview.is_empty() { "" } else { "\n" };
-    let _ = write!(std::io::stderr(), "{}{gap}{prompt} ", sanitize_for_terminal(&preview));
+    let text = format!("{}{gap}{prompt} ", sanitize_for_terminal(&preview));
+
+    // stderr has no buffer. If the prompt were written in pieces, a quick answer would be echoed between them.
+    let _ = std::io::stderr().write_all(text.as_bytes());
     parse_yes_or_no(&read_stdin_line().await)
 }
 
