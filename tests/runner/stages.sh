@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Declares, selects, runs and counts stages. Sourced by tests/run, which lists the stages and their order.
+# Declares, selects, runs and counts stages. Sourced by tests/run, which orders the stages that the files in tiers/ declare.
 #
 # Each stage writes its output to $logs/NAME.log and its outcome to $results/NAME, so that stages can run in background lanes.
 
@@ -195,6 +195,13 @@ show_failure() {
     } | sed 's/^/    /'
 }
 
+# Times can be compared only on like processors. Some architectures report no model, so their own name stands in.
+describe_processor() {
+    local model
+    model=$(LC_ALL=C lscpu 2>/dev/null | sed -n '/^ *Model name: */ { s///p; q }')
+    echo "${model:-$(uname -m)}, $(nproc) threads"
+}
+
 # Prints the slowest tests, the table of stages, the failures and the total. Fails if a selected stage failed or did not run.
 report_results() {
     local name start seconds lane passed failed outcome all_passed=0 all_failed=0
@@ -202,6 +209,7 @@ report_results() {
     for name in "${!selected[@]}"; do cat "$logs/$name.log" 2>/dev/null; done |
         sed -n 's/^test \(.*\) \.\.\. [a-zA-Z]* <\([0-9.]*\)s>$/\2 s  \1/p' | sort -rn | sed -n 1,10p
     printf '\n=== stages, %d s in all\n' $((SECONDS - run_began))
+    printf 'processor: %s\n\n' "$(describe_processor)"
     printf '| %-28s | %5s | %7s | %-10s | %6s | %s |\n' stage start seconds lane passed result
     echo '|---|---:|---:|---|---:|---|'
     for name in "${stages[@]}"; do
