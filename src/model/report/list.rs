@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CaseReport, OutageSummary};
+use super::{CaseReport, OutageSummary, PromisedDuration};
 use crate::ids::{CaseId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::text::sanitize::escape_markdown;
@@ -37,6 +37,9 @@ pub struct CaseSummary {
     pub kept: usize,
     /// Descriptions of the promises that were not kept.
     pub broken: Vec<String>,
+    /// The same promises, for the web UI. The API has only their descriptions.
+    #[serde(skip)]
+    pub broken_promises: Vec<PromisedDuration>,
     pub moved: usize,
     pub restarted: usize,
     pub shut_down: usize,
@@ -72,6 +75,7 @@ impl CaseSummary {
             promised: promises(true).count() + promises(false).count(),
             kept: promises(true).count(),
             broken: promises(false).map(ToString::to_string).collect(),
+            broken_promises: promises(false).cloned().collect(),
             moved: report.guests.moved,
             restarted: report.guests.restarted,
             shut_down: report.guests.shut_down,

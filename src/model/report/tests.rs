@@ -206,6 +206,21 @@ fn a_months_cases_are_summed() {
 }
 
 #[test]
+fn a_broken_promise_is_a_value_for_pages_and_a_sentence_in_json() {
+    let now = test_time_at_second(9_999);
+    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), now);
+    let summary = CaseSummary::from_report(&report, now);
+
+    assert_eq!(summary.broken_promises.len(), 1);
+    let durations = String::from(summary.broken_promises[0].describe_durations());
+    assert_eq!(durations, "verifying the repair: expected 1m, took 2m");
+
+    let json = serde_json::to_value(&summary).expect("serializable");
+    assert_eq!(json["broken"], serde_json::json!(["verifying the repair: expected 1m, took 2m: NOT kept"]));
+    assert!(json.get("broken_promises").is_none());
+}
+
+#[test]
 fn an_end_that_the_next_turn_sees_keeps_its_promise() {
     for (took, kept) in [(62, true), (75, true), (76, false)] {
         let promise = compare_promised_with_actual_duration("the soak", Period::secs(60), Period::secs(took));

@@ -46,22 +46,29 @@ impl ToMessage for CaseReport {
 
 display_as_message!(CaseReport);
 
-impl ToMessage for PromisedDuration {
-    /// Formats the promise and its result, for example: `the time limit: expected 4h (people were told
-    /// 2026-01-01T16:00:00Z), took 5h: NOT kept`.
-    fn to_message(&self) -> Message {
+impl PromisedDuration {
+    /// For example: `the time limit: expected 4h (people were told 2026-01-01T16:00:00Z), took 5h`.
+    pub fn describe_durations(&self) -> Message {
         let mut out = Message::new();
         out.push(message!("{}: expected {}", self.what, self.promised));
         if let Some(by) = self.by {
             out.push(message!(" (people were told {})", by));
         }
         let took = self.took.map_or_else(|| message!("not finished"), |took| message!("took {took}"));
+        out.push(message!(", {took}"));
+        out
+    }
+}
+
+impl ToMessage for PromisedDuration {
+    fn to_message(&self) -> Message {
         let kept = match self.kept {
             Some(true) => "kept",
             Some(false) => "NOT kept",
             None => "open",
         };
-        out.push(message!(", {took}: {kept}"));
+        let mut out = self.describe_durations();
+        out.push(message!(": {kept}"));
         out
     }
 }

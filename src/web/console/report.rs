@@ -267,7 +267,7 @@ fn render_report_list(base_path: &str, reports: &CaseReportList, selected_period
                 tbody { @for case in &reports.cases { tr {
                     th scope="row" { a href={ (base_path) "/cases/" (case.case) "/report" } { (case.node) } }
                     td { @if case.outage.is_some() { (StatusMark::Stop.render_inline("Outage")) } @else { (words::to_sentence(&case.why, 200)) } }
-                    td { @if case.ending.is_empty() { "Open" } @else { (words::to_sentence(&case.ending, 200)) } @for broken in &case.broken { br; small { "Not kept: " (messages::format_phrase(now, &Message::from_stored(broken.trim_end_matches(": NOT kept")))) } } }
+                    td { @if case.ending.is_empty() { "Open" } @else { (words::to_sentence(&case.ending, 200)) } @for promise in &case.broken_promises { br; small { "Not kept: " (messages::format_phrase(now, &promise.describe_durations())) } } }
                     td { @if let Some(at) = case.closed_at.or(case.opened_at) { (formatting::render_short_date(now, at)) } }
                     td data-of="Took" { (formatting::format_duration(case.total_duration(now).0.as_secs())) }
                     td data-of="Out of service" { (formatting::format_duration(case.held_for.0.as_secs())) }

@@ -6,7 +6,7 @@ use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeId;
 use pitlane_model::state::{StoredState, TurnDecision};
-use pitlane_model::time::{Period, age_at};
+use pitlane_model::time::{Period, Time, age_at};
 
 use super::text::{NoticeText, notice_text};
 use super::{NoticeDraft, add_journaled_notice, add_notice};
@@ -17,16 +17,42 @@ use crate::view::DecisionView;
 const CONFIRM_AFTER: Period = Period::secs(2);
 /// How long a member may report no quorum, while it lists enough nodes as online, before that pages all the same.
 const UNEXPLAINED_MAX: Period = Period::secs(20);
-const ID_PREFIX: &str = "quorum/";
-const LOST: &str = "lost";
-const BACK: &str = "back";
+
+/// A notice about the loss of quorum that began at `since`. The store knows it by its ID, whose format must stay.
+#[derive(Clone, Copy, PartialEq)]
+enum QuorumNotice {
+    Lost { since: Time },
+    Back { since: Time },
+}
+
+impl QuorumNotice {
+    const ID_PREFIX: &str = "quorum/";
+
+    fn to_id(self) -> NoticeId {
+        NoticeId(match self {
+            Self::Lost { since } => format!("{}{since}/lost", Self::ID_PREFIX),
+            Self::Back { since } => format!("{}{since}/back", Self::ID_PREFIX),
+        })
+    }
+
+    fn from_id(id: &NoticeId) -> Option<Self> {
+        let (since, _) = id.0.strip_prefix(Self::ID_PREFIX)?.split_once('/')?;
+        let since: Time = since.parse().ok()?;
+        [Self::Lost { since }, Self::Back { since }].into_iter().find(|notice| notice.to_id() == *id)
+    }
+
+    fn list_issued(state: &StoredState) -> Vec<Self> {
+        let from_prefix = state.issued_notices.range(NoticeId(Self::ID_PREFIX.to_owned())..);
+        from_prefix.take_while(|id| id.0.starts_with(Self::ID_PREFIX)).filter_map(Self::from_id).collect()
+    }
+}
 
 /// Adds the notices. Returns the longest pause before the next turn while quorum is lost.
 pub(crate) fn add_quorum_notices(view: &DecisionView, decision: &mut TurnDecision) -> Option<Period> {
     let open_page = find_open_page(view.state);
     let Some(lost) = decision.display.lost_quorum.clone() else {
-        if let Some(stem) = open_page.filter(|_| view.cluster().is_ok()) {
-            take_page_back(stem, view, decision);
+        if let Some(since) = open_page.filter(|_| view.cluster().is_ok()) {
+            take_page_back(since, view, decision);
         }
         return None;
     };
@@ -46,12 +72,13 @@ fn is_confirmed(lost: &LostQuorum, view: &DecisionView) -> bool {
     age >= CONFIRM_AFTER.0 && (is_explained || age >= UNEXPLAINED_MAX.0)
 }
 
-/// The ID, without its last segment, of the page that was not taken back. It outlasts a restart of the process.
-fn find_open_page(state: &StoredState) -> Option<&str> {
-    let issued = &state.issued_notices;
-    let about_quorum = issued.range(NoticeId(ID_PREFIX.to_owned())..).take_while(|id| id.0.starts_with(ID_PREFIX));
-    let mut stems = about_quorum.filter_map(|id| id.0.strip_suffix(LOST));
-    stems.find(|stem| !issued.contains(&NoticeId(format!("{stem}{BACK}"))))
+/// The start of the loss whose page was not taken back. It outlasts a restart of the process.
+fn find_open_page(state: &StoredState) -> Option<Time> {
+    let issued = QuorumNotice::list_issued(state);
+    issued.iter().find_map(|notice| match *notice {
+        QuorumNotice::Lost { since } if !issued.contains(&QuorumNotice::Back { since }) => Some(since),
+        _ => None,
+    })
 }
 
 fn page_operator(lost: &LostQuorum, view: &DecisionView, decision: &mut TurnDecision) {
@@ -60,7 +87,7 @@ fn page_operator(lost: &LostQuorum, view: &DecisionView, decision: &mut TurnDeci
     let steps = command.map(|command| format!(" The steps: {command}")).unwrap_or_default();
     let text = notice_text(
         Page(PageCause::LostQuorum),
-        &format!("{ID_PREFIX}{}/{LOST}", lost.since),
+        &QuorumNotice::Lost { since: lost.since }.to_id().0,
         concern.headline.clone(),
         "changes nothing until quorum is back.",
         format!(
@@ -74,10 +101,10 @@ fn page_operator(lost: &LostQuorum, view: &DecisionView, decision: &mut TurnDeci
     add_journaled_notice(NoticeDraft::new(text, view), event, view, decision);
 }
 
-fn take_page_back(stem: &str, view: &DecisionView, decision: &mut TurnDecision) {
+fn take_page_back(since: Time, view: &DecisionView, decision: &mut TurnDecision) {
     let text = notice_text(
         Tell,
-        &format!("{stem}{BACK}"),
+        &QuorumNotice::Back { since }.to_id().0,
         "The cluster has quorum again".to_owned(),
         "goes on, and reports a node that stays down separately.",
         "check that the guests run; pitlane status lists what is left".to_owned(),
@@ -92,6 +119,35 @@ mod tests {
 
     use super::*;
     use crate::fixture::{observed_cluster, test_rules};
+
+    #[test]
+    fn a_page_that_a_release_stored_is_taken_back_once() {
+        let observed = observed_cluster();
+        let rules = test_rules();
+        let decide_notices = |state: &StoredState| {
+            let mut decision = TurnDecision::default();
+            add_quorum_notices(&DecisionView::new(state, &observed, &rules), &mut decision);
+            decision.notices
+        };
+        let others = ["case-1/lost", "quorum/2026-02-01T08:00:00Z/lost", "quorum/2026-02-01T08:00:00Z/back"];
+
+        for since in ["2026-03-01T11:00:00Z", "2026-03-01T11:00:00.12Z", "2026-03-01T11:00:00.123456789Z"] {
+            let lost = NoticeId(format!("quorum/{since}/lost"));
+            let back = NoticeId(format!("quorum/{since}/back"));
+            let mut state = StoredState::default();
+            state.issued_notices.extend(others.map(|id| NoticeId(id.to_owned())));
+            state.issued_notices.insert(lost.clone());
+
+            let notices = decide_notices(&state);
+            assert_eq!(notices.len(), 1, "{since}");
+            assert_eq!(notices[0].id, back);
+            assert_eq!(notices[0].ends, [lost, back.clone()]);
+
+            state.issued_notices.insert(back);
+            assert_eq!(find_open_page(&state), None);
+            assert!(decide_notices(&state).is_empty(), "{since}");
+        }
+    }
 
     #[test]
     fn a_turn_that_follows_at_once_confirms_nothing() {
