@@ -50,6 +50,8 @@ fn only_a_yes_at_a_terminal_sets_the_host_up() {
     run_in_sandbox(async {
         run_successfully("src/packaging/install");
 
+        assert!(!run_successfully("readelf --sections /usr/local/bin/pitlane").contains(".symtab"), "not stripped");
+
         assert!(!run_shell(&format!("echo y | {INIT}")).1.contains(OFFER));
         for options in ["--yes", "--json", "--config other/pitlane.yaml"] {
             assert!(!run_init_at_terminal(options, "y").contains(OFFER), "{options}");
