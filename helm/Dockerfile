@@ -19,7 +19,7 @@ RUN if [ -n "$CEPH_RELEASE" ]; then \
      && rm -rf /var/lib/apt/lists/*; \
     fi
 
-# ssh for the helper, ceph for a cluster with OSDs, ipmi-* for BMCs without Redfish.
+# ssh for the helper, ceph for ceph.client, ipmi-* for BMCs without Redfish.
 RUN --mount=type=bind,target=/package \
     apt-get update \
  && apt-get install -y --no-install-recommends \

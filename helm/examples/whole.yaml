@@ -19,9 +19,7 @@ config:
     key: /etc/pitlane/secrets/hand
     known_hosts: /etc/pitlane/files/known_hosts
   backup_servers: [{server: 192.0.2.50, token_file: /etc/pitlane/secrets/backup-server}]
-  ceph:
-    setup: hyperconverged
-    client: {conf: /etc/pitlane/files/ceph.conf, keyring: /etc/pitlane/secrets/ceph.client.pitlane.keyring}
+  ceph: {setup: hyperconverged}
   prometheus: {url: "http://prometheus.monitoring.svc:9090"}
   alertmanager: {urls: ["http://alertmanager.monitoring.svc:9093"]}
   public: {provider: Example Hosting, url: "https://status.example.org", mail: help@example.org}
@@ -47,8 +45,6 @@ files:
     -----END CERTIFICATE-----
   known_hosts: |
     192.0.2.11 ssh-ed25519 AAAA
-  ceph.conf: |
-    [global]
 secrets: {existingSecret: pitlane, tokensKey: tokens.yaml}
 tls: {existingSecret: pitlane-cert}
 log: {format: text, level: debug}
