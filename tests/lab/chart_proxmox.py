@@ -1,15 +1,10 @@
-"""The simulated Proxmox VE in kubernetes-lab: the chart's values for it, and what its API shows."""
-import json
+"""The chart's values for the simulated Proxmox VE in kubernetes-lab."""
 import pathlib
 import shutil
-import ssl
-import urllib.request
 
 import yaml
 from chart_user import paste
-
-FIRST_NODE = "192.0.2.11"
-CA_FILE = pathlib.Path("/etc/pve/pve-root-ca.pem")
+from served_proxmox import CA_FILE, FIRST_NODE
 
 
 def grant_access(image: str) -> dict:
@@ -36,19 +31,3 @@ def grant_access(image: str) -> dict:
             "known_hosts": pathlib.Path("init/known_hosts").read_text(),
         },
     }
-
-
-def read_api(path: str) -> list[dict]:
-    token = pathlib.Path("proxmox").read_text().strip()
-    request = urllib.request.Request("https://%s:8006/api2/json%s" % (FIRST_NODE, path), headers={"Authorization": "PVEAPIToken=" + token})
-    with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=CA_FILE), timeout=10) as answer:
-        return json.load(answer)["data"]
-
-
-def list_guests(node: str) -> list[int]:
-    return sorted(guest["vmid"] for guest in read_api("/cluster/resources?type=vm") if guest["node"] == node)
-
-
-def list_migrated_guests() -> list[int]:
-    """One entry for each migration that has begun."""
-    return sorted(int(task["id"]) for task in read_api("/cluster/tasks") if task["type"].endswith("migrate"))

@@ -14,6 +14,7 @@ import urllib.request
 import chart_proxmox
 import first_drain
 import labkit
+import served_proxmox
 import yaml
 from chart_user import (
     TOP,
@@ -79,7 +80,7 @@ def check_wrong_values_can_be_corrected(values: dict) -> str:
 
     # With a port where nothing listens, the pod runs and is not ready.
     unreachable = copy.deepcopy(values)
-    unreachable["config"]["proxmox"]["endpoints"] = [{"node": "pve1", "url": "https://%s:8007" % chart_proxmox.FIRST_NODE}]
+    unreachable["config"]["proxmox"]["endpoints"] = [{"node": "pve1", "url": "https://%s:8007" % served_proxmox.FIRST_NODE}]
     write_values(unreachable)
     paste(UPGRADE)
     wait_for_pod("a pod that runs and is not ready", lambda container: container["started"] and not container["ready"])
@@ -155,24 +156,24 @@ def check_token_is_replaced() -> None:
 
 
 def check_drain_outlives_its_pod() -> None:
-    guests = chart_proxmox.list_guests("pve3")
+    guests = served_proxmox.list_guests("pve3")
     first_pod = get_uid("pod", "pitlane-0")
     run_pitlane("drain pve3 --yes")
-    labkit.wait_for("the first migration", 180, chart_proxmox.list_migrated_guests)
+    labkit.wait_for("the first migration", 180, served_proxmox.list_migrated_guests)
 
     paste("kubectl delete pod pitlane-0")
-    begun = chart_proxmox.list_migrated_guests()
+    begun = served_proxmox.list_migrated_guests()
     check("the pod was gone before the last migration began", len(begun) < len(guests), begun)
 
     wait_for_ready_pod()
     check("another pod has taken over", get_uid("pod", "pitlane-0") != first_pod)
 
     # Only watches: a second `drain` could hide that the new pod has forgotten the first.
-    labkit.wait_for("pve3 to be empty", 300, lambda: not chart_proxmox.list_guests("pve3"))
+    labkit.wait_for("pve3 to be empty", 300, lambda: not served_proxmox.list_guests("pve3"))
     labkit.wait_for("the end of the drain", 120, lambda: "Safe to power off" in run_pitlane("show pve3", is_shown=False))
     run_pitlane("show pve3")
 
-    migrated = chart_proxmox.list_migrated_guests()
+    migrated = served_proxmox.list_migrated_guests()
     check("each guest was migrated once", migrated == guests, migrated)
 
 
@@ -203,7 +204,7 @@ def check_volume_outlives_the_release() -> None:
     paste(CLOSE_STORE)
     wait_for_ready_pod()
     run_pitlane("cancel pve3 --yes --hands-off --timeout 4m")
-    check("the new release takes the drain back", chart_proxmox.list_guests("pve3") == [301, 302])
+    check("the new release takes the drain back", served_proxmox.list_guests("pve3") == [301, 302])
 
 
 def check_released_chart_upgrades(values: dict) -> None:

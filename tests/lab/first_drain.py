@@ -15,9 +15,11 @@ import sys
 import tempfile
 import time
 import tomllib
+from collections.abc import Callable
 
 import debian_system
 import labkit
+import served_proxmox
 from checks import check, finish
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
@@ -34,6 +36,10 @@ ALONE = ["unshare", "--mount", "--pid", "--fork", "--kill-child"]
 
 
 def check_first_drain(package: pathlib.Path | None) -> None:
+    run_scenarios(__file__, SCENARIOS, package)
+
+
+def run_scenarios(script: str, scenarios: tuple[str, ...], package: pathlib.Path | None) -> None:
     """Runs the scenarios side by side. Without a package, each makes one of the program that PITLANE_PROGRAM names."""
     kept = labkit.cache_directory("first-drain", INCLUDED)
     debian_system.archive(SUITE, kept, INCLUDED)
@@ -45,23 +51,27 @@ def check_first_drain(package: pathlib.Path | None) -> None:
         # The sandbox has another home, and so another cache directory.
         shutil.copy(kept / (SUITE + ".tar"), top)
         runs = {}
-        for scenario in SCENARIOS:
+        for scenario in scenarios:
             sandbox = pathlib.Path(top, scenario)
             sandbox.mkdir()
-            command = [str(PAGES / "machine"), str(sandbox), sys.executable, "-B", __file__, scenario, top, test_program]
+            command = [str(PAGES / "machine"), str(sandbox), sys.executable, "-B", script, scenario, top, test_program]
             command += [str(package.resolve())] if package else []
             with open(sandbox.with_suffix(".log"), "w") as log:
                 runs[scenario] = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         for scenario, run in runs.items():
             code = run.wait()
             print("### %s\n%s" % (scenario, pathlib.Path(top, scenario + ".log").read_text()), flush=True)
-            check("the first drain, " + scenario, code == 0, "exit code %d" % code)
+            check("the scenario " + scenario, code == 0, "exit code %d" % code)
 
 
 def build_test_program() -> str:
     command = ["cargo", "test", "--workspace", "--locked", "--no-run", "--test", "all", "--message-format", "json"]
     lines = subprocess.run(command, cwd=TOP, check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines()
     return next(made["executable"] for made in map(json.loads, lines) if made.get("executable") and made["target"]["name"] == "all")
+
+
+def read_version(sources: pathlib.Path) -> str:
+    return tomllib.loads((sources / "Cargo.toml").read_text())["workspace"]["package"]["version"]
 
 
 class Host(debian_system.System):
@@ -77,13 +87,13 @@ class Host(debian_system.System):
     def build_command(self, user: str | None, *command: str) -> list[str]:
         return [str(PAGES / "separate-host"), *ALONE, "--mount-proc=%s/proc" % self.root, *self.argv(user, *command)]
 
-    def package_program(self) -> pathlib.Path:
-        """A package with the real installation scripts, whose program is a link to a copy of PITLANE_PROGRAM."""
-        version = tomllib.loads((TOP / "Cargo.toml").read_text())["workspace"]["package"]["version"]
-        environment = os.environ | {"PITLANE_SOURCE": str(TOP), "PITLANE_VERSION": version}
+    def package_program(self, program: pathlib.Path, sources: pathlib.Path) -> pathlib.Path:
+        """A package with the real installation scripts of `sources`, and a link to a copy of `program`."""
+        version = read_version(sources)
+        environment = os.environ | {"PITLANE_PROGRAM": str(program), "PITLANE_SOURCE": str(sources), "PITLANE_VERSION": version}
         subprocess.run([PAGES / "build-release"], cwd=pathlib.Path.home(), env=environment, check=True)
-        shutil.copytree("/usr/lib/pitlane-under-test", self.path("usr/lib/pitlane-under-test"))
-        [package] = (pathlib.Path.home() / "target/release-files").glob("pitlane_*.deb")
+        shutil.copytree("/usr/lib/pitlane-under-test", self.path("usr/lib/pitlane-under-test"), dirs_exist_ok=True)
+        [package] = (pathlib.Path.home() / "target/release-files").glob("pitlane_%s-*.deb" % version)
         return package
 
     def start_service(self) -> subprocess.Popen[bytes]:
@@ -141,20 +151,34 @@ class Terminal:
             check("%s says: %s" % (self.line, phrase), phrase in self.shown, self.shown)
 
 
-def type_four_commands(host: Host, package: pathlib.Path, starts_service: bool) -> None:
+def type_install(host: Host, package: pathlib.Path | None) -> None:
+    package = package or host.package_program(pathlib.Path(os.environ["PITLANE_PROGRAM"]), TOP)
     shutil.copy(package, host.root)
     Terminal(host, "apt install --no-install-recommends -y /" + package.name).check_end()
 
+
+def type_init(host: Host) -> None:
     init = Terminal(host, "pitlane init root@192.0.2.11")
     init.answer_yes("[y/N]")
     init.answer_yes("outside the cluster?")
     init.check_end("pitlane drain NODE")
+
+    # The token for served_proxmox.
+    shutil.copy(host.path("etc/pitlane/secrets/proxmox"), "proxmox")
+
+
+def type_four_commands(host: Host, package: pathlib.Path | None, scenario: str) -> None:
+    starts_service = scenario == "service-in-the-middle"
+    type_install(host, package)
+    type_init(host)
     configuration = host.read_configuration()
 
     drain = Terminal(host, "pitlane drain pve3")
     drain.answer_yes("Drain pve3? [y/N]")
-    drain.wait_for(r"\d\d:\d\d:\d\d.*\b30[12]\b")
+    # At the first arrival the drain may be all but over.
+    labkit.wait_for("the first migration", 180, served_proxmox.list_migrated_guests)
     service = host.start_service() if starts_service else None
+    drain.wait_for(r"\d\d:\d\d:\d\d.*\b30[12]\b")
     drain.check_end("Safe to power off", "pitlane done pve3")
     check("every answer is understood", "invalid answer" not in drain.shown, drain.shown)
     check("the drain says whether a service watches", ("No service" in drain.shown) != starts_service, drain.shown)
@@ -167,18 +191,17 @@ def type_four_commands(host: Host, package: pathlib.Path, starts_service: bool) 
         service.wait()
 
 
-def run_scenario_in_sandbox() -> None:
+def run_scenario_in_sandbox(play: Callable[[Host, pathlib.Path | None, str], None]) -> None:
     scenario, top, test_program, *packages = sys.argv[1:]
     command = [test_program, "--ignored", "--exact", SERVING_TEST]
     with subprocess.Popen(command, env=os.environ | {"PITLANE_TEST_SERVE": "yes"}, stdin=subprocess.PIPE) as cluster:
         # The cluster writes this file last.
         labkit.wait_for("the simulated cluster", 60, pathlib.Path("/etc/pve/ceph.conf").exists)
         host = Host(pathlib.Path(top), scenario)
-        package = pathlib.Path(packages[0]) if packages else host.package_program()
-        type_four_commands(host, package, starts_service=scenario == "service-in-the-middle")
+        play(host, pathlib.Path(packages[0]) if packages else None, scenario)
     check("the cluster is as it was", cluster.returncode == 0)
     finish(scenario)
 
 
 if __name__ == "__main__":
-    labkit.main("first_drain", run_scenario_in_sandbox)
+    labkit.main("first_drain", lambda: run_scenario_in_sandbox(type_four_commands))

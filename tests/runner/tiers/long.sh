@@ -18,6 +18,8 @@ long package_build install tests/lab/package-test --build-only
 long package.debian package_build tests/lab/package-test --packages target/release-files
 # apt install, init, drain and done at a terminal, with the shipped soak of ten minutes.
 long package.first_drain 'package_build build' tests/lab/package-test --first-drain --packages target/release-files
+# Its first run builds release 1.1.0 from git's history.
+long package.upgrade 'package_build build' tests/lab/package-test --upgrade --packages target/release-files
 long package.cargo_install install tests/lab/package-test --cargo-install
 # The chart's image and the commands of its README, on a real Kubernetes.
 long kubernetes 'package_build build helm_tool' tests/lab/kubernetes-test
