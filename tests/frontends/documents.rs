@@ -76,9 +76,9 @@ fn the_fleet_example_is_valid_and_a_key_in_the_wrong_file_is_reported() {
 /// Appends `--help` to each command, so that the program parses it without executing it.
 #[test]
 fn every_command_that_a_page_names_exists() {
-    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut checked = 0;
-    let mut paths = vec![docs];
+    let mut paths = ["docs", "src/decide", "tests/end_to_end", "tests/frontends"].map(|path| root.join(path)).to_vec();
     while let Some(page) = paths.pop() {
         if page.is_dir() {
             paths.extend(fs::read_dir(&page).expect("a folder").map(|entry| entry.expect("an entry").path()));

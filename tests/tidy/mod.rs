@@ -239,6 +239,10 @@ fn documents_name_what_exists() {
     let mut violations = Vec::new();
     let mut documents = find_files(&repo_root().join("docs"), &[".md"]);
     documents.extend(["README.md", "CHANGELOG.md"].map(|name| repo_root().join(name)));
+    documents.extend(find_files(&repo_root().join("src"), &["/README.md"]));
+    let test_folders = ["tests", "tests/end_to_end", "tests/frontends", "tests/generated", "tests/leases"];
+    documents.extend(test_folders.map(|folder| repo_root().join(folder).join("README.md")));
+
     for document in documents {
         let text = read_file(&document);
         for (number, line) in text.lines().enumerate() {
@@ -296,7 +300,7 @@ fn split_rows_by_check(page: &str) -> impl Iterator<Item = (&str, &str)> {
 fn every_story_states_its_claim() {
     let mut stories = pitlane_stories::story_folders();
     stories.retain(|folder| !read_file(&folder.join("script")).lines().any(|line| line.starts_with("expect ")));
-    assert!(stories.is_empty(), "these stories need an `expect` line, see docs/development/tests.md: {stories:#?}");
+    assert!(stories.is_empty(), "these stories need an `expect` line, see src/stories/README.md: {stories:#?}");
 }
 
 #[test]
