@@ -94,8 +94,10 @@ fn the_first_drain_of_the_readme_is_that_of_the_guides() {
     let followed = followed.replace("pitlane show pve3\n", "");
 
     let readme = blocks::read_doc_blocks("../README.md#Use it");
+    // README links to the installation.
+    let readme = format!("src/packaging/install\n{}", readme[0].text);
 
-    assert!(followed.starts_with(&readme[0].text), "README:\n{}\nthe guides:\n{followed}", readme[0].text);
+    assert!(followed.starts_with(&readme), "README:\n{readme}\nthe guides:\n{followed}");
 }
 
 #[test]
