@@ -1,5 +1,5 @@
 //! The `expect` lines of a script: what must be true of the story, whatever history is recorded. A played story yields
-//! a list of facts, and a claim says how many of them match a pattern. `docs/development/tests.md` lists the forms.
+//! a list of facts, and a claim says how many of them match a pattern. `src/stories/README.md` lists the forms.
 
 mod collect;
 mod facts;
