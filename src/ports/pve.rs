@@ -125,8 +125,13 @@ pub trait PvePort: Send + Sync {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<NodeCapabilities, PortError>;
 
-    /// Reads only the node's network and services.
-    async fn read_network_and_services(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NetworkAndServices;
+    /// Reads only the node's network, and its services if needed. Listing those costs the node a second.
+    async fn read_network_and_services(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+        needs_services: bool,
+    ) -> NetworkAndServices;
 
     /// Asks the node which storages it cannot currently use.
     async fn read_inactive_storages(

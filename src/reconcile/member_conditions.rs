@@ -29,12 +29,13 @@ pub(super) async fn update_member_conditions(
     ports: &Ports,
     avoid: &BTreeSet<NodeName>,
     needed_at: Time,
+    needs_services: bool,
 ) {
     let now = ports.clock.now();
     let deadline = Instant::now() + CONDITIONS_TIMEOUT;
     let mut reads = Vec::new();
     for node in due_members(surveys, needed_at) {
-        reads.push(read_condition(ports, node, avoid, deadline));
+        reads.push(read_condition(ports, node, avoid, deadline, needs_services));
     }
     let answers: BTreeMap<_, _> = stream::iter(reads).buffer_unordered(MEMBERS_AT_ONCE).collect().await;
 
@@ -60,6 +61,7 @@ async fn read_condition(
     node: NodeName,
     avoid: &BTreeSet<NodeName>,
     deadline: Instant,
+    needs_services: bool,
 ) -> (NodeName, Option<MemberCondition>) {
     if Instant::now() + CONDITIONS_TIMEOUT / 2 >= deadline {
         return (node, None);
@@ -67,7 +69,7 @@ async fn read_condition(
 
     let (storages, network_and_services) = tokio::join!(
         timeout_at(deadline, ports.pve.read_inactive_storages(&node, avoid)),
-        timeout_at(deadline, ports.pve.read_network_and_services(&node, avoid)),
+        timeout_at(deadline, ports.pve.read_network_and_services(&node, avoid, needs_services)),
     );
     let condition = MemberCondition {
         inactive_storages: storages.unwrap_or_else(|_| Err(PortError::TooSlow(format!("{node}'s storages")))),

@@ -91,7 +91,7 @@ pub(super) async fn read_surveys(
         reads.push(read.map(|survey| (node.clone(), survey)));
     }
 
-    let updates = update_member_conditions(&mut by_node, ports, avoid, needed_at);
+    let updates = update_member_conditions(&mut by_node, ports, avoid, needed_at, shortcuts.needs_services(previous));
     let (new_surveys, ()) = tokio::join!(join_all(reads), updates);
     by_node.extend(new_surveys);
     super::target_links::add_links(&mut by_node, ports, deadline).await;

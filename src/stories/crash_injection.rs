@@ -129,8 +129,13 @@ impl PvePort for CrashingPorts {
         self.ports.read_node_capabilities(node, avoid).await
     }
 
-    async fn read_network_and_services(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NetworkAndServices {
-        self.ports.read_network_and_services(node, avoid).await
+    async fn read_network_and_services(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+        needs_services: bool,
+    ) -> NetworkAndServices {
+        self.ports.read_network_and_services(node, avoid, needs_services).await
     }
 
     async fn read_inactive_storages(

@@ -284,8 +284,15 @@ impl PvePort for ProxmoxAdapter {
         Ok(NodeCapabilities { zfs_pools: pools.ok().and_then(judge_zfs_pools), ..capabilities? })
     }
 
-    async fn read_network_and_services(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NetworkAndServices {
-        super::survey::SurveyReader::new(self, node, avoid).read_network_and_services(node.as_str()).await
+    async fn read_network_and_services(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+        needs_services: bool,
+    ) -> NetworkAndServices {
+        super::survey::SurveyReader::new(self, node, avoid)
+            .read_network_and_services(node.as_str(), needs_services)
+            .await
     }
 
     async fn read_inactive_storages(

@@ -8,18 +8,22 @@ use std::collections::BTreeSet;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observation::{Observed, ReadPlan};
+use pitlane_model::observed::GuestKind;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::StepAction;
 use pitlane_model::wait::{DrainWait, FlagWait, MaintenanceWait, Wait};
 
 use super::DecidedTurn;
+use crate::view::LastReading;
 
 /// The default takes no shortcut.
 #[derive(Debug, Default)]
 pub struct ReadShortcuts {
     /// The nodes whose cases only wait for migrations, or for a flag to take effect.
     migrating_nodes: BTreeSet<NodeName>,
+    /// The guests of those cases that have yet to arrive. On the way home, only HA's guests count.
+    guests_to_place: BTreeSet<GuestId>,
     /// The nodes that are verified or get their guests back. Their backups are not listed.
     pub returning_nodes: BTreeSet<NodeName>,
     /// The nodes of which nobody asks in this turn whether they may stop.
@@ -60,6 +64,7 @@ impl ReadShortcuts {
             }
             if is_work_advancing && is_only_migrating(case) && !is_last_guest_leaving(case) {
                 shortcuts.migrating_nodes.insert(case.node.clone());
+                shortcuts.guests_to_place.extend(list_guests_to_place(case));
             } else {
                 shortcuts.fully_read_guests.extend(case.owed.guests.keys());
             }
@@ -84,6 +89,17 @@ impl ReadShortcuts {
     /// Only a verdict, a flag and a hand-over need the helper's status.
     pub fn may_skip_helper(&self) -> bool {
         self.may_reuse_guests() && self.fully_read_nodes.is_empty()
+    }
+
+    /// Whether the members' services may decide anything. A VM without HA and firewall relies on none of them.
+    pub fn needs_services(&self, previous: &Observed) -> bool {
+        let relies_on_services = |id: &GuestId| {
+            let guest = previous.pve.first.last_known("the services are read").and_then(|list| list.guests.get(id));
+            let detail = previous.pve.guests.get(id).and_then(|seen| seen.last_known("the services are read"));
+            guest.is_none_or(|guest| guest.ha || guest.kind == GuestKind::Lxc)
+                || detail.is_none_or(|detail| detail.requirements.uses_firewall)
+        };
+        !self.may_skip_helper() || self.guests_to_place.iter().any(relies_on_services)
     }
 
     /// `observed` was read with these shortcuts, and `draft` was decided on it.
@@ -125,6 +141,13 @@ impl ReadShortcuts {
 
 fn is_returning(case: &Case) -> bool {
     matches!(case.phase, Phase::Proving { .. } | Phase::GivingBack { .. })
+}
+
+fn list_guests_to_place(case: &Case) -> impl Iterator<Item = GuestId> {
+    let is_unplaced = move |debt: &GuestDebt| {
+        if is_returning(case) { debt.ha } else { !matches!(debt.at, GuestLocation::Away { .. }) }
+    };
+    case.owed.guests_to_return().filter(move |(_, debt)| is_unplaced(debt)).map(|(id, _)| id)
 }
 
 fn is_only_migrating(case: &Case) -> bool {

@@ -181,9 +181,15 @@ impl PvePort for SimulatedPorts {
         Ok(NodeCapabilities { zfs_pools, ..world.node_capabilities(node) })
     }
 
-    async fn read_network_and_services(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NetworkAndServices {
+    async fn read_network_and_services(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+        needs_services: bool,
+    ) -> NetworkAndServices {
         let machine = self.read_node_capabilities(node, avoid).await.unwrap_or_default();
-        NetworkAndServices { bridges: machine.bridges, network: machine.network, services: machine.services }
+        let services = if needs_services { machine.services } else { Default::default() };
+        NetworkAndServices { bridges: machine.bridges, network: machine.network, services }
     }
 
     async fn read_inactive_storages(

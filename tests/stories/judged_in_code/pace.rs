@@ -83,6 +83,24 @@ async fn only_the_verdict_lists_backups() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_drain_lists_a_targets_services_again_only_for_guests_that_rely_on_them() {
+    let vms = setup_with_guests(GUEST_COUNT);
+    let containers = vms.replace("vm ", "ct ");
+
+    for (setup, expected_lists) in [(vms, 0..=1), (containers, 3..=20)] {
+        let cluster = TimedCluster::new(&setup, CallBehaviour::Normal);
+        let work = async {
+            cluster.request_drain().await;
+            cluster.wait_for_handover().await
+        };
+        let drain = cluster.run_with_loop(Box::pin(work)).await;
+
+        let lists = drain.count_calls("/pve1/services");
+        assert!(expected_lists.contains(&lists), "{lists} lists in {:?}", drain.took);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_step_that_always_fails_does_not_make_the_loop_spin() {
     for call in ["POST /nodes/pve2/qemu/101/migrate", "ceph noout"] {
         let cluster = TimedCluster::new(&(setup_with_guests(1) + "ceph 2"), CallBehaviour::Fails(call));

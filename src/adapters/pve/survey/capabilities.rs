@@ -108,7 +108,7 @@ impl SurveyReader<'_> {
         let (status, machines, condition, storages) = tokio::join!(
             self.call_before_deadline(&status, self.until),
             self.call_before_deadline(&machines, self.listed_until),
-            self.read_network_and_services(node),
+            self.read_network_and_services(node, true),
             self.call_before_deadline(&storages, self.listed_until),
         );
         let status = status?;
@@ -125,15 +125,21 @@ impl SurveyReader<'_> {
         Ok(machine)
     }
 
-    pub(crate) async fn read_network_and_services(&self, node: &str) -> NetworkAndServices {
+    pub(crate) async fn read_network_and_services(&self, node: &str, needs_services: bool) -> NetworkAndServices {
         let interfaces = calls::node_network(node);
         let bridges = calls::node_bridges(node);
-        let services = calls::node_services(node);
+        let read_services = async {
+            if !needs_services {
+                return Ok(Vec::new());
+            }
+            self.call_before_deadline(&calls::node_services(node), self.listed_until).await
+        };
         let (interfaces, bridges, services) = tokio::join!(
             self.fetch_before_deadline(&interfaces, self.listed_until),
             self.call_before_deadline(&bridges, self.listed_until),
-            self.call_before_deadline(&services, self.listed_until),
+            read_services,
         );
+
         let mut installed = services.unwrap_or_default();
         installed.retain(|row| row.unit_state.as_deref() != Some("not-found"));
         let mut found = NetworkAndServices {
