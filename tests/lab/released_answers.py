@@ -54,6 +54,17 @@ class Comparison:
         return is_forecast or is_unstored_sentence
 
 
+def adopt_timetable(then: dict[str, Any], now: dict[str, Any]) -> None:
+    """Gives a released proposal today's estimates. Its guests, targets, methods and hash must stay."""
+    then["forecast"]["secs"] = int(now["forecast"]["secs"])
+
+    moves_now = index_by("guest", now["moves"])
+    for guest, move in index_by("guest", then["moves"]).items():
+        move["expected"] |= {key: int(moves_now[guest]["expected"][key]) for key in ("begins", "ends")}
+        # Every release leaves this list out for a move that waits for no other.
+        move.pop("after", None)
+
+
 def find_shape_losses(then: Any, now: Any, path: str) -> Iterator[str]:
     if then is None or now is None:
         return
