@@ -21,7 +21,10 @@ pub(crate) fn resources_needed_on_target(
     method: MoveMethod,
     packing: &PackingRules,
 ) -> ResourceNeed {
-    resources_needed_with_memory(arrival_memory_demand(guest, packing), guest, detail, method, packing)
+    // For its first seconds, the cluster lists a running guest as stopped and without any use.
+    let used = if guest.power == PowerState::Stopped { guest.memory } else { guest.memory_used };
+    let memory = MemoryDemand::for_arrival(guest.kind, guest.memory, used, packing);
+    resources_needed_with_memory(memory, guest, detail, method, packing)
 }
 
 /// What `guest` needs on its home node when it returns.
