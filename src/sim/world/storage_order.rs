@@ -7,7 +7,7 @@ use pitlane_model::observed::HaDisarmament;
 
 use super::served_storage::{SimServedStorage, SimStorageProvider};
 use super::stop_judge::{ASKED_BEFORE_FORCE_SECS, FORCE_WINDOW_SECS, SimStopRule};
-use super::{SimCluster, SimNodeState, SimRunState};
+use super::{SimCluster, SimNetworkPath, SimNodeState, SimRunState};
 
 /// Stands for all storages on the cluster's own Ceph.
 const CEPH: &str = "Ceph";
@@ -17,7 +17,7 @@ pub(super) struct StorageOrderFacts {
     judged_storages: BTreeSet<String>,
     /// pitlane lost time, because it was down or paused, or its calls failed.
     was_hindered: bool,
-    /// HA would have fenced the nodes that went first.
+    /// HA would have fenced the nodes that went first, or the node that had to go first carries pitlane's network.
     had_to_tell_all_at_once: bool,
     /// The guests that only their node's shutdown could stop.
     left_to_nodes: BTreeSet<GuestId>,
@@ -36,13 +36,17 @@ impl SimCluster {
         let may_fence = is_ha_used && self.ha.disarmament() != Some(HaDisarmament::Complete);
         let is_slow = self.injected_failures.slow_nodes.contains(node);
         let keeps_backup = self.require_helper_may_end_backup(node).is_err();
+        let carries_path = matches!(
+            self.injected_failures.path,
+            SimNetworkPath::Through(router) if self.guests.get(&router).is_some_and(|guest| guest.node == *node)
+        );
 
         let mut guests: Vec<GuestId> = self.guests_running_on(node).map(|(id, _)| *id).collect();
         let may_have_guests = is_slow || !guests.is_empty();
         guests.retain(|id| is_slow || (keeps_backup && self.is_being_backed_up(*id)) || self.is_storage_server(*id));
 
         let facts = &mut self.safety.stop_judge.shutdown.storage_order;
-        facts.had_to_tell_all_at_once |= may_fence;
+        facts.had_to_tell_all_at_once |= may_fence || (is_slow && carries_path);
         facts.left_to_nodes.extend(guests);
         if may_have_guests {
             facts.nodes_told_with_guests.insert(node.clone());
