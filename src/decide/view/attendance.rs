@@ -50,7 +50,8 @@ pub(crate) fn is_stop_unattended(stop: &ClusterStop, now: Time) -> bool {
 }
 
 fn time_awaited_by_case(case: &Case) -> Option<Time> {
-    case.schedule.pending_date().map(|date| date.begins).or(case.wait.as_ref().and_then(opening_of_window))
+    let date = case.schedule.pending_date().filter(|_| !case.is_holding_node());
+    date.map(|date| date.begins).or(case.wait.as_ref().and_then(opening_of_window))
 }
 
 fn time_awaited_by_round(round: &Round, state: &StoredState, rules: &Rules) -> Option<Time> {

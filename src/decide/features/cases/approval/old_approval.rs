@@ -15,7 +15,8 @@ use crate::view::{Reading, unread_source_wait};
 pub(crate) fn does_case_rely_on_approval(case: &Case) -> bool {
     match &case.phase {
         Phase::Closed { .. } => false,
-        _ if case.schedule.pending_date().is_some() => false,
+        // A case that holds its node before the date repairs a node that has died.
+        _ if case.schedule.pending_date().is_some() && !case.is_holding_node() => false,
         _ if matches!(case.origin, CaseOrigin::Person { yes: true, .. }) => true,
         Phase::Preparing { approval: Some(_), .. } => true,
         _ => !case.has_old_approval && (case.is_working_on_node() || !case.owed.is_settled()),
