@@ -12,7 +12,7 @@ use pitlane_model::wait::{GuestWait, StopWait, Wait};
 
 use super::context::StopContext;
 use super::start_obstacles::{
-    ensure_storages_are_active, is_obstacle_worth_waiting_for, is_start_recent, may_storage_yet_come,
+    ensure_storages_are_active, has_dead_storage, is_obstacle_worth_waiting_for, is_start_recent, may_storage_yet_come,
 };
 use crate::rules::ha::commands_to_clear_ha_error;
 use crate::view::Reading;
@@ -281,6 +281,17 @@ fn ask_guests_to_start(context: &mut StopContext, rank: StartRank, guests: &[&Ow
 fn find_lasting_failure(context: &StopContext, guest: &OwedGuest) -> Option<WaitingGuest> {
     let action = start_action(guest);
     let attempt = context.stop.last_attempt(&action).filter(|_| guest.state.power == PowerState::Stopped)?;
+
+    // A storage that is dead on one node would otherwise hold up every rank for all of its tries.
+    let has_failed = attempt.accepted_count > 1
+        || guest
+            .node_activity
+            .latest_start_of(guest.id)
+            .is_some_and(|task| task.ended.as_ref().is_some_and(|end| !end.is_success()));
+    if attempt.was_accepted() && has_failed && has_dead_storage(context, &guest.stored) {
+        let wait = StopWait::GuestsStarting { guests: vec![guest.id] }.into();
+        return Some(WaitingGuest { id: guest.id, is_off: true, wait });
+    }
 
     let error = match attempt.failure() {
         Some(error) if !is_start_recent(context) => error.to_string(),

@@ -61,6 +61,13 @@ pub(super) fn may_storage_yet_come(context: &StopContext, guest: &StopGuest) -> 
     is_server_booting(context, guest) || find_inactive_storages(&guest.node, context.view).is_err()
 }
 
+/// Whether the guest's node lacks one of its storages, and no server is about to bring it.
+pub(super) fn has_dead_storage(context: &StopContext, guest: &StopGuest) -> bool {
+    let inactive = find_inactive_storages(&guest.node, context.view);
+    !is_server_booting(context, guest)
+        && inactive.is_known_and("the later ranks wait", |inactive| !guest.storages.is_disjoint(&inactive))
+}
+
 fn is_server_booting(context: &StopContext, client: &StopGuest) -> bool {
     let mut servers = context.stop.scope.guests.values().filter(|server| client.is_client_of(server));
     servers.any(
