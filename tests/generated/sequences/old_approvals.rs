@@ -1,7 +1,7 @@
 //! After an absence, pitlane disturbs no guest and starts no node job until a person says yes again. This judge reads
 //! only the simulated world and the script.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::time::Time;
@@ -14,6 +14,8 @@ use super::{SequenceFindings, SequenceProperty};
 pub(super) struct OldApprovalWatch {
     /// Where each guest was before the work. To move it from any other node counts as giving it back.
     pub homes: BTreeMap<GuestId, NodeName>,
+    /// The guests that a person has chosen to leave on another node. Later work gives them back to that one.
+    resettled: BTreeSet<GuestId>,
     /// Set from pitlane's return until the next yes.
     judged_up_to: Option<WorldPosition>,
 }
@@ -31,7 +33,7 @@ impl OldApprovalWatch {
     pub(super) fn before_work(world: &SimCluster) -> Self {
         let at_home = world.guests.iter().filter(|(id, _)| !has_last_move_back_failed(**id, world));
         let homes = at_home.map(|(id, guest)| (*id, guest.node.clone())).collect();
-        Self { homes, judged_up_to: None }
+        Self { homes, ..Self::default() }
     }
 
     pub(super) fn watch_from_now(&mut self, world: &SimCluster) {
@@ -39,7 +41,11 @@ impl OldApprovalWatch {
         self.judged_up_to = Some(WorldPosition { at: world.now, effect_count: world.effects.len(), restore_count });
     }
 
-    pub(super) fn end_if_line_says_yes(&mut self, line: &str) {
+    pub(super) fn follow_line(&mut self, line: &str, world: &SimCluster) {
+        if line.ends_with("leave-guests") {
+            let away = world.guests.iter().filter(|(id, guest)| self.homes.get(id) != Some(&guest.node));
+            self.resettled.extend(away.map(|(id, _)| *id));
+        }
         if line == "round resume" || line.split(' ').any(|word| word == "approve") {
             self.judged_up_to = None;
         }
@@ -81,7 +87,7 @@ impl OldApprovalWatch {
     }
 
     fn is_home(&self, guest: GuestId, node: &NodeName) -> bool {
-        self.homes.get(&guest) == Some(node)
+        self.homes.get(&guest) == Some(node) && !self.resettled.contains(&guest)
     }
 }
 

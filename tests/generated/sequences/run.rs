@@ -155,7 +155,7 @@ impl SequenceRun<'_> {
         let line = format!("at {}s {words}\n", self.elapsed_time().as_secs());
         self.findings.script.push_str(&line);
         self.lines_played += 1;
-        self.old_approval_watch.end_if_line_says_yes(words);
+        self.old_approval_watch.follow_line(words, &self.teller.ports.lock_cluster());
         self.teller.events.extend(script::parse_story_script(&line)?.events);
         Ok(())
     }
