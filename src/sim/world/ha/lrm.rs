@@ -60,7 +60,8 @@ impl SimCluster {
         let left_at = switched_off.map(|other| other.since).max().filter(|at| *at > node.since);
         let is_left_behind = node.state == SimNodeState::Up && left_at.is_some_and(has_expired);
 
-        let is_active = member.is_some_and(|member| member.watchdog);
+        // After a boot, the watchdog is open only once the LRM has had quorum.
+        let is_active = member.is_some_and(|member| member.watchdog && member.lrm_at >= node.since);
         if (is_cut_off && self.has_running_ha_guests(node_name)) || (is_left_behind && is_active) {
             self.assert_fencing_is_not_pitlanes_doing(node_name);
             self.power_off_node(node_name, false);
