@@ -10,7 +10,7 @@ use pitlane_model::time::{Period, Time, age_at};
 
 use super::text::{NoticeText, notice_text};
 use super::{NoticeDraft, add_journaled_notice, add_notice};
-use crate::view::DecisionView;
+use crate::view::{DecisionView, Reading};
 
 /// The pause before the second turn without quorum. One turn pages nobody: it may have asked the only member that is
 /// cut off.
@@ -37,7 +37,7 @@ impl QuorumNotice {
 
     fn from_id(id: &NoticeId) -> Option<Self> {
         let (since, _) = id.0.strip_prefix(Self::ID_PREFIX)?.split_once('/')?;
-        let since: Time = since.parse().ok()?;
+        let since: Time = since.parse().if_known("pitlane writes no such ID")?;
         [Self::Lost { since }, Self::Back { since }].into_iter().find(|notice| notice.to_id() == *id)
     }
 
