@@ -151,6 +151,13 @@ class Terminal:
             check("%s says: %s" % (self.line, phrase), phrase in self.shown, self.shown)
 
 
+def kill_service(service: subprocess.Popen[bytes]) -> None:
+    """Kills the child of unshare, which would outlive it: a change of the user cancels --kill-child."""
+    check("the service still runs", service.poll() is None)
+    subprocess.run(["pkill", "-KILL", "--parent", str(service.pid)], check=True)
+    service.wait()
+
+
 def type_install(host: Host, package: pathlib.Path | None) -> None:
     package = package or host.package_program(pathlib.Path(os.environ["PITLANE_PROGRAM"]), TOP)
     shutil.copy(package, host.root)
@@ -186,9 +193,7 @@ def type_four_commands(host: Host, package: pathlib.Path | None, scenario: str) 
     Terminal(host, "pitlane done pve3").check_end("back in service")
     check("no file was changed", host.read_configuration() == configuration)
     if service:
-        check("the service still runs", service.poll() is None)
-        service.kill()
-        service.wait()
+        kill_service(service)
 
 
 def run_scenario_in_sandbox(play: Callable[[Host, pathlib.Path | None, str], None]) -> None:

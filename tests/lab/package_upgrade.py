@@ -107,8 +107,8 @@ def leave_drain_unfinished(host: Host) -> None:
     drain = Terminal(host, "pitlane drain pve3 --yes")
     labkit.wait_for("the first migration", 180, served_proxmox.list_migrated_guests)
     drain.check_end()
-    service.kill()
-    service.wait()
+    first_drain.kill_service(service)
+    check("the release's service has ended", not is_service_ready())
 
     begun = served_proxmox.list_migrated_guests()
     check("the release has begun one of two migrations", len(begun) == 1, begun)
@@ -154,10 +154,7 @@ def upgrade_during_drain(host: Host, package: pathlib.Path | None, _scenario: st
     change_to_helper(host)
     Terminal(host, "pitlane drain pve3 --yes --when-clear").check_end()
     check_handover_and_return(host, round_trips=2)
-
-    check("the service still runs", service.poll() is None)
-    service.kill()
-    service.wait()
+    first_drain.kill_service(service)
 
 
 if __name__ == "__main__":
