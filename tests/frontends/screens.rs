@@ -9,7 +9,7 @@ use regex::Regex;
 
 pub const SCREEN_COLUMNS: &str = "100";
 
-/// Dates, times of day, durations, plan hashes and pitlane's version.
+/// Dates, times of day, durations, plan hashes, pitlane's version and the number of its checks.
 static CHANGING_PARTS: LazyLock<Regex> = LazyLock::new(|| {
     let patterns = [
         // A move that HA makes between two polls has no duration.
@@ -20,6 +20,7 @@ static CHANGING_PARTS: LazyLock<Regex> = LazyLock::new(|| {
         r"\b\d+ (min|s)\b",
         r"\b[0-9a-f]{12}\b",
         r"pitlane \d+\.\d+\.\d+",
+        r"\d+ pass, \d+ n/a",
     ];
     Regex::new(&patterns.join("|")).expect("a pattern")
 });
@@ -36,7 +37,10 @@ pub fn assert_page_shows_screen(page: &str, command: &str, printed: &str) {
         return;
     }
 
-    assert!(std::env::var_os("PITLANE_BLESS").is_some(), "{page} shows\n{screen}\nbut `{command}` prints\n{printed}");
+    assert!(
+        std::env::var_os("PITLANE_BLESS").is_some(),
+        "{page} shows\n{screen}\nbut `{command}` prints\n{printed}\nPITLANE_BLESS=1 rewrites the page."
+    );
     let indent = before.rsplit('\n').next().unwrap_or_default();
     let lines: String = printed.lines().map(|line| format!("{indent}{line}").trim_end().to_owned() + "\n").collect();
     fs::write(&path, format!("{before}{prompt}{lines}{indent}```{after}")).expect("writable");
