@@ -17,7 +17,9 @@ use crate::view::LastReading;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ArrivalMethod {
     LiveMigration,
-    /// A container that restarts there, or a stopped guest that its owner may start there.
+    /// A running container, which is stopped here and started there.
+    RestartMigration,
+    /// A stopped guest, which its owner may start there.
     OfflineMigration,
     /// A start after a failure, with the commands that pitlane prints. They eject local CD images and recreate the
     /// cloud-init drive if needed.
@@ -80,7 +82,11 @@ impl<'a> GuestNeeds<'a> {
     /// What the guest needs of the target of a migration. The hook script is left out, because the policy decides
     /// whether a guest with one moves.
     pub(crate) fn for_migration(id: GuestId, guest: &'a Guest, detail: &'a GuestDetail, source: NodeOffer<'a>) -> Self {
-        let is_live = guest.kind == GuestKind::Qemu && detail.current_power(guest.power) != PowerState::Stopped;
+        let arrival = match (detail.current_power(guest.power), guest.kind) {
+            (PowerState::Stopped, _) => ArrivalMethod::OfflineMigration,
+            (_, GuestKind::Lxc) => ArrivalMethod::RestartMigration,
+            (_, GuestKind::Qemu) => ArrivalMethod::LiveMigration,
+        };
         let is_shared =
             |volume: &str| source.row.storages.get(storage_name_of_volume(volume)).is_some_and(|one| one.shared);
         let snippets = files_with_role(&detail.requirements, FileRole::CloudInitSnippet);
@@ -89,7 +95,7 @@ impl<'a> GuestNeeds<'a> {
         let mut storages: BTreeSet<&str> = detail.storages.iter().map(String::as_str).collect();
         for (file, role) in &detail.requirements.files {
             // A live migration does not regenerate the cloud-init drive, so it does not read the snippets.
-            if is_live && *role == FileRole::CloudInitSnippet {
+            if arrival == ArrivalMethod::LiveMigration && *role == FileRole::CloudInitSnippet {
                 continue;
             }
             storages.insert(storage_name_of_volume(file));
@@ -99,7 +105,7 @@ impl<'a> GuestNeeds<'a> {
         Self {
             id,
             kind: guest.kind,
-            arrival: if is_live { ArrivalMethod::LiveMigration } else { ArrivalMethod::OfflineMigration },
+            arrival,
             is_going_home: false,
             requirements: &detail.requirements,
             source: source.name,

@@ -34,10 +34,19 @@ pub(super) fn find_unusable_storage(guest: &GuestNeeds, node: &NodeOffer) -> Opt
             remedy: format!(
                 "see whether pvesm status hangs on {name}, and repair or disable the storage that makes it"
             ),
-            // For a live migration this is only a warning: if it fails, the guest keeps running where it is.
-            is_certain: guest.arrival != ArrivalMethod::LiveMigration,
+            is_certain: is_harmed_by_hanging_storage(guest),
         })
     })
+}
+
+fn is_harmed_by_hanging_storage(guest: &GuestNeeds) -> bool {
+    match guest.arrival {
+        // If the migration fails, the guest keeps running where it is.
+        ArrivalMethod::LiveMigration => false,
+        // On a node that is out, nobody can start the guest either. Where it waits for its return, its owner can.
+        ArrivalMethod::OfflineMigration => guest.is_going_home,
+        ArrivalMethod::RestartMigration | ArrivalMethod::StartByHand | ArrivalMethod::StartByHa => true,
+    }
 }
 
 /// Whether the node has this storage but cannot use it. The cluster's list shows that only after five minutes; the node
