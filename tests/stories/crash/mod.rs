@@ -73,12 +73,7 @@ fn play_to_end_state(
     failure_seed: Option<u64>,
 ) -> Result<(String, usize), String> {
     let runtime = story_runtime();
-    let mut runner = StoryRunner::new(script, crashes)?;
-    if let Some(seed) = failure_seed {
-        let mut world = runner.ports.lock_cluster();
-        world.rng = pitlane::sim::world::SeededRng::new(seed);
-        world.injected_failures.random_percent = 5;
-    }
+    let mut runner = prepare_runner(script, crashes, failure_seed)?;
     runtime.block_on(async {
         if let Err(why) = runner.run_until(&script.until).await {
             let history = runner.render_history().await?;
@@ -110,6 +105,33 @@ fn play_to_end_state(
         ];
         Ok((end_state.join("\n"), runner.crashes.points_passed()))
     })
+}
+
+fn prepare_runner(
+    script: &StoryScript,
+    crashes: Arc<CrashInjector>,
+    failure_seed: Option<u64>,
+) -> Result<StoryRunner, String> {
+    let runner = StoryRunner::new(script, crashes)?;
+    if let Some(seed) = failure_seed {
+        let mut world = runner.ports.lock_cluster();
+        world.rng = pitlane::sim::world::SeededRng::new(seed);
+        world.injected_failures.random_percent = 5;
+    }
+    Ok(runner)
+}
+
+/// Plays a run again that ended in a wrong state, because its history shows why.
+fn replay_for_history(script: &StoryScript, crash_points: &[usize], failure_seed: Option<u64>) -> String {
+    let runtime = story_runtime();
+    let crashes = CrashInjector::crashing_at(crash_points.to_vec());
+    let history = prepare_runner(script, crashes, failure_seed).and_then(|mut runner| {
+        runtime.block_on(async {
+            runner.run_until(&script.until).await?;
+            runner.render_history().await
+        })
+    });
+    history.unwrap_or_else(|why| format!("the replay failed: {why}"))
 }
 
 fn parse_script(text: &str) -> StoryScript {
@@ -230,7 +252,10 @@ fn check_selected_crashes(text: &str, is_selected: fn(&[usize]) -> bool) {
     let failures = pitlane_stories::check_in_parallel(&crash_points, |crash_points| {
         match play_to_end_state(&script, CrashInjector::crashing_at(crash_points.clone()), None) {
             Ok((end, _)) if end == expected => None,
-            Ok((end, _)) => Some(format!("death at {crash_points:?} leaves\n{end}")),
+            Ok((end, _)) => {
+                let history = replay_for_history(&script, crash_points, None);
+                Some(format!("death at {crash_points:?} leaves\n{end}\nafter\n{history}"))
+            }
             Err(why) => Some(format!("death at {crash_points:?}: {why}")),
         }
     });
@@ -288,7 +313,10 @@ fn check_random_crashes(text: &str) {
             (0..crash_count).map(|_| usize::try_from(rng.next_below(boundaries as u64 * 2)).unwrap_or(0)).collect();
         match play_to_end_state(&script, CrashInjector::crashing_at(crash_points.clone()), Some(seed)) {
             Ok((end, _)) if end == expected => None,
-            Ok((end, _)) => Some(format!("seed {seed}, death at {crash_points:?} leaves\n{end}")),
+            Ok((end, _)) => {
+                let history = replay_for_history(&script, &crash_points, Some(seed));
+                Some(format!("seed {seed}, death at {crash_points:?} leaves\n{end}\nafter\n{history}"))
+            }
             Err(why) => Some(format!("seed {seed}, death at {crash_points:?}: {why}")),
         }
     };
