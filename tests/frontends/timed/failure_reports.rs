@@ -18,14 +18,14 @@ const UNDO: &str = "To undo that: pitlane ";
 #[ignore = "needs an idle machine: tests/run timed"]
 async fn a_repeated_report_needs_a_yes_at_a_terminal_and_can_be_undone() {
     let site = start_site_with_dead_node().await;
-    let Transcript { code, shown } = Terminal::start(&site, REPORT).wait_for_end().await;
+    let Transcript { code, shown, .. } = Terminal::start(&site, REPORT).wait_for_end().await;
     assert!(code == 0 && !shown.contains(QUESTION), "the first report needs no question: {shown}");
     assert_eq!(shown.matches(UNDO).count(), 1, "{shown}");
 
     let mut declined = Terminal::start(&site, REPORT);
     declined.answer(QUESTION, "").await;
     declined.wait_for_end().await.assert_ends(3, &[]);
-    let Transcript { code, shown } = Terminal::start(&site, REPORT).agree_until_end().await;
+    let Transcript { code, shown, .. } = Terminal::start(&site, REPORT).agree_until_end().await;
     let (_, answer) = shown.split_once(QUESTION).expect("the question");
     assert!(code == 0 && answer.matches(UNDO).count() == 2, "{shown}");
 

@@ -44,7 +44,7 @@ async fn read_screen(lab: &Homelab, words: &str) -> String {
         ("TERM", "dumb"),
         ("COLUMNS", SCREEN_COLUMNS),
     ];
-    Terminal::start_with_env(&lab.site, &variables, words).agree_until_end().await.shown
+    Terminal::start_with_env(&lab.site, &variables, words).agree_until_end().await.verbatim
 }
 
 #[tokio::test(flavor = "multi_thread")]

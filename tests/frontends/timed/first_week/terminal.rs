@@ -29,6 +29,8 @@ pub struct Terminal {
 pub struct Transcript {
     pub code: i32,
     pub shown: String,
+    /// The output with its blank lines. It is what stays on the screen only if nothing was redrawn.
+    pub verbatim: String,
 }
 
 impl Transcript {
@@ -130,7 +132,9 @@ impl Terminal {
         let shown = self.shown();
         // The test harness shows this only if the test fails.
         println!("$ pitlane {}\n{shown}\n[{status}]", self.words);
-        Transcript { code: status.code().expect("script reports a signal as an exit code"), shown }
+
+        let verbatim = String::from_utf8_lossy(&self.output.borrow()).replace("\r\n", "\n").trim_end().to_owned();
+        Transcript { code: status.code().expect("script reports a signal as an exit code"), shown, verbatim }
     }
 
     /// The lines that were shown so far. A progress bar appears once for each of its states.
