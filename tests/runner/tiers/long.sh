@@ -64,7 +64,7 @@ long release_build '' "${cargo_test[@]}" --release --test all --test stories --t
 long leases release_build "${release[@]}" leases:: --include-ignored
 long all_stories.histories release_build "${cargo_test[@]}" --release --test stories
 long all_stories.others 'release_build install' "${release[@]}" stories:: --skip stories::crash::
-long_in_parts all_crashes 3 release_build "${release[@]}" stories::crash::
+long_in_parts all_crashes 10 release_build "${release[@]}" stories::crash::
 # 20,000 sequences. Each part must reach every pair of an activity and a trouble.
 for part in {1..4}; do
     long "all_sequences.$part" release_build env PITLANE_SEQUENCES=5000 PITLANE_SEQUENCES_FROM=$(((part - 1) * 5000)) \
