@@ -16,6 +16,7 @@ use pitlane_model::api::rights::{CephRights, TokenRights};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::node_state::NodeSituation;
 use pitlane_model::notice::ChannelName;
 use pitlane_model::observed::maintenance_api::MaintenanceCallSupport;
 use pitlane_model::observed::software::NodeSoftware;
@@ -92,7 +93,7 @@ pub trait LocalBackend: Send + Sync {
         config: &ClusterConfig,
         location: Option<&StoreLocation>,
         only_node: Option<&NodeName>,
-    ) -> Result<Vec<VerdictWithPlan>, CliError>;
+    ) -> Result<LocalVerdicts, CliError>;
 
     /// Computes recovery cards and plans from the store, without the service. `config` is `None` if the configuration
     /// cannot be used.
@@ -177,6 +178,13 @@ impl Diagnosis {
         self.update_scripts.retain(|(node, _)| !offline.contains(node));
         self
     }
+}
+
+/// The verdicts that a command has computed without the service.
+pub struct LocalVerdicts {
+    pub verdicts: Vec<VerdictWithPlan>,
+    /// What the store and the cluster say about each node. Empty if the cluster cannot be read.
+    pub situations: Vec<NodeSituation>,
 }
 
 /// The verdicts of all online nodes, and what was read for them.

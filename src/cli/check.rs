@@ -13,7 +13,7 @@ use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::plan_text::PlanWarnings;
 use super::screen::{format_cell, plain_table, render_table};
-use super::{GlobalArgs, LocalBackend, Printer, node_state, plan, request, verdict};
+use super::{GlobalArgs, LocalBackend, LocalVerdicts, Printer, node_state, plan, request, verdict};
 
 /// Checks `node`, or else every member. `all` prints every check with its reading.
 pub(crate) async fn run_check(client: &ServiceClient, node: Option<&str>, all: bool, printer: Printer) -> CliResult {
@@ -66,11 +66,14 @@ pub(crate) async fn run_standalone_check(
 ) -> CliResult {
     const OPTION: &[&str] = &["--standalone"];
     let node = node.map(super::parse_node_name).transpose()?;
-    let verdicts = compute_verdicts_without_service(global, node.as_ref(), backend).await?;
-    let (Some(_), [one]) = (&node, verdicts.as_slice()) else {
-        return Ok(print_verdict_table(&verdicts, &[], OPTION, printer));
+    let LocalVerdicts { verdicts, situations } =
+        compute_verdicts_without_service(global, node.as_ref(), backend).await?;
+    let (Some(node), [one]) = (&node, verdicts.as_slice()) else {
+        return Ok(print_verdict_table(&verdicts, &situations, OPTION, printer));
     };
-    printer.print_prose(one, || format_checks(&one.verdict, all, OPTION));
+
+    let situation = situations.iter().find(|situation| &situation.node == node);
+    printer.print_prose(one, || add_node_state(&one.verdict, format_checks(&one.verdict, all, OPTION), situation));
     Ok(request::exit_for_verdict(&one.verdict))
 }
 
@@ -133,7 +136,7 @@ pub(crate) async fn compute_verdicts_without_service(
     global: &GlobalArgs,
     node: Option<&NodeName>,
     backend: &dyn LocalBackend,
-) -> Result<Vec<VerdictWithPlan>, CliError> {
+) -> Result<LocalVerdicts, CliError> {
     let usage = |text: String| CliError::new(CliExit::Usage, text);
     let service = pitlane_config::load_usable_service_config(&global.config)
         .map_err(|mistakes| CliError::new(CliExit::Usage, describe_config_mistakes(global, &mistakes)))?;

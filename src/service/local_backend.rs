@@ -8,13 +8,13 @@ use async_trait::async_trait;
 use pitlane_adapters::store;
 use pitlane_cli::{
     ApiConnection, CapturedHardware, CliError, CommandLoop, CommandOutput, ConnectionTestResults, Diagnosis,
-    DiscoveredCluster, DiscoveryError, GlobalArgs, LocalBackend, LoopCaller, StatusPageCopy, StoreCommand,
+    DiscoveredCluster, DiscoveryError, GlobalArgs, LocalBackend, LocalVerdicts, LoopCaller, StatusPageCopy,
+    StoreCommand,
 };
 use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, StoreLocation};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::api::hardware::HardwareReport;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::machines::MachineDirectory;
@@ -124,7 +124,7 @@ impl LocalBackend for InProcessBackend {
         config: &ClusterConfig,
         state: Option<&StoreLocation>,
         only: Option<&NodeName>,
-    ) -> Result<Vec<VerdictWithPlan>, CliError> {
+    ) -> Result<LocalVerdicts, CliError> {
         standalone::compute_verdicts(config, state, only).await
     }
 

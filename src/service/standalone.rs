@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use pitlane_adapters::pve::{DetectedCeph, ProxmoxAdapter};
 use pitlane_adapters::store::{self, SqlStore};
-use pitlane_cli::{CliError, CliExit};
+use pitlane_cli::{CliError, CliExit, LocalVerdicts};
 use pitlane_config::{ClusterConfig, StoreLocation};
 use pitlane_decide::CommandScope;
 use pitlane_model::api::views::VerdictWithPlan;
@@ -16,6 +16,7 @@ use pitlane_model::rules::CephSetup;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::text::words::format_list;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::{Clock, StorePort};
 use pitlane_reconcile::{CommandRun, KeptReadings, Ports, Reconciler};
 use tokio::sync::watch;
@@ -36,7 +37,7 @@ pub(crate) async fn compute_verdicts(
     config: &ClusterConfig,
     state: Option<&StoreLocation>,
     only_node: Option<&NodeName>,
-) -> Result<Vec<VerdictWithPlan>, CliError> {
+) -> Result<LocalVerdicts, CliError> {
     let mut config = config.clone();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     if config.ceph.client.is_none() && config.rules.ceph == CephSetup::Hyperconverged {
@@ -77,7 +78,8 @@ pub(crate) async fn compute_verdicts(
             return Err(unseen(&why));
         }
     };
-    if view.first.last_value().is_some() {
+    let is_cluster_known = view.first.last_value().is_some();
+    if is_cluster_known {
         let alerts = alerts?;
         memory.inbox.ingest_alerts(alerts).await.map_err(|why| unseen(&why))?;
     }
@@ -85,7 +87,12 @@ pub(crate) async fn compute_verdicts(
     let judged = reconciler.assess_nodes_with_state(&nodes, &state).await.map_err(|why| unseen(&why))?;
     // This command does not query Alertmanager. So return only the verdict for a drain that an operator requests, and
     // not one for an alarm.
-    Ok(judged.iter().map(|one| VerdictWithPlan { in_place: None, ..one.for_manual_drain().clone() }).collect())
+    let verdicts = judged.iter().map(|one| VerdictWithPlan { in_place: None, ..one.for_manual_drain().clone() });
+
+    // The loop has looked with an empty store, so its snapshot knows no case and no outage.
+    let with_state = TurnSnapshot { state: Arc::new(state), ..TurnSnapshot::clone(&snapshot) };
+    let situations = if is_cluster_known { with_state.node_situations() } else { Vec::new() };
+    Ok(LocalVerdicts { verdicts: verdicts.collect(), situations })
 }
 
 async fn load_service_state_or_warn(location: Option<&StoreLocation>, memory_store: &StoreHandles) -> StoredState {

@@ -212,12 +212,13 @@ async fn perform_setup(
     printer.print_hint(&written.text);
     let discovered = GlobalArgs { config: written.file, ..global.clone() };
     warn_about_pin_expiry(&discovered, backend, printer).await;
-    let verdicts = check::compute_verdicts_without_service(&discovered, None, backend).await?;
+    let judged = check::compute_verdicts_without_service(&discovered, None, backend).await?;
     let summary = summary::SetupSummary {
         global,
         found: &found,
         ready: &ready,
-        verdicts: &verdicts,
+        verdicts: &judged.verdicts,
+        situations: &judged.situations,
         config_dir,
         is_upgrade,
         may_stop_cluster: sections.contains_key("cluster-stop"),

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::message::{Message, message};
+use pitlane_model::node_state::NodeSituation;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::wait::Wait;
@@ -19,6 +20,7 @@ pub(super) struct SetupSummary<'a> {
     pub found: &'a DiscoveredCluster,
     pub ready: &'a ExistingSetup,
     pub verdicts: &'a [VerdictWithPlan],
+    pub situations: &'a [NodeSituation],
     pub config_dir: &'a ConfigDir,
     /// An earlier run has connected the cluster, so a node may be in maintenance.
     pub is_upgrade: bool,
@@ -41,7 +43,7 @@ impl SetupSummary<'_> {
             printer.print_summary(format!("{} Each of {nodes} can be drained now.", self.describe_cluster()));
         } else {
             printer.print_hint(self.describe_cluster());
-            check::print_verdict_table(self.verdicts, &[], &[], printer);
+            check::print_verdict_table(self.verdicts, self.situations, &[], printer);
         }
         // Without the helper or a token, no backup can be listed.
         if let Some(storages) = self.found.backup_storages.as_ref().filter(|_| !is_brief || !self.ready.helper) {

@@ -26,6 +26,16 @@ async fn a_node_that_is_handed_over_counts_everywhere_until_hands_are_off() {
         );
     }
 
+    // The node itself passes the checks, but a YES would read as if it were in service.
+    for options in [&[][..], &["--standalone"]] {
+        let one = site.run_cli("alice", &[&["check", "pve1"], options].concat()).await;
+        assert!(one.out.starts_with("pve1 is already in maintenance, in case 1."), "{options:?}: {one:?}");
+
+        let all = site.run_cli("alice", &[&["check"], options].concat()).await;
+        let is_listed_as_out = all.out.lines().any(|line| line.starts_with("pve1") && line.contains("OUT"));
+        assert!(is_listed_as_out, "{options:?}: {all:?}");
+    }
+
     let plan = site.run_cli("alice", &["plan", "pve2"]).await;
     assert!(
         plan.out.contains("It cannot begin now") && plan.out.contains("- pve1 is in maintenance (case 1)"),
