@@ -47,7 +47,7 @@ use crate::gate::find_shortage_for_return;
 use crate::rules::guest_locks::guest_locked_wait;
 use crate::rules::migratability::failback_method;
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
-use crate::view::whole_seconds;
+use crate::view::{Reading, whole_seconds};
 
 /// How long a requested shutdown may still take effect. Proxmox gives a guest three minutes to shut down.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(200);
@@ -284,7 +284,12 @@ fn is_still_arriving(context: &CaseContext, id: GuestId, guest: &Guest, debt: &G
     if *from == guest.node {
         return Ok(false);
     }
-    let tasks = migration_tasks(id, from, context.case.phase.since(), context.view)?;
+    has_move_yet_to_end(context, id, guest, from)
+}
+
+/// For a guest that is listed on its target: whether the migration from `source` still runs or holds its lock.
+fn has_move_yet_to_end(context: &CaseContext, id: GuestId, guest: &Guest, source: &NodeName) -> Result<bool, Wait> {
+    let tasks = migration_tasks(id, source, context.case.phase.since(), context.view)?;
     // The guests are listed before the tasks, so the lock may be that of a migration that has just ended.
     Ok(tasks.running.is_some() || (guest.lock.is_some() && tasks.has_just_succeeded(context.view.now)))
 }
@@ -393,6 +398,11 @@ fn return_non_ha_guest(
     }
 
     if let Some(lock) = &guest.lock {
+        // After a cancellation, the guest may be in the last seconds of the migration that took it away.
+        let is_arriving = has_move_yet_to_end(context, id, guest, &debt.home);
+        if lock == "migrate" && is_arriving.is_known_and("the lock is reported", |is_arriving| is_arriving) {
+            return Ok(());
+        }
         return Err(guest_locked_wait(id, guest, lock, context.view));
     }
     if let Some(why) = why_requests_keep_failing(context, id) {
