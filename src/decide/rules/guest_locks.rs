@@ -29,7 +29,10 @@ pub(crate) fn wait_reason_for_locked_guest(
     let works_on_guest = detail.tasks.iter().any(|task| task.is_running() && about(task.guest));
     let ended = detail.tasks.iter().filter(|task| task.guest == Some(id));
     let since = ended.filter_map(|task| task.ended.as_ref().map(|end| end.at)).max();
-    if works_on_guest || since.is_some_and(|since| is_within_last(now, since, TASK_JUST_ENDED)) {
+
+    let backups = detail.tasks.iter().filter(|task| lock == "backup" && task.kind == "vzdump" && about(task.guest));
+    let backup_ended = backups.filter_map(|task| task.ended.as_ref().map(|end| end.at)).max();
+    if works_on_guest || since.max(backup_ended).is_some_and(|end| is_within_last(now, end, TASK_JUST_ENDED)) {
         return GuestWait::GuestLocked { guest: id, lock, kind: Some(kind), node: Some(node), has_no_task: false }
             .into();
     }
@@ -51,4 +54,25 @@ pub(crate) fn guest_locked_wait(id: GuestId, guest: &Guest, lock: &str, view: &D
 /// The backup of a stopped VM runs it paused, and stops it before the lock ends. Proxmox lists it as running meanwhile.
 pub(crate) fn may_run_only_for_backup(kind: GuestKind, lock: Option<&str>) -> bool {
     kind == GuestKind::Qemu && lock == Some("backup")
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::observed::PveTask;
+
+    use super::*;
+    use crate::fixture::{migration_task, node_detail_with_tasks, running_vm_on, secs_after_noon};
+
+    #[test]
+    fn a_backup_of_many_guests_that_has_just_ended_may_still_show_its_lock() {
+        let backup = PveTask { kind: "vzdump".to_owned(), guest: None, ..migration_task(0, Some((100, "OK"))) };
+        let detail = node_detail_with_tasks(vec![backup]);
+        let guest = running_vm_on("pve1");
+        let wait_at =
+            |secs, lock| wait_reason_for_locked_guest(secs_after_noon(secs), GuestId(7), &guest, lock, &detail);
+
+        assert_eq!(wait_at(101, "backup").name(), "guest-locked");
+        assert_eq!(wait_at(200, "backup").name(), "lock-left-behind");
+        assert_eq!(wait_at(101, "snapshot").name(), "lock-left-behind");
+    }
 }
