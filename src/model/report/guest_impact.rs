@@ -69,18 +69,29 @@ struct GuestHistory {
     shutdown_requested: Option<Time>,
     /// The last start of a guest that is off, unless it is known to have failed.
     start_requested: Option<Time>,
+    /// The start of a guest that the journal had not shown down, as after a crash, if that is its latest entry. It
+    /// counts only once the guest is seen running, because not every start is followed by such an entry.
+    unexpected_start: Option<Time>,
 }
 
 impl GuestHistory {
     fn new(guest: GuestId) -> Self {
         let zero = Period::secs(0);
         let impact = GuestImpact { guest, name: String::new(), locked: zero, restarting: zero, off: zero };
-        Self { impact, current: None, was_asked_to_stop: false, shutdown_requested: None, start_requested: None }
+        Self {
+            impact,
+            current: None,
+            was_asked_to_stop: false,
+            shutdown_requested: None,
+            start_requested: None,
+            unexpected_start: None,
+        }
     }
 
     fn apply_change(&mut self, change: ImpactChange, at: Time) {
         let current = self.current.map(|(interruption, _)| interruption);
         let is_off = current == Some(Interruption::Off);
+        let unexpected_start = self.unexpected_start.take();
         match change {
             ImpactChange::ShutdownRequested => {
                 self.was_asked_to_stop = true;
@@ -92,7 +103,10 @@ impl GuestHistory {
                 // After an abort, a guest may go down without an entry of its own.
                 match self.shutdown_requested.take().filter(|_| !is_off) {
                     Some(since) => self.begin_interruption(Interruption::Off, since),
-                    None if !is_off => return self.end_interruption(at),
+                    None if !is_off => {
+                        self.unexpected_start = Some(at);
+                        return self.end_interruption(at);
+                    }
                     None => {}
                 }
                 self.start_requested = Some(at);
@@ -108,6 +122,12 @@ impl GuestHistory {
             }
             ImpactChange::Begins(next) if current != Some(next) => self.begin_interruption(next, at),
             ImpactChange::Begins(_) => {}
+            ImpactChange::RunsAgain => {
+                if let Some(since) = unexpected_start {
+                    self.begin_interruption(Interruption::Off, since);
+                }
+                self.end_interruption(at);
+            }
             ImpactChange::Moved if is_off => {}
             ImpactChange::Moved | ImpactChange::Over => self.end_interruption(at),
         }
@@ -142,7 +162,9 @@ enum ImpactChange {
     StillDown,
     /// A migration ended, successfully or not.
     Moved,
-    /// The guest was seen running, or is meant to be off.
+    /// The guest was seen running after it had been down.
+    RunsAgain,
+    /// The guest is back, gone, or meant to be off.
     Over,
 }
 
@@ -184,9 +206,8 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
         JournalEvent::Return(
             ReturnEvent::GuestHome { guest, name, .. } | ReturnEvent::StoppedByOwner { guest, name, .. },
         )
-        | JournalEvent::Drain(DrainEvent::RunsAgain { guest, name } | DrainEvent::GuestGone { guest, name }) => {
-            (*guest, Some(name), ImpactChange::Over)
-        }
+        | JournalEvent::Drain(DrainEvent::GuestGone { guest, name }) => (*guest, Some(name), ImpactChange::Over),
+        JournalEvent::Drain(DrainEvent::RunsAgain { guest, name }) => (*guest, Some(name), ImpactChange::RunsAgain),
         _ => return None,
     })
 }

@@ -36,7 +36,7 @@ use crate::journal::{
     CaseEvent, DiskEvent, DrainEvent, NoticeEvent, PersonEvent, PlanEvent, RecoveryEvent, RepairEvent, ReturnEvent,
     WorkEvent,
 };
-use crate::wait::{CheckWait, DrainWait, RepairWait};
+use crate::wait::{CheckWait, DrainWait, GuestWait, RepairWait};
 
 /// The maximum number of lines in a section of a report. Longer sections are truncated.
 pub const LINES_MAX: usize = 500;
@@ -286,7 +286,7 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
     let mut all: Vec<WaitSummary> = Vec::new();
     let mut for_recovery: Vec<WaitSummary> = Vec::new();
     for (n, entry) in entries.iter().enumerate() {
-        let JournalEvent::Case(CaseEvent::Waits { wait }) = &entry.what else { continue };
+        let Some(wait) = wait_started_by(&entry.what) else { continue };
         let over =
             entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what, wait)).map_or(end, |later| later.at);
         let reasons: Vec<&Wait> = match wait {
@@ -326,6 +326,19 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
     all
 }
 
+fn wait_started_by(event: &JournalEvent) -> Option<&Wait> {
+    match event {
+        JournalEvent::Case(CaseEvent::Waits { wait }) => Some(wait),
+        // It holds back the other guests, and gets no entry as a wait.
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) if is_failed_arrival(wait) => Some(wait),
+        _ => None,
+    }
+}
+
+fn is_failed_arrival(wait: &Wait) -> bool {
+    matches!(wait, Wait::Guest(GuestWait::ArrivalFailed { .. }))
+}
+
 fn is_wait_for_recovery(wait: &Wait) -> bool {
     matches!(wait, Wait::Drain(DrainWait::StrandedGuests { .. } | DrainWait::StorageLost { .. }))
 }
@@ -337,6 +350,14 @@ fn is_end_of_wait(event: &JournalEvent, wait: &Wait) -> bool {
         return matches!(event, JournalEvent::Case(CaseEvent::Waits { .. } | CaseEvent::Closed { .. }))
             || phase_started_by(event).is_some_and(|phase| phase != PhaseName::Stranded);
     }
+    // The guest's restart and the migrations that were running are journaled meanwhile.
+    if is_failed_arrival(wait) {
+        return matches!(
+            event,
+            JournalEvent::Drain(DrainEvent::Retried { .. }) | JournalEvent::Case(CaseEvent::Closed { .. })
+        ) || phase_started_by(event).is_some();
+    }
+
     !matches!(
         event,
         JournalEvent::Person(

@@ -6,7 +6,7 @@ use crate::journal::{CaseEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent
 use crate::plan::MoveMethod;
 use crate::rules::ProofCheck;
 use crate::time::time_after;
-use crate::wait::{CheckWait, ClusterWait, HaWait, Wait};
+use crate::wait::{CheckWait, ClusterWait, GuestWait, HaWait, Wait};
 
 fn test_time_at_second(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
@@ -68,6 +68,24 @@ fn waits_are_summed_and_a_remark_does_not_end_one() {
     let waits: Vec<(u64, u32)> = report.waits.iter().map(|w| (w.took.0.as_secs(), w.times)).collect();
     assert_eq!(waits, [(90, 2), (60, 1)], "{:?}", report.waits);
     assert!(report.waits[0].would_have.as_ref().is_some_and(|text| text.contains("majority")));
+}
+
+#[test]
+fn a_failed_arrival_blocks_until_it_is_retried() {
+    let guest = GuestId(3);
+    let wait = Wait::Guest(GuestWait::ArrivalFailed { guest, node: "pve2".into() });
+    let entries = [
+        journal_entry(10, DrainEvent::GuestUnhealthy { wait }),
+        journal_entry(12, DrainEvent::RunsAgain { guest, name: "c".into() }),
+        journal_entry(70, DrainEvent::Retried { by: test_person(), guests: vec![guest] }),
+    ];
+    let blocked_secs = |entries: &[JournalEntry]| -> Vec<u64> {
+        let report = CaseReport::from_journal(CaseId(1), "pve2".into(), entries, test_time_at_second(400));
+        report.waits.iter().map(|wait| wait.took.0.as_secs()).collect()
+    };
+
+    assert_eq!(blocked_secs(&entries), [60]);
+    assert_eq!(blocked_secs(&entries[..2]), [390]);
 }
 
 #[test]
@@ -284,6 +302,8 @@ fn a_guest_is_off_from_when_it_is_seen_down_until_it_is_seen_running() {
         ("its node goes down twice", vec![(0, asked()), (10, down()), (20, runs()), (50, down()), (55, runs())], 15),
         ("it does not start yet", vec![(0, asked()), (10, down()), (100, started())], 390),
         ("an abort overtakes the shutdown", vec![(0, asked()), (30, started()), (40, home())], 40),
+        ("it crashes after its return", vec![(0, home()), (30, started()), (35, runs())], 5),
+        ("the journal does not say when it ran again", vec![(30, started()), (300, home())], 0),
         ("it ignores the shutdown", vec![(0, asked()), (300, home())], 0),
         ("its owner stopped it", vec![(10, down()), (200, home())], 0),
     ] {
