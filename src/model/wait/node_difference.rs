@@ -34,6 +34,9 @@ pub enum DifferenceKind {
 }
 
 impl NodeDifference {
+    /// The name of the difference that the node's storages cannot be listed.
+    pub const STORAGE_MOUNTS: &str = "storage-mounts";
+
     pub fn new(kind: DifferenceKind, name: impl Into<String>, text: impl Into<String>) -> Self {
         Self { kind, name: name.into(), text: text.into() }
     }
@@ -63,8 +66,14 @@ impl DifferenceKind {
 }
 
 pub(super) fn remedy_for_differences(node: &NodeName, differences: &[NodeDifference], case: CaseArgument) -> Message {
+    let mut steps = Vec::new();
+    // One share that hangs keeps Proxmox from listing any storage.
+    if differences.iter().any(|difference| difference.name == NodeDifference::STORAGE_MOUNTS) {
+        steps.push(message!("see whether pvesm status hangs on {node}"));
+    }
+
     let kinds: BTreeSet<DifferenceKind> = differences.iter().map(|difference| difference.kind).collect();
-    let mut steps: Vec<_> = kinds.into_iter().map(|kind| kind.remedy(node)).collect();
+    steps.extend(kinds.into_iter().map(|kind| kind.remedy(node)));
     if let Some((first, others)) = differences.split_first() {
         steps.push(message!("if it is intended: [pitlane accept {case} {} --reason WHY]", first.name));
         if !others.is_empty() {
@@ -72,4 +81,20 @@ pub(super) fn remedy_for_differences(node: &NodeName, differences: &[NodeDiffere
         }
     }
     steps.iter().join_messages("; ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_unreadable_storages_are_blamed_on_a_share_that_hangs() {
+        let remedy_for = |name: &str| {
+            let difference = NodeDifference::new(DifferenceKind::Unreadable, name, "it cannot be read");
+            remedy_for_differences(&"pve3".into(), &[difference], CaseArgument::Placeholder).to_string()
+        };
+
+        assert!(remedy_for("storage-mounts").starts_with("see whether pvesm status hangs on pve3; check the token"));
+        assert!(remedy_for("cables").starts_with("check the token"));
+    }
 }

@@ -126,7 +126,7 @@ fn compare_capabilities(expected: &NodeCapabilities, current: &NodeCapabilities)
 
     if current.are_directories_unread && !expected.directories.is_empty() {
         let text = "the list of storages cannot be read, so their mounts cannot be checked";
-        found.push(NodeDifference::new(DifferenceKind::Unreadable, "storage-mounts", text));
+        found.push(NodeDifference::new(DifferenceKind::Unreadable, NodeDifference::STORAGE_MOUNTS, text));
     }
     for (storage, before) in &expected.directories {
         if current.directories.get(storage).is_some_and(|after| after.is_mount_missing(storage, before)) {
