@@ -140,6 +140,9 @@ fn advance_return(
         leave_guest_on_node(context, id, debt, &guest.node, &format!("case {case} moves it back"));
         return Ok(());
     }
+    if is_still_leaving(context, id, guest, debt) {
+        return Ok(());
+    }
     if !is_guest_recorded_away_on(debt, &guest.node) {
         return record_new_node(context, id, guest, debt);
     }
@@ -287,6 +290,15 @@ fn is_still_arriving(context: &CaseContext, id: GuestId, guest: &Guest, debt: &G
     has_move_yet_to_end(context, id, guest, from)
 }
 
+/// Whether a cancellation has overtaken the guest's migration, which has reached its target and has yet to unlock it.
+fn is_still_leaving(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    let was_sent_by_pitlane = matches!(debt.at, GuestLocation::Leaving { to: Some(_), .. });
+    if !was_sent_by_pitlane || guest.lock.as_deref() != Some("migrate") {
+        return false;
+    }
+    has_move_yet_to_end(context, id, guest, &debt.home).is_known_and("the lock is reported", |is_moving| is_moving)
+}
+
 /// For a guest that is listed on its target: whether the migration from `source` still runs or holds its lock.
 fn has_move_yet_to_end(context: &CaseContext, id: GuestId, guest: &Guest, source: &NodeName) -> Result<bool, Wait> {
     let tasks = migration_tasks(id, source, context.case.phase.since(), context.view)?;
@@ -398,11 +410,6 @@ fn return_non_ha_guest(
     }
 
     if let Some(lock) = &guest.lock {
-        // After a cancellation, the guest may be in the last seconds of the migration that took it away.
-        let is_arriving = has_move_yet_to_end(context, id, guest, &debt.home);
-        if lock == "migrate" && is_arriving.is_known_and("the lock is reported", |is_arriving| is_arriving) {
-            return Ok(());
-        }
         return Err(guest_locked_wait(id, guest, lock, context.view));
     }
     if let Some(why) = why_requests_keep_failing(context, id) {
