@@ -219,6 +219,10 @@ fn must_replace_stored_wait(old: &Wait, new: &Wait) -> bool {
     if matches!(new, Wait::Alarm(AlarmWait::Unconfirmed { .. }) | Wait::Repair(RepairWait::Unproved { .. })) {
         return true;
     }
+    // A lock may outlast its task, and then has another remedy.
+    if matches!(new, Wait::Guest(GuestWait::GuestLocked { .. })) {
+        return old != new;
+    }
 
     old.deduplication_key() != new.deduplication_key()
         || old.reasons_naming_other_nodes() != new.reasons_naming_other_nodes()
@@ -232,4 +236,20 @@ fn has_own_journal_entry(wait: &Wait) -> bool {
         wait,
         Wait::Guest(GuestWait::GuestFrozen { .. } | GuestWait::GuestDown { .. } | GuestWait::ArrivalFailed { .. })
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_wait_for_a_lock_is_stored_again_when_its_task_has_ended() {
+        let locked = |has_no_task| {
+            let lock = "backup".to_owned();
+            Wait::from(GuestWait::GuestLocked { guest: GuestId(7), lock, kind: None, node: None, has_no_task })
+        };
+
+        assert!(must_replace_stored_wait(&locked(false), &locked(true)));
+        assert!(!must_replace_stored_wait(&locked(true), &locked(true)));
+    }
 }
