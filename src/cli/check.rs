@@ -7,6 +7,7 @@ use pitlane_model::message::{JoinMessages, Message, message};
 use pitlane_model::node_state::{NodeCondition, NodeSituation};
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::ClusterWait;
 
 use super::case_runner::describe_how_other_cases_go_on;
 use super::client::ServiceClient;
@@ -45,7 +46,7 @@ pub(crate) async fn run_check(client: &ServiceClient, node: Option<&str>, all: b
             message!("{checks}\n{}", plan::format_plan_and_next_command(one, case.as_ref(), warnings))
         } else {
             let offer = plan::offer_drain_with_shutdowns(one.for_manual_drain(), &[]).unwrap_or_default();
-            add_node_state(&one.verdict, checks, situation) + offer + other_cases
+            add_node_state(&one.verdict, checks, all, situation) + offer + other_cases
         }
     });
     if !one.verdict.is_clear() && one.for_manual_drain().verdict.is_clear() {
@@ -73,7 +74,7 @@ pub(crate) async fn run_standalone_check(
     };
 
     let situation = situations.iter().find(|situation| &situation.node == node);
-    printer.print_prose(one, || add_node_state(&one.verdict, format_checks(&one.verdict, all, OPTION), situation));
+    printer.print_prose(one, || add_node_state(&one.verdict, format_checks(&one.verdict, all, OPTION), all, situation));
     Ok(request::exit_for_verdict(&one.verdict))
 }
 
@@ -98,11 +99,16 @@ pub(crate) fn print_verdict_table(
 }
 
 /// Adds to a formatted verdict that the node has left already, or has failed. A verdict alone says neither.
-fn add_node_state(verdict: &Verdict, checks: Message, situation: Option<&NodeSituation>) -> Message {
+fn add_node_state(verdict: &Verdict, checks: Message, all: bool, situation: Option<&NodeSituation>) -> Message {
     let node = &verdict.node;
+    let is_offline = verdict.blocking_reasons().contains(&ClusterWait::NodeOffline { node: node.clone() }.into());
     match situation {
         Some(NodeSituation { failure: Some(failure), .. }) => {
             message!("{checks}{}", node_state::format_failure(node, failure))
+        }
+        // The remedies for a node that is down would disturb the work on it.
+        Some(NodeSituation { condition: NodeCondition::Out, case: Some(case), .. }) if is_offline && !all => {
+            message!("{node} is already in maintenance, in case {case}, and is offline. See [pitlane show {case}]\n")
         }
         Some(NodeSituation { condition: NodeCondition::Out, case: Some(case), .. }) => {
             let below_headline = checks.split_lines().into_iter().skip(1).join_messages("\n");

@@ -51,3 +51,19 @@ async fn a_node_that_is_handed_over_counts_everywhere_until_hands_are_off() {
     assert!(left.code == 0 && left.out.starts_with("Accepted: case 1.\nCase 1: "), "{left:?}");
     assert!(!left.out.contains("--hands-off"), "{left:?}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
+async fn a_node_that_is_off_for_its_maintenance_gets_no_advice_for_a_failure() {
+    let site = TestSite::new(SimCluster::builder(5).starting_at(Time::now()).build(), 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\n"));
+    let drained = site.run_cli("alice", &["drain", "pve1", "--yes", "--standalone"]).await;
+    assert_eq!(drained.code, 0, "{drained:?}");
+    site.world.lock().expect("no panic").human_switches_node_off(&"pve1".into());
+
+    let output = site.run_cli("alice", &["check", "pve1", "--standalone"]).await;
+
+    assert_ne!(output.code, 0, "{output:?}");
+    assert_eq!(output.out, "pve1 is already in maintenance, in case 1, and is offline. See pitlane show 1\n");
+}
