@@ -152,8 +152,11 @@ async fn no_command_goes_on_with_the_drain_of_a_rolling_update() {
     lab.slow_down_migrations();
     lab.run_ok("update start update.yaml --yes").await;
     lab.wait_for_migration().await;
+    // A call of the helper outlives the service, and would count as the command's action.
+    lab.wait_for_cluster("noout is set", |world| world.ceph.iter().any(|ceph| !ceph.host_noout.is_empty())).await;
     lab.kill_service().await;
     lab.speed_up_migrations();
+    lab.wait_for_cluster("the migrations have ended", |world| !world.has_running_task()).await;
 
     let actions = lab.count_actions();
     let drain = lab.run("drain pve3 --yes").await;
