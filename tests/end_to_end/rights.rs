@@ -82,11 +82,11 @@ async fn a_missing_outdated_or_inaccessible_helper_is_reported_with_its_member()
 
     let output = check().await;
     let found = parse_json_output(&output);
-    assert_eq!(found["helpers"], json!([helper("pve1", 5, false), helper("pve2", 5, false), helper("pve3", 5, false)]));
+    assert_eq!(found["helpers"], json!([helper("pve1", 6, false), helper("pve2", 6, false), helper("pve3", 6, false)]));
     assert_eq!(found["ceph"]["lacks"], json!([]), "{found}");
 
     let old =
-        fs::read_to_string("src/adapters/helper/pitlane-hand").expect("ours").replace("\nVERSION=5\n", "\nVERSION=1\n");
+        fs::read_to_string("src/adapters/helper/pitlane-hand").expect("ours").replace("\nVERSION=6\n", "\nVERSION=1\n");
     crate::end_to_end::lab::write_script(&site.path("old-hand"), old.trim_start_matches("#!/bin/sh\n"));
     helpers.edit_authorized_key("pve1", |line| line.replace("src/adapters/helper/pitlane-hand", "nowhere"));
     helpers.edit_authorized_key("pve2", |_| String::new());
@@ -102,7 +102,7 @@ async fn a_missing_outdated_or_inaccessible_helper_is_reported_with_its_member()
     assert_eq!(found["helpers"][2], helper("pve3", 1, true));
     let output = site.run_cli("alice", &["config", "check", "--send"]).await;
     for words in
-        ["not installed on pve1", "pve2 does not accept our key", "pve3: version 1 is older than this pitlane's, 5"]
+        ["not installed on pve1", "pve2 does not accept our key", "pve3: version 1 is older than this pitlane's, 6"]
     {
         assert!(output.out.contains(words), "{words}: {output:?}");
     }

@@ -10,6 +10,7 @@ stage real actionlint "$patient" install tests/lab/tool actionlint .github/workf
 stage real deny       "$patient" ''      tests/lab/tool cargo-deny --locked --workspace check licenses bans sources
 stage real runner     5m       ''      tests/runner/self-test
 stage real sshd_lab   5m       install tests/lab/sshd-test
+stage real ipmi_read  5m       install tests/lab/ipmi-read-test
 
 labs='build install python helm_tool'
 ignored=("${integration[@]}" --ignored)
