@@ -20,11 +20,14 @@ struct PartClass {
 /// The labels and queries of every known class of part. In the queries, `>= 0` drops unavailable readings (NaN), which
 /// would otherwise count as faulty.
 const CLASSES: [PartClass; 10] = [
+    // An HPE ProLiant reports a failure in the state `Fan 2`. Its `Fan 2 DutyCycle` and `Fan 2 Presence` read good while
+    // the fan is dead, so they are left out.
     PartClass {
         name: "fan",
         labels: &["component", "name", "sensor", "fan"],
         queries: &[
-            "(ipmi_fan_speed_state{name} >= 0) == bool 0",
+            r#"(ipmi_fan_speed_state{name!~".+ DutyCycle", name} >= 0) == bool 0"#,
+            r#"(ipmi_sensor_state{type="Fan", name!~"(?i).*(pres|prsnt).*", name} >= 0) == bool 0"#,
             "node_hwmon_fan_alarm{sensor} == bool 0",
             "idrac_sensors_fan_health{name} == bool 0",
             "redfish_chassis_fan_health{fan} == bool 1",

@@ -73,3 +73,21 @@ tests:
       - {series: 'ipmi_fan_speed_state{node="pve2", name="FAN3"}', values: '0 2 0 2 0 2 0 2 0 2 0x60'}
     alert_rule_test:
       - {alertname: FanFlaps, eval_time: 50m, exp_alerts: []}
+
+  # A server is switched off twice. If FreeIPMI lists the sensors that have no reading, their state is NaN.
+  - interval: 1m
+    input_series:
+      - {series: 'ipmi_fan_speed_state{node="pve2", name="FAN3"}', values: '0 0 NaN NaN 0 0 NaN NaN 0 0 0'}
+    alert_rule_test:
+      - {alertname: FanFlaps, eval_time: 10m, exp_alerts: []}
+
+  # A target without the label `node` is named by its address.
+  - interval: 1m
+    input_series:
+      - {series: 'ipmi_fan_speed_state{name="FAN2", instance="10.9.0.2"}', values: '2x5'}
+    alert_rule_test:
+      - alertname: FanFailed
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {alarm_class: fan, severity: warning, name: FAN2, instance: 10.9.0.2}
+            exp_annotations: {summary: "fan FAN2 of 10.9.0.2 is too slow or has stopped"}

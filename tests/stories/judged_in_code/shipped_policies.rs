@@ -126,7 +126,7 @@ fn find_shipped_rule(alert: &str) -> Value {
 
 /// How long the rule fires after its cause is gone: the range of its query, and its `keep_firing_for`.
 fn time_to_end(rule: &Value) -> Duration {
-    let range = rule["expr"].as_str().and_then(|query| query.split(['[', ']']).nth(1));
+    let range = rule["expr"].as_str().and_then(|query| query.split(['[', ':', ']']).nth(1));
     let periods = range.into_iter().chain(rule["keep_firing_for"].as_str());
     periods.map(|period| period.parse::<Period>().expect("a period").0).sum()
 }
