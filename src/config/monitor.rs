@@ -19,10 +19,7 @@ pub(crate) fn build_monitor_rules(file: &ConfigFile) -> MonitorRules {
 }
 
 pub(crate) fn report_monitor_section_mistakes(file: &mut SectionChecker) {
-    let lacks_bmcs = !file.is_key_in_file("bmc") || (file.has_valid_value("bmc") && !file.is_key_in_file("bmc.nodes"));
-    if file.get("monitor.bmc") == Some(true) && lacks_bmcs {
-        file.add_note("monitor.bmc", "no BMC is configured, so none is watched; list them under bmc.nodes");
-    }
+    note_unreachable_bmcs(file);
     note_frequent_reads(file);
     for index in 0..file.get_list("monitor.ignore").len() {
         let entry = format!("monitor.ignore.{index}");
@@ -34,12 +31,27 @@ pub(crate) fn report_monitor_section_mistakes(file: &mut SectionChecker) {
     }
 }
 
+fn note_unreachable_bmcs(file: &mut SectionChecker) {
+    if file.get("monitor.bmc_in_band") == Some(true) {
+        if !file.is_key_in_file("hand") {
+            file.add_note("monitor.bmc_in_band", "it needs the root helper, which pitlane init sets up");
+        }
+        return;
+    }
+
+    let lacks_bmcs = !file.is_key_in_file("bmc") || (file.has_valid_value("bmc") && !file.is_key_in_file("bmc.nodes"));
+    if file.get("monitor.bmc") == Some(true) && lacks_bmcs {
+        file.add_note("monitor.bmc", "no BMC is configured, so none is watched; list them under bmc.nodes");
+    }
+}
+
 fn note_frequent_reads(file: &mut SectionChecker) {
+    let bmc_switch = if file.get("monitor.bmc_in_band") == Some(true) { "monitor.bmc_in_band" } else { "monitor.bmc" };
     let bmcs = "BMCs, which can then hang or refuse logins";
     let nodes = "the nodes and their disks";
     for (key, least, switch, loaded) in [
-        ("monitor.poll_every", Period::secs(30), "monitor.bmc", bmcs),
-        ("monitor.details_every", Period::mins(5), "monitor.bmc", bmcs),
+        ("monitor.poll_every", Period::secs(30), bmc_switch, bmcs),
+        ("monitor.details_every", Period::mins(5), bmc_switch, bmcs),
         ("monitor.poll_every", Period::secs(10), "monitor.proxmox", nodes),
         ("monitor.smart_every", Period::mins(1), "monitor.proxmox", nodes),
     ] {

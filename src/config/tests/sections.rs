@@ -1,5 +1,6 @@
 //! Tests every section except `tickets`.
 
+use pitlane_model::monitor::reading::MonitorSource;
 use pitlane_model::rules::{AlarmsSetup, AutomationMode, Budgets, HelperSetup, LoopLimits, PackingRules};
 use pitlane_model::settings::mail::{MailLogin, MailTls};
 use pitlane_model::time::Period;
@@ -441,6 +442,20 @@ fn the_monitor_is_off_by_default_and_knows_the_configured_bmcs() {
         let notes = super::load_config_and_format_notes(&text.replace("30s", every), &FILES);
         assert_eq!(notes.contains("puts load on BMCs"), has_note, "{notes}");
     }
+}
+
+#[test]
+fn only_the_key_for_it_has_bmcs_read_in_band_and_an_address_wins() {
+    let address = "bmc: {nodes: {pve2: {ipmi: 192.0.2.22, user: pitlane, password_file: word}}}\n";
+    for (key, is_on) in [("bmc", false), ("bmc_in_band", true)] {
+        let monitor = load_valid_config(&format!("monitor: {{{key}: true}}\n{address}")).rules.monitor.clone();
+        let is_watched = |node: &str| monitor.is_source_enabled(&node.into(), MonitorSource::BmcSummary);
+        assert_eq!((is_watched("pve1"), monitor.is_read_in_band(&"pve1".into())), (is_on, is_on), "{key}");
+        assert_eq!((is_watched("pve2"), monitor.is_read_in_band(&"pve2".into())), (true, false), "{key}");
+    }
+
+    let notes = super::load_config_and_format_notes("monitor: {bmc: true, bmc_in_band: true}\n", &FILES);
+    assert!(notes.contains("it needs the root helper") && !notes.contains("no BMC is configured"), "{notes}");
 }
 
 #[test]

@@ -20,6 +20,9 @@ pub struct MonitorRules {
     /// Watch fans, power supplies, temperatures, memory, storage controllers and the event log of each BMC in
     /// `bmc.nodes`.
     pub bmc: bool,
+    /// Watch every node's BMC: through the root helper, or by its address if it is in `bmc.nodes`. The helper needs
+    /// the package freeipmi-tools on its node.
+    pub bmc_in_band: bool,
     /// Accept the alerts of other monitoring systems, such as Zabbix, at `POST /alerts/webhook`.
     pub webhook: bool,
     /// How often the disk list, the ZFS pools, Ceph's device warnings, and each BMC's summary and event log are read.
@@ -88,17 +91,29 @@ pub struct IgnoredParts {
 impl MonitorRules {
     /// Whether pitlane reads hardware itself. The webhook needs no reads.
     pub fn is_enabled(&self) -> bool {
-        self.proxmox || self.bmc
+        self.proxmox || self.is_watching_bmcs()
     }
 
     /// Whether the monitor is on and has something to read.
     pub fn has_source(&self) -> bool {
-        self.proxmox || (self.bmc && !self.bmc_endpoints.is_empty())
+        self.proxmox || self.bmc_in_band || (self.bmc && !self.bmc_endpoints.is_empty())
     }
 
     /// Whether the configuration switches this source on for the node.
     pub fn is_source_enabled(&self, node: &NodeName, source: MonitorSource) -> bool {
-        if source.is_from_bmc() { self.bmc && self.bmc_endpoints.contains_key(node) } else { self.proxmox }
+        if !source.is_from_bmc() {
+            return self.proxmox;
+        }
+        self.bmc_in_band || (self.bmc && self.bmc_endpoints.contains_key(node))
+    }
+
+    pub fn is_watching_bmcs(&self) -> bool {
+        self.bmc || self.bmc_in_band
+    }
+
+    /// Whether the node's BMC is read through the root helper. A configured address wins.
+    pub fn is_read_in_band(&self, node: &NodeName) -> bool {
+        self.bmc_in_band && !self.bmc_endpoints.contains_key(node)
     }
 
     pub fn is_part_ignored(&self, node: &NodeName, class: PartClass, part: &str) -> bool {
@@ -122,6 +137,7 @@ impl Default for MonitorRules {
         Self {
             proxmox: false,
             bmc: false,
+            bmc_in_band: false,
             webhook: false,
             poll_every: Period::mins(1),
             // As often as smartd reads it.

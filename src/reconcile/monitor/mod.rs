@@ -228,6 +228,7 @@ fn effective_rules(TurnInputs { ports, rules }: &TurnInputs) -> MonitorRules {
     MonitorRules {
         proxmox: rules.monitor.proxmox && ports.disk_monitor.is_some(),
         bmc: rules.monitor.bmc && ports.bmc_monitor.is_some(),
+        bmc_in_band: rules.monitor.bmc_in_band && ports.bmc_monitor.is_some(),
         ..rules.monitor.clone()
     }
 }
