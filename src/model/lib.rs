@@ -26,6 +26,7 @@ mod flat_enum;
 pub mod harm;
 pub mod helper_job;
 pub mod ids;
+pub mod in_band;
 pub mod job_note;
 pub mod journal;
 pub mod json;

@@ -3,9 +3,10 @@
 use std::fmt;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::time::{Period, Time, age_at};
+use crate::in_band::InBandObstacle;
 use crate::message::{Message, ToMessage, display_as_message, message};
 
 /// The result of reading one source.
@@ -45,9 +46,35 @@ pub enum PortError {
     NotConfigured(String),
     /// The first read, which can take minutes, has not finished.
     NotYet(String),
+    /// A node's BMC could not be asked through its root helper. Only the monitor tells the obstacles apart, so this has
+    /// no kind of its own in the store, `--json` or the API.
+    #[serde(rename(serialize = "unreachable"), serialize_with = "serialize_only_text", skip_deserializing)]
+    InBand(InBandObstacle, String),
+}
+
+fn serialize_only_text<S: Serializer>(_: &InBandObstacle, text: &str, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(text)
+}
+
+impl From<InBandObstacle> for PortError {
+    fn from(obstacle: InBandObstacle) -> Self {
+        Self::InBand(obstacle, obstacle.describe())
+    }
 }
 
 impl PortError {
+    /// Replaces [`Self::InBand`] with the kind that decisions know.
+    #[must_use]
+    pub fn into_plain_error(self) -> Self {
+        match self {
+            Self::InBand(obstacle, text) if obstacle.is_lack_of_setup() => Self::NotConfigured(text),
+            Self::InBand(InBandObstacle::NodeStarting, text) => Self::NotYet(text),
+            Self::InBand(InBandObstacle::AccessRefused, text) => Self::Refused(text),
+            Self::InBand(_, text) => Self::Unreachable(text),
+            plain => plain,
+        }
+    }
+
     /// The error message without its category.
     pub fn message(&self) -> &str {
         match self {
@@ -58,14 +85,15 @@ impl PortError {
             | Self::TooSlow(t)
             | Self::NotFound(t)
             | Self::NotConfigured(t)
-            | Self::NotYet(t) => t,
+            | Self::NotYet(t)
+            | Self::InBand(_, t) => t,
         }
     }
 
     /// The error's category as a metric label.
     pub fn metric_label(&self) -> &'static str {
         match self {
-            Self::Unreachable(_) | Self::WrongHostKey(_) => "unreachable",
+            Self::Unreachable(_) | Self::WrongHostKey(_) | Self::InBand(..) => "unreachable",
             Self::Refused(_) => "refused",
             Self::BadResponse(_) => "nonsense",
             Self::TooSlow(_) => "too_slow",
@@ -79,7 +107,7 @@ impl PortError {
 impl fmt::Display for PortError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = match self {
-            Self::Unreachable(_) | Self::WrongHostKey(_) => "not reachable",
+            Self::Unreachable(_) | Self::WrongHostKey(_) | Self::InBand(..) => "not reachable",
             Self::Refused(_) => "refused",
             Self::BadResponse(_) => "gave an invalid answer",
             Self::TooSlow(_) => "did not answer in time",
@@ -174,6 +202,12 @@ impl<T> From<PortError> for Seen<T> {
 mod tests {
     use super::*;
     use crate::time::time_after;
+
+    #[test]
+    fn an_in_band_obstacle_is_written_as_a_kind_that_every_release_reads() {
+        let json = serde_json::to_string(&PortError::InBand(InBandObstacle::NoPackage, "why".into())).expect("JSON");
+        assert_eq!(json, r#"{"kind":"unreachable","text":"why"}"#);
+    }
 
     #[test]
     fn what_is_stale_is_not_used() {

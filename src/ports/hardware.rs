@@ -26,6 +26,9 @@ pub trait BmcPort: Send + Sync {
     /// background and this yields [`PortError::NotYet`] until the first one is complete. The list names the kinds of
     /// part that could not be read.
     async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory>;
+    /// Drops the last list, if the BMC is read through its node. Call it when that node is back: a read that failed
+    /// while it was off would otherwise be the answer for another minute.
+    fn forget_in_band_inventory(&self, node: &NodeName);
     /// Switches a locate LED. Only a later observation confirms the result.
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, state: OnOff) -> Result<(), PortError>;
     /// Returns the latest power state of the system with this serial number. The reading is always newer than the last

@@ -28,7 +28,8 @@ pub trait DiskMonitorPort: Send + Sync {
 }
 
 /// A node's BMC, over Redfish or IPMI. A node without one yields [`PortError::NotConfigured`], and a BMC that does not offer
-/// a reading [`PortError::NotFound`].
+/// a reading [`PortError::NotFound`]. A read through the root helper that does not reach the BMC yields
+/// [`PortError::InBand`].
 #[async_trait]
 pub trait BmcMonitorPort: Send + Sync {
     /// Reads overall health, fans, power supplies and temperatures with few requests. IPMI has all its sensors here.

@@ -37,6 +37,11 @@ pub(super) async fn read_inventories(
         let row = previous.pve.first.last_value().and_then(|snapshot| snapshot.nodes.get(node));
         let since = cases.get(node).and_then(|case| work_reported_done_at(case, state));
         let off = row.is_some_and(|row| !row.online);
+        let was_off = previous.inventory.get(node).is_some_and(|seen| seen.proxmox == Seen::NotAsked);
+        if let Some(bmc) = ports.bmc.as_ref().filter(|_| was_off && !off) {
+            bmc.forget_in_band_inventory(node);
+        }
+
         // Reuse the previous inventory only if it is recent and not older than the technician's "done". If it was read
         // while the node was off, do not reuse it once the node is back.
         let known = previous.inventory.get(node).filter(|seen| {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use pitlane_adapters::bmc::{BmcAdapter, BmcConfig};
+use pitlane_adapters::bmc::{BmcAdapter, BmcConfig, InBandAccess};
 use pitlane_adapters::capture::{
     AnswerRecorder, CAPTURE_FORMAT, CapturedBmc, CapturedProtocol, HardwareCapture, PrivateValues,
 };
@@ -43,14 +43,28 @@ pub(super) async fn capture_hardware(config: &ClusterConfig, node: &NodeName) ->
         capture.bmc = Some(begin_bmc_capture(&settings, &mut private));
         let adapter =
             BmcAdapter::with_recorder(node, settings, directory.path(), bmc_answers.clone(), Arc::new(SystemClock));
-        let adapter = adapter.map_err(|why| command_failed_error("bmc", why))?;
-        // The file also gets the answers about the parts list and the firmware, or their failures.
-        if adapter.read_inventory_now(node).await.last_value().is_some() {
-            drop(adapter.read_firmware(node).await);
-        }
-        bmc = Some(adapter);
+        bmc = Some(adapter.map_err(|why| command_failed_error("bmc", why))?);
     }
-    let live = run_monitor_once(&capture, disks.as_ref(), bmc.as_ref()).await;
+
+    let is_in_band = config.rules.monitor.is_read_in_band(node);
+    if let Some(access) = wiring::build_in_band_access(config, InBandAccess::FULL_READ_TIMEOUT).filter(|_| is_in_band) {
+        private.names.extend(access.helper.members.iter().map(|member| member.address.clone()));
+        bmc = BmcAdapter::with_in_band_recorder(node, access, bmc_answers.clone(), Arc::new(SystemClock));
+        let captured = CapturedBmc { protocol: CapturedProtocol::Ipmi, system: None, answers: BTreeMap::new() };
+        capture.bmc = bmc.is_some().then_some(captured);
+    }
+
+    // The file also gets the answers about the parts list and the firmware, or their failures.
+    if let Some(adapter) = &bmc
+        && adapter.read_inventory_now(node).await.last_value().is_some()
+    {
+        drop(adapter.read_firmware(node).await);
+    }
+    let live = run_monitor_once(&capture, disks.as_ref(), bmc.as_ref(), is_in_band).await;
+    if live.nodes.iter().flat_map(|view| &view.not_watched).any(|gap| gap.in_band_obstacle.is_some()) {
+        // The BMC was never asked, so it has given no answers.
+        capture.bmc = None;
+    }
     capture.proxmox = disks.is_some().then(|| disk_answers.take_answers());
     if let Some(bmc) = &mut capture.bmc {
         bmc.answers = bmc_answers.take_answers();
@@ -114,22 +128,24 @@ async fn replay_capture(capture: &HardwareCapture) -> HardwareReport {
     let disks =
         capture.proxmox.clone().map(|answers| ProxmoxAdapter::from_capture(node, answers, Arc::new(SystemClock)));
     let bmc = capture.bmc.clone().map(|bmc| BmcAdapter::from_capture(node, bmc, Arc::new(SystemClock)));
-    run_monitor_once(capture, disks.as_ref(), bmc.as_ref()).await
+    run_monitor_once(capture, disks.as_ref(), bmc.as_ref(), false).await
 }
 
 async fn run_monitor_once(
     capture: &HardwareCapture,
     disks: Option<&ProxmoxAdapter>,
     bmc: Option<&BmcAdapter>,
+    is_in_band: bool,
 ) -> HardwareReport {
     let node = &capture.node;
-    let endpoint = capture.bmc.as_ref().map(|bmc| match bmc.protocol {
+    let endpoint = capture.bmc.as_ref().filter(|_| !is_in_band).map(|bmc| match bmc.protocol {
         CapturedProtocol::Redfish => BmcEndpoint::Redfish("its address".to_owned()),
         CapturedProtocol::Ipmi => BmcEndpoint::Ipmi("its address".to_owned()),
     });
     let rules = MonitorRules {
         proxmox: disks.is_some(),
         bmc: true,
+        bmc_in_band: is_in_band && bmc.is_some(),
         disks: capture.thresholds.clone(),
         bmc_endpoints: endpoint.into_iter().map(|endpoint| (node.clone(), endpoint)).collect(),
         ..MonitorRules::default()

@@ -25,6 +25,10 @@ use super::{SystemClock, command_failed_error, wiring};
 /// Reading the BMCs is slow, so a reading serves for this long. A command that works longer reads again.
 pub(super) const READING_VALID_FOR: Duration = Duration::from_secs(60);
 
+/// A verdict does not wait for a node's first list of sensors, which can take minutes. The node finishes it anyway,
+/// so a later command finds it.
+const IN_BAND_READ_TIMEOUT: Duration = Duration::from_secs(15);
+
 pub(super) struct HardwareReader {
     config: ClusterConfig,
     state: Mutex<ReaderState>,
@@ -89,8 +93,12 @@ fn build_monitor_ports(config: &ClusterConfig, proxmox: ProxmoxOptions) -> Resul
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let pve = ProxmoxAdapter::with_https(proxmox, clock.clone()).map_err(|e| command_failed_error("proxmox", e))?;
     let pve = Arc::new(pve);
-    let (bmcs, directory) = build_temporary_adapter(&config.bmc.nodes, &config.rules.recovery.machines, clock.clone())
-        .map_err(|e| command_failed_error("bmc", e))?;
+    let (mut bmcs, directory) =
+        build_temporary_adapter(&config.bmc.nodes, &config.rules.recovery.machines, clock.clone())
+            .map_err(|e| command_failed_error("bmc", e))?;
+    if config.rules.monitor.bmc_in_band {
+        bmcs = bmcs.with_in_band_reads(wiring::build_in_band_access(config, IN_BAND_READ_TIMEOUT));
+    }
     let memory = StoreHandles::from_sqlite(&SqlStore::in_memory(clock), None);
     let ports = Ports {
         pve: pve.clone(),

@@ -131,6 +131,7 @@ pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandle
     file.alertmanager = None;
     file.prometheus = None;
     file.tickets = None;
+    file.monitor.bmc_in_band = false;
     (file.bmc, file.notify) = Default::default();
     let metrics = Arc::new(ServiceMetrics::new().map_err(|e| command_failed_error("metrics", e))?);
     let (loop_metrics, _) = systemd::watchdog_metrics_and_first_turn_signal(metrics.clone());

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane_adapters::alertmanager::{self, AlertFilter, Alertmanagers, AlertmanagersConfig};
-use pitlane_adapters::bmc::{BmcAdapter, BmcConfig, IdentitySettings, IpmiConfig, PowerLogin, RedfishConfig};
+use pitlane_adapters::bmc::{
+    BmcAdapter, BmcConfig, IdentitySettings, InBandAccess, IpmiConfig, PowerLogin, RedfishConfig,
+};
 use pitlane_adapters::ceph::{self, CephClient, CephProgram, CephRunner, CephThroughHelper};
 use pitlane_adapters::helper::{self, HelperConfig, SharedConnections, SshHelper, SshRestoreScript};
 use pitlane_adapters::pve::{self, ApiToken, DiscoveryTrust, ProxmoxAdapter, TlsTrust};
@@ -102,15 +104,17 @@ pub(crate) fn build_adapters(
     let pve = ProxmoxAdapter::with_https(options, clock.clone()).map_err(|e| command_failed_error("proxmox", e))?;
     // One adapter serves both ports of a system, so that a BMC has one session.
     let pve = Arc::new(pve);
-    let bmcs = build_bmc_adapter(config, &clock, previous_bmcs)?;
     // Only the service monitors. A command would leave alerts behind that nothing ends.
     let is_service = context.is_long_running();
     // A shared connection is a daemon, which nothing would reap if pitlane is the first process of a container.
     let shares_connections = is_service && std::process::id() != 1;
     let connections = shares_connections.then(|| shared_ssh_connections(config));
+    let bmcs = build_bmc_adapter(config, &clock, connections.clone(), previous_bmcs)?;
+    let connections_to_all = connections.clone().filter(|_| config.monitor.bmc_in_band);
+    let helper = build_ssh_helper(config, &clock).map(|helper| helper.with_shared_connections(connections_to_all));
     let ports = Ports {
         pve: pve.clone(),
-        helper: build_ssh_helper(config, &clock).map(|helper| Arc::new(helper) as Arc<dyn HelperPort>),
+        helper: helper.map(|helper| Arc::new(helper) as Arc<dyn HelperPort>),
         backup_server: backup_servers.map(|servers| Arc::new(servers) as Arc<dyn BackupServerPort>),
         ceph: build_ceph_client(config, &clock, connections).map(|ceph| Arc::new(ceph) as Arc<dyn CephPort>),
         sensors: build_sensor_port(config, &clock)?,
@@ -190,11 +194,15 @@ pub(super) fn build_ceph_client(
     Some(CephClient::new(runner, clock.clone(), ceph::CephTimeouts::default()))
 }
 
-/// A connection outlasts the pause between two quiet turns.
+/// A connection outlasts the pause between two quiet turns, and that between two polls of a BMC behind it.
 fn shared_ssh_connections(config: &ClusterConfig) -> SharedConnections {
+    let mut pause = config.rules.limits.turn_quiet.0;
+    if config.monitor.bmc_in_band {
+        pause = pause.max(config.monitor.poll_every.0);
+    }
     SharedConnections {
         directory: pitlane_adapters::store::private_subdirectory(&config.state, "ssh"),
-        idle_time: config.rules.limits.turn_quiet.0.saturating_mul(2),
+        idle_time: pause.saturating_mul(2),
     }
 }
 
@@ -220,13 +228,19 @@ pub(super) fn build_prometheus_client(
     Ok(Some(prometheus.with_node_mapping(&config.rules.mapping)))
 }
 
+/// Returns `None` if the root helper is not configured.
+pub(super) fn build_in_band_access(config: &ClusterConfig, read_timeout: Duration) -> Option<InBandAccess> {
+    Some(InBandAccess { helper: build_helper_config(config)?, connections: None, read_timeout })
+}
+
 fn build_bmc_adapter(
     config: &ClusterConfig,
     clock: &Arc<dyn Clock>,
+    connections: Option<SharedConnections>,
     previous: Option<&BmcAdapter>,
 ) -> Result<Option<Arc<BmcAdapter>>, CliError> {
     let nodes = bmc_configs(&config.bmc.nodes)?;
-    if nodes.is_empty() {
+    if nodes.is_empty() && !config.monitor.bmc_in_band {
         return Ok(None);
     }
     let private_dir = pitlane_adapters::store::private_subdirectory(&config.state, "bmc");
@@ -237,6 +251,10 @@ fn build_bmc_adapter(
                 machines: config.rules.recovery.machines.clone(),
                 serials_dir: Some(private_dir),
             });
+    if config.monitor.bmc_in_band {
+        let access = build_in_band_access(config, InBandAccess::FULL_READ_TIMEOUT);
+        bmcs = bmcs.with_in_band_reads(access.map(|access| InBandAccess { connections, ..access }));
+    }
     if let Some(previous) = previous {
         bmcs.keep_readings_of(previous);
     }

@@ -390,6 +390,10 @@ impl BmcPort for CrashingPorts {
         BmcPort::read_inventory(&self.ports, node).await
     }
 
+    fn forget_in_band_inventory(&self, node: &NodeName) {
+        self.ports.forget_in_band_inventory(node);
+    }
+
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
         self.with_crash_points(self.ports.set_locate_led(node, target, to)).await
     }

@@ -228,6 +228,7 @@ pub(super) fn with_error_text(error: PortError, text: String) -> PortError {
         PortError::BadResponse(_) => PortError::BadResponse(text),
         PortError::Unreachable(_)
         | PortError::WrongHostKey(_)
+        | PortError::InBand(..)
         | PortError::NotFound(_)
         | PortError::NotConfigured(_)
         | PortError::NotYet(_) => PortError::Unreachable(text),

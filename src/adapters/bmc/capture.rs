@@ -7,7 +7,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_ports::Clock;
 
 use super::identity::IdentityCheck;
-use super::ipmi::IpmiClient;
+use super::ipmi::{InBandAccess, IpmiClient};
 use super::{BmcAdapter, BmcClient, BmcConfig, BmcError, BmcReadings, IpmiConfig, MachineBmc, RedfishClient};
 use crate::capture::{AnswerRecorder, CapturedBmc, CapturedProtocol};
 
@@ -32,6 +32,23 @@ impl BmcAdapter {
         Ok(Self::for_one_client(node, config, client, clock))
     }
 
+    /// Like [`Self::with_recorder`], through the node's root helper. Returns `None` if the node has none.
+    pub fn with_in_band_recorder(
+        node: &NodeName,
+        access: InBandAccess,
+        recorder: AnswerRecorder,
+        clock: Arc<dyn Clock>,
+    ) -> Option<Self> {
+        let member = access.helper.members.iter().find(|member| member.node == *node)?.clone();
+        let client = IpmiClient::through_helper(Arc::new(access), member).with_recorder(recorder);
+        Some(Self::for_one_client(
+            node,
+            BmcConfig::Ipmi(IpmiConfig::default()),
+            BmcClient::Ipmi(Box::new(client)),
+            clock,
+        ))
+    }
+
     /// Creates an adapter that uses no network.
     pub fn from_capture(node: &NodeName, bmc: CapturedBmc, clock: Arc<dyn Clock>) -> Self {
         let client = match bmc.protocol {
@@ -48,6 +65,6 @@ impl BmcAdapter {
         let readings = Arc::new(BmcReadings::new(&clock));
         let identity = Arc::new(IdentityCheck::without_serials(node.clone()));
         let machine = MachineBmc { config, identity, controller: Arc::new(client), readings, power_account: None };
-        Self { machines: [(node.clone(), machine)].into(), clock }
+        Self { machines: [(node.clone(), machine)].into(), in_band: None, clock }
     }
 }

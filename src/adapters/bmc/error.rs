@@ -40,6 +40,9 @@ pub enum BmcError {
     NoLongerAnswering,
     #[error("running {program}")]
     Program { program: &'static str, source: ChildError },
+    /// Holds a [`PortError::InBand`].
+    #[error("{}", .0.message())]
+    InBand(PortError),
 
     // --- Errors in the response ---
     #[error("the BMC does not accept our account ({status} for {path})")]
@@ -95,6 +98,7 @@ impl From<BmcError> for PortError {
             | BmcError::File { .. }
             | BmcError::Account(_)
             | BmcError::SeveralSystems(_) => Self::NotConfigured(text),
+            BmcError::InBand(why) => why,
             BmcError::Call { failure, .. } => failure.to_port_error_for_read(text),
             BmcError::TooSlow(_) | BmcError::NoLongerAnswering => Self::TooSlow(text),
             BmcError::Program { source, .. } => match source {

@@ -1,4 +1,4 @@
-//! The machines' management controllers (BMCs), over Redfish or IPMI.
+//! The machines' management controllers (BMCs), over Redfish or IPMI, or through their nodes' root helpers.
 //!
 //! This adapter reads, and switches locator LEDs. It switches power only through a separate account, if one is
 //! configured. BMCs are slow, so they are read in the background, and each observation gets the last result with its
@@ -9,6 +9,7 @@ mod capture;
 mod error;
 mod exclusive;
 mod identity;
+mod in_band;
 mod ipmi;
 mod monitor;
 mod power;
@@ -27,7 +28,8 @@ use background::BackgroundReader;
 pub use error::BmcError;
 pub use identity::IdentitySettings;
 use identity::{CHECK_MAX_AGE, IdentityCheck};
-pub use ipmi::{IpmiConfig, ipmi_parsers};
+use in_band::InBandBmcs;
+pub use ipmi::{InBandAccess, IpmiConfig, ipmi_parsers};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
@@ -82,6 +84,10 @@ impl BmcClient {
 
     async fn read_inventory(&self, identity: &IdentityCheck) -> Result<PartInventory, BmcError> {
         identity.refuse_other_server_now(self).await?;
+        self.read_inventory_of_any_server().await
+    }
+
+    async fn read_inventory_of_any_server(&self) -> Result<PartInventory, BmcError> {
         match self {
             Self::Redfish(redfish) => redfish.read_inventory().await,
             Self::Ipmi(ipmi) => ipmi.read_inventory().await,
@@ -119,6 +125,8 @@ impl BmcReadings {
 /// The BMCs of all configured machines.
 pub struct BmcAdapter {
     machines: BTreeMap<NodeName, MachineBmc>,
+    /// `None` unless the other nodes are read through the root helper.
+    in_band: Option<InBandBmcs>,
     clock: Arc<dyn Clock>,
 }
 
@@ -167,12 +175,15 @@ impl BmcAdapter {
             Ok::<_, BmcError>((node, machine))
         };
         let machines = nodes.into_iter().map(machine).collect::<Result<_, _>>()?;
-        Ok(Self { machines, clock })
+        Ok(Self { machines, in_band: None, clock })
     }
 
     /// Takes over the readings of each BMC that `previous` reaches in the same way. They are shared, not copied, because
     /// `previous` may still switch a machine and so invalidate them.
     pub fn keep_readings_of(&mut self, previous: &Self) {
+        if let (Some(own), Some(previous)) = (&mut self.in_band, &previous.in_band) {
+            own.keep_readings_of(previous);
+        }
         for (node, machine) in &mut self.machines {
             let Some(same) = previous.machines.get(node).filter(|old| old.config == machine.config) else { continue };
             machine.identity.survey.copy_serials_from(&same.identity.survey, node);
@@ -235,6 +246,10 @@ impl BmcPort for BmcAdapter {
     }
 
     async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory> {
+        if let Some(found) = self.find_in_band_bmc(node) {
+            return found.map_or_else(|why| why.into_plain_error().into(), |bmc| bmc.latest_inventory(&self.clock));
+        }
+
         let machine = match self.bmc_of_node(node) {
             Ok(machine) => machine,
             Err(why) => return why.into(),
@@ -245,6 +260,12 @@ impl BmcPort for BmcAdapter {
         machine.readings.parts.latest_result_refreshing_if_due(|| async move {
             await_as_observation(&*clock, controller.read_inventory(&identity)).await
         })
+    }
+
+    fn forget_in_band_inventory(&self, node: &NodeName) {
+        if let Some(Ok(bmc)) = self.find_in_band_bmc(node) {
+            bmc.parts.invalidate();
+        }
     }
 
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
@@ -303,6 +324,6 @@ async fn await_as_observation<T>(clock: &dyn Clock, request: impl Future<Output 
     let at = clock.now();
     match request.await {
         Ok(value) => Seen::known(value, at),
-        Err(why) => PortError::from(why).into(),
+        Err(why) => PortError::from(why).into_plain_error().into(),
     }
 }

@@ -13,7 +13,7 @@ use super::{BmcAdapter, BmcClient};
 #[async_trait]
 impl BmcMonitorPort for BmcAdapter {
     async fn read_summary(&self, node: &NodeName) -> Result<PartReadings, PortError> {
-        let readings = match self.checked_client(node).await? {
+        let readings = match self.client_for_reading(node).await? {
             BmcClient::Redfish(redfish) => redfish.read_summary().await?,
             BmcClient::Ipmi(ipmi) => ipmi.read_summary().await?,
         };
@@ -22,14 +22,14 @@ impl BmcMonitorPort for BmcAdapter {
     }
 
     async fn read_firmware(&self, node: &NodeName) -> Result<FirmwareVersions, PortError> {
-        Ok(match self.checked_client(node).await? {
+        Ok(match self.client_for_reading(node).await? {
             BmcClient::Redfish(redfish) => redfish.read_firmware().await?,
             BmcClient::Ipmi(ipmi) => ipmi.read_firmware().await?,
         })
     }
 
     async fn read_details(&self, node: &NodeName) -> Result<PartReadings, PortError> {
-        let readings = match self.checked_client(node).await? {
+        let readings = match self.client_for_reading(node).await? {
             BmcClient::Redfish(redfish) => redfish.read_details().await?,
             BmcClient::Ipmi(ipmi) => ipmi.read_details().await?,
         };
@@ -38,7 +38,7 @@ impl BmcMonitorPort for BmcAdapter {
     }
 
     async fn read_event_log(&self, node: &NodeName, position: Option<&LogPosition>) -> Result<LogPage, PortError> {
-        Ok(match self.checked_client(node).await? {
+        Ok(match self.client_for_reading(node).await? {
             BmcClient::Redfish(redfish) => redfish.read_event_log(position).await?,
             BmcClient::Ipmi(ipmi) => ipmi.read_event_log(position).await?,
         })
@@ -46,10 +46,18 @@ impl BmcMonitorPort for BmcAdapter {
 }
 
 impl BmcAdapter {
+    async fn client_for_reading(&self, node: &NodeName) -> Result<&BmcClient, PortError> {
+        match self.find_in_band_bmc(node) {
+            // The helper answers only for its own server.
+            Some(found) => Ok(&found?.client),
+            None => self.checked_client(node).await,
+        }
+    }
+
     /// A fault can drain the node, and the address may have passed to another server since the last check.
     async fn check_identity_if_faulty(&self, node: &NodeName, readings: &PartReadings) -> Result<(), PortError> {
+        let Some(bmc) = self.machines.get(node) else { return Ok(()) };
         if readings.parts.iter().any(|part| matches!(part.health, PartHealth::Warning | PartHealth::Critical)) {
-            let bmc = self.bmc_of_node(node)?;
             bmc.identity.refuse_other_server_now(&bmc.controller).await?;
         }
         Ok(())

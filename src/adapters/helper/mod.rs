@@ -42,6 +42,7 @@ const MAX_PARALLEL_CALLS: usize = 8;
 pub struct SshHelper {
     config: HelperConfig,
     order: MemberOrder,
+    connections: Option<SharedConnections>,
     clock: Arc<dyn Clock>,
 }
 
@@ -85,7 +86,14 @@ impl HelperShowResponse {
 
 impl SshHelper {
     pub fn new(config: HelperConfig, clock: Arc<dyn Clock>) -> Self {
-        Self { order: MemberOrder::new(&config.members), config, clock }
+        Self { order: MemberOrder::new(&config.members), config, connections: None, clock }
+    }
+
+    /// Tests each member over these connections. Give them only if other reads keep one to every member: its regular
+    /// logins then test the key.
+    #[must_use]
+    pub fn with_shared_connections(self, connections: Option<SharedConnections>) -> Self {
+        Self { connections, ..self }
     }
 
     /// Runs the verb on the first reachable member, and returns that member and its stdout.
@@ -149,9 +157,14 @@ impl SshHelper {
     }
 
     async fn read_version(&self, member: &HelperMember, reads_ceph: bool) -> Result<HelperVersion, PortError> {
-        let stdout =
-            self.run_on_member_capturing_stdout(member, &HelperVerb::Show.to_args(), self.config.call_timeout).await?;
-        let installed = HelperShowResponse::from_output(member, &stdout)?.hand;
+        let words = HelperVerb::Show.to_args();
+        let limit = self.config.call_timeout;
+        let output = self.config.run_over_shared_connection(member, &words, limit, self.connections.as_ref()).await?;
+        if output.rc != 0 {
+            return Err(HelperError::from_output(&member.node, words[0], &output).into());
+        }
+
+        let installed = HelperShowResponse::from_output(member, &output.stdout)?.hand;
         Ok(HelperVersion { installed, brought: VERSION, reads_ceph })
     }
 

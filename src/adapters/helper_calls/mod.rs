@@ -1,4 +1,4 @@
-//! How a request reaches pitlane's scripts on the members. The adapters for the helper and for Ceph share it.
+//! How a request reaches pitlane's scripts on the members. The adapters for the helper, Ceph and BMCs share it.
 
 mod error;
 mod member_order;

@@ -8,8 +8,9 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use super::{HelperConfig, HelperMember};
 
-/// Keys are checked only at a login, so a connection is replaced after this time.
-const CONNECTION_USED_FOR: Duration = Duration::from_secs(15 * 60);
+/// Keys are checked only at a login, so a connection is replaced after this time. With the first login, that makes at
+/// most four in any hour.
+const CONNECTION_USED_FOR: Duration = Duration::from_secs(20 * 60);
 
 /// Where OpenSSH keeps its control sockets, and for how long.
 #[derive(Clone, Debug)]
@@ -25,7 +26,9 @@ impl SharedConnections {
         let mut hasher = DefaultHasher::new();
         (&member.address, member.port, &config.user, &config.key, &config.known_hosts).hash(&mut hasher);
 
-        let period = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() / CONNECTION_USED_FOR.as_secs();
+        // Each member has its own moment for the change, so that few have two connections at once.
+        let offset = hasher.finish() % CONNECTION_USED_FOR.as_secs();
+        let period = (UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() + offset) / CONNECTION_USED_FOR.as_secs();
         format!("{:016x}-{}", hasher.finish(), period % 2)
     }
 

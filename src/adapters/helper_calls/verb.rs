@@ -20,6 +20,12 @@ pub(crate) enum HelperVerb<'a> {
     CephRead(&'a [String]),
     /// Asks whether the OSDs with these IDs may stop together.
     OkToStop(&'a [String]),
+    /// Runs one of FreeIPMI's read commands on the called node, which must have this name. `id` is a record of the log.
+    IpmiRead {
+        node: &'a str,
+        name: &'a str,
+        id: Option<&'a str>,
+    },
     /// Lists the backups on a storage, as the called node sees it.
     ListBackups(&'a str),
     /// Ends the backup job of the called node, which must have this name.
@@ -63,6 +69,7 @@ impl<'a> HelperVerb<'a> {
             Self::FailMgr(name) => vec!["mgr-fail", name],
             Self::CephRead(names) => once("ceph-read").chain(names.iter().map(String::as_str)).collect(),
             Self::OkToStop(ids) => once("ok-to-stop").chain(ids.iter().map(String::as_str)).collect(),
+            Self::IpmiRead { node, name, id } => ["ipmi-read", node, name].into_iter().chain(id).collect(),
             Self::ListBackups(storage) => vec!["backups", storage],
             Self::EndBackup(node) => vec!["backup-stop", node],
             Self::ReadSoftware => vec!["work-look"],
@@ -85,6 +92,7 @@ impl<'a> HelperVerb<'a> {
             | Self::FailMgr(_)
             | Self::CephRead(_)
             | Self::OkToStop(_)
+            | Self::IpmiRead { .. }
             | Self::ListBackups(_)
             | Self::EndBackup(_) => false,
             Self::ReadSoftware
@@ -99,9 +107,12 @@ impl<'a> HelperVerb<'a> {
 
     fn call_effect(self) -> CallEffect {
         match self {
-            Self::Show | Self::CephRead(_) | Self::OkToStop(_) | Self::ListBackups(_) | Self::ReadSoftware => {
-                CallEffect::Read
-            }
+            Self::Show
+            | Self::CephRead(_)
+            | Self::OkToStop(_)
+            | Self::IpmiRead { .. }
+            | Self::ListBackups(_)
+            | Self::ReadSoftware => CallEffect::Read,
             _ => CallEffect::Change,
         }
     }
@@ -122,6 +133,7 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::FailMgr("MGR"),
             HelperVerb::CephRead(&names),
             HelperVerb::OkToStop(&ids),
+            HelperVerb::IpmiRead { node: "NODE", name: "NAME", id: Some("[ID]") },
             HelperVerb::ListBackups("STORAGE"),
             HelperVerb::EndBackup("NODE"),
             HelperVerb::ReadSoftware,

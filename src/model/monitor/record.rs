@@ -27,7 +27,8 @@ pub struct MonitorRecord {
     /// The firing and the recently ended alerts, by class and component.
     #[serde(default, with = "pairs")]
     pub alerts: BTreeMap<PartId, TrackedAlert>,
-    /// The BMC from which the parts and the log position come. Another BMC has other names and another log.
+    /// The BMC from which the parts and the log position come. Another BMC has other names and another log. A BMC
+    /// that is read through the root helper has no address.
     #[serde(default)]
     pub bmc: Option<BmcEndpoint>,
     #[serde(default)]

@@ -8,6 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::reading::{MonitorSource, PartReadings};
 use super::record::PartId;
+use crate::in_band::InBandObstacle;
 use crate::seen::PortError;
 use crate::time::{Period, Time};
 
@@ -18,6 +19,9 @@ pub struct NodeHardware {
     /// The parts that `monitor.ignore` kept out of each source's last readings.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub ignored: BTreeMap<MonitorSource, BTreeSet<PartId>>,
+    /// Why the BMC's sensors cannot be asked for through the node's root helper.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_band_obstacle: Option<InBandObstacle>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +45,12 @@ impl SharedNodeHardware {
     /// Gives access for a change, which the other clones do not see.
     pub fn sources_mut(&mut self) -> &mut BTreeMap<MonitorSource, SourceStatus> {
         &mut Arc::make_mut(&mut self.0).sources
+    }
+
+    pub fn set_in_band_obstacle(&mut self, obstacle: Option<InBandObstacle>) {
+        if self.in_band_obstacle != obstacle {
+            Arc::make_mut(&mut self.0).in_band_obstacle = obstacle;
+        }
     }
 
     pub fn set_ignored_parts(&mut self, source: MonitorSource, parts: BTreeSet<PartId>) {

@@ -42,6 +42,7 @@ impl OwnLoop {
         let mut config = config.clone();
         // The BMCs' adapter writes into the state directory.
         config.file.bmc = Default::default();
+        config.file.monitor.bmc_in_band = false;
         Self::start(config, CommandRun { scope: CommandScope::Look, alerts, readings }, None).await
     }
 

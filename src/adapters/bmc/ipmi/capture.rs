@@ -27,6 +27,7 @@ impl IpmiClient {
             config: IpmiConfig::default(),
             account_file: PathBuf::new(),
             cache_dir: PathBuf::new(),
+            helper: None,
             bmc_lock: Arc::default(),
             monitor_cache: Mutex::default(),
             capture: CaptureMode::Replay(answers),

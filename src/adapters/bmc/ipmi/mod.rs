@@ -1,4 +1,5 @@
-//! IPMI over the network, through FreeIPMI's programs, which know the workarounds that each vendor needs.
+//! IPMI through FreeIPMI's programs, which know the workarounds that each vendor needs. They run here and use the
+//! network, or on the node behind its root helper.
 //!
 //! The credentials go into a file that only pitlane can read, never on a command line. A locator LED is lit only if the
 //! BMC reports its state. A lit LED is a debt, and pitlane must be able to see whether it is still on.
@@ -13,6 +14,7 @@ mod sel_records;
 mod sensors;
 mod server_serials;
 mod states;
+mod through_helper;
 
 /// The parsers of FreeIPMI's output, which the fuzzer calls without starting a program.
 pub mod ipmi_parsers {
@@ -32,6 +34,7 @@ use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem}
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};
 use pitlane_model::on_off::OnOff;
+pub use through_helper::InBandAccess;
 
 use super::error::BmcError;
 use super::exclusive::{self, BmcLock};
@@ -64,6 +67,8 @@ pub(super) struct IpmiClient {
     config: IpmiConfig,
     account_file: PathBuf,
     cache_dir: PathBuf,
+    /// If it is set, the commands run on the node, and the fields above are unused.
+    helper: Option<through_helper::NodeHelper>,
     bmc_lock: Arc<BmcLock>,
     monitor_cache: Mutex<monitor::MonitorCache>,
     capture: capture::CaptureMode,
@@ -86,6 +91,8 @@ struct IpmiInvocation<'a> {
     command: IpmiCommand,
     extra_args: &'a [&'a str],
     input: &'a str,
+    /// The record of the log that `extra_args` or `input` names. The root helper takes only this, and writes them itself.
+    record_id: Option<u16>,
     timeout: Duration,
     output_max: usize,
     /// The command does not wait for other commands to this BMC, such as a sensor list that takes minutes.
@@ -96,7 +103,16 @@ struct IpmiInvocation<'a> {
 impl IpmiInvocation<'_> {
     fn new(command: IpmiCommand, timeout: Duration) -> Self {
         let privilege = IpmiPrivilege::required_for(command);
-        Self { command, privilege, extra_args: &[], input: "", timeout, output_max: OUTPUT_MAX, is_urgent: false }
+        Self {
+            command,
+            privilege,
+            extra_args: &[],
+            input: "",
+            record_id: None,
+            timeout,
+            output_max: OUTPUT_MAX,
+            is_urgent: false,
+        }
     }
 }
 
@@ -176,6 +192,7 @@ impl IpmiClient {
             config,
             account_file,
             cache_dir,
+            helper: None,
             bmc_lock,
             monitor_cache: Mutex::default(),
             capture: capture::CaptureMode::Off,
@@ -251,7 +268,15 @@ impl IpmiClient {
     }
 
     async fn run_program(&self, invocation: IpmiInvocation<'_>) -> Result<ChildOutput, BmcError> {
-        let IpmiInvocation { command, extra_args, input, timeout, output_max, is_urgent, privilege } = invocation;
+        let _alone = if invocation.is_urgent { None } else { Some(self.bmc_lock.lock().await) };
+        match &self.helper {
+            Some(helper) => helper.run_read(&invocation).await,
+            None => self.run_over_network(invocation).await,
+        }
+    }
+
+    async fn run_over_network(&self, invocation: IpmiInvocation<'_>) -> Result<ChildOutput, BmcError> {
+        let IpmiInvocation { command, extra_args, input, timeout, output_max, privilege, .. } = invocation;
         let (program, asked) = command;
         let path = self.config.programs.as_ref().map_or_else(|| program.into(), |dir| dir.join(program));
         let mut all: Vec<OsString> = vec![
@@ -266,7 +291,6 @@ impl IpmiClient {
         }
         all.extend(extra_args.iter().chain(asked).map(Into::into));
         let run = ChildInvocation { program: &path, args: all, input, limit: timeout, output_max };
-        let _alone = if is_urgent { None } else { Some(self.bmc_lock.lock().await) };
         child::run_child(run).await.map_err(|source| BmcError::Program { program, source })
     }
 }

@@ -26,9 +26,9 @@ const RECORD_ID_MAX: u16 = 0xfffe;
 const WATCHED_TYPES: &str = "--sensor-types=Temperature,Fan,Power_Supply,Power_Unit,Cooling_Device,Memory,Drive_Slot";
 /// One record can define a row of sensors, such as all drive slots. Without this option only the first is read.
 pub(super) const SHARED_SENSORS: &str = "--shared-sensors";
-const SENSOR_DEFINITIONS: IpmiCommand =
+pub(super) const SENSOR_DEFINITIONS: IpmiCommand =
     ("ipmi-sensors", &["--verbose", SHARED_SENSORS, WATCHED_TYPES, "--sdr-cache-recreate"]);
-const SENSOR_READINGS: IpmiCommand = (
+pub(super) const SENSOR_READINGS: IpmiCommand = (
     "ipmi-sensors",
     &[
         "--comma-separated-output",
@@ -42,7 +42,7 @@ const SENSOR_READINGS: IpmiCommand = (
 /// Its requests are on stdin. `ipmi-sel --info` would not do: it shows no record, so it cannot tell a log that has grown
 /// from one that was cleared and refilled.
 pub(super) const LOG_OVERVIEW: IpmiCommand = ("ipmi-raw", &[]);
-const LOG_RECORDS: IpmiCommand = ("ipmi-sel", &["--hex-dump", "--ignore-sdr-cache"]);
+pub(super) const LOG_RECORDS: IpmiCommand = ("ipmi-sel", &["--hex-dump", "--ignore-sdr-cache"]);
 /// The monitor's commands that have all their requests in their arguments.
 pub(super) const MONITOR_COMMANDS: [IpmiCommand; 3] = [SENSOR_DEFINITIONS, SENSOR_READINGS, LOG_RECORDS];
 
@@ -122,9 +122,10 @@ impl IpmiClient {
         is_off_or_starting
     }
 
-    /// A BMC that does not tell its power state must not hide a fault, so its server counts as on.
+    /// A BMC that does not tell its power state must not hide a fault, so its server counts as on. So does a server
+    /// whose helper answers.
     async fn is_server_off(&self) -> bool {
-        self.read_status().await.is_ok_and(|status| status.power == Some(OnOff::Off))
+        self.helper.is_none() && self.read_status().await.is_ok_and(|status| status.power == Some(OnOff::Off))
     }
 
     fn cached_sensors(&self) -> Option<Arc<SensorDirectory>> {
@@ -140,7 +141,11 @@ impl IpmiClient {
 
     async fn read_log_overview(&self, known: Option<&SelRecord>) -> Result<SelOverview, BmcError> {
         let input = sel_records::format_overview_requests(known);
-        let invocation = IpmiInvocation { input: &input, ..IpmiInvocation::new(LOG_OVERVIEW, OVERVIEW_TIMEOUT) };
+        let invocation = IpmiInvocation {
+            input: &input,
+            record_id: known.map(SelRecord::id),
+            ..IpmiInvocation::new(LOG_OVERVIEW, OVERVIEW_TIMEOUT)
+        };
         sel_records::parse_overview(&stdout_if_successful(LOG_OVERVIEW.0, self.run_command(invocation).await?)?)
     }
 
@@ -152,22 +157,25 @@ impl IpmiClient {
     ) -> Result<Vec<SelRecord>, BmcError> {
         let holds_last = |records: &[SelRecord]| log.last.is_some_and(|last| records.contains(&last));
         if let Some(known) = cursor.last.filter(|known| log.at_known_id == Some(*known) && known.id() > 0) {
-            let records = self.read_records(&[&format!("--display-range={}-{RECORD_ID_MAX}", known.id())]).await?;
+            let records = self.read_records(Some(known.id())).await?;
             // The range misses records if the ids have started again at 1.
             if records.first() == Some(&known) && holds_last(&records) {
                 return Ok(records);
             }
         }
-        let records = self.read_records(&[]).await?;
+        let records = self.read_records(None).await?;
         // Part of a log must not be taken for a log that was cleared: its old entries would count as new.
         let incomplete =
             || BmcError::BadResponse("its event log is incomplete, or changed while it was read".to_owned());
         holds_last(&records).then_some(records).ok_or_else(incomplete)
     }
 
-    async fn read_records(&self, extra_args: &[&str]) -> Result<Vec<SelRecord>, BmcError> {
+    async fn read_records(&self, first_id: Option<u16>) -> Result<Vec<SelRecord>, BmcError> {
+        let range = first_id.map(|id| format!("--display-range={id}-{RECORD_ID_MAX}"));
+        let range = range.as_deref();
         let invocation = IpmiInvocation {
-            extra_args,
+            extra_args: range.as_slice(),
+            record_id: first_id,
             output_max: LOG_OUTPUT_MAX,
             ..IpmiInvocation::new(LOG_RECORDS, INVENTORY_TIMEOUT)
         };

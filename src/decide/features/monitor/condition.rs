@@ -106,6 +106,11 @@ impl NodeMonitor {
         for source in [MonitorSource::DiskList, MonitorSource::Smart, MonitorSource::ZfsPools] {
             self.publish_failure(source, PortError::Unreachable("the node is offline".to_owned()));
         }
+
+        // An in-band reading is always that of a running server.
+        if self.is_read_in_band() {
+            return;
+        }
         for (id, part) in &mut self.record.parts {
             let first_episode = self.record.alerts.get(id).and_then(|alert| alert.firing.first());
             let is_recent = first_episode.is_some_and(|first| age_at(now, first.starts_at) < OFFLINE_NOTICE_DELAY);

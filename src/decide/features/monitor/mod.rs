@@ -13,6 +13,7 @@ mod disk_links;
 mod empty_lists;
 mod event_log;
 mod identity;
+mod in_band;
 mod log_times;
 mod moved_parts;
 mod node;
@@ -146,6 +147,7 @@ impl ClusterMonitor {
             if node.follow_cases_and_report_if_reading_all(members.is_online(name), state, time) {
                 self.ceph.request_at(time.elapsed);
             }
+            node.follow_node_of_in_band_bmc();
             node.expire_log_findings(time.now, time.now);
             node.update_alerts(time.now, time.now);
             self.touched.insert(name.clone());

@@ -124,6 +124,7 @@ impl NodeMonitor {
     /// Switches sources on and off. What a source has found goes with it, or its alerts would fire for ever.
     pub(super) fn follow_rules(&mut self, rules: &Arc<MonitorRules>, is_member: bool, time: MonitorTime) {
         let node = self.record.node.clone();
+        let was_read_in_band = self.is_read_in_band();
         list_enabled_sources(&mut self.hardware, rules, |source| is_member && rules.is_source_enabled(&node, source));
         if !Arc::ptr_eq(&self.rules, rules) {
             self.rules = Arc::clone(rules);
@@ -135,7 +136,7 @@ impl NodeMonitor {
 
         let bmc = rules.bmc_endpoints.get(&node);
         let is_other_bmc = self.record.bmc.as_ref() != bmc;
-        if is_other_bmc && self.record.bmc.is_some() {
+        if is_other_bmc && (self.record.bmc.is_some() || was_read_in_band) {
             self.bmc_replaced_at = Some(time.now);
         }
         self.record.bmc = bmc.cloned();
@@ -168,6 +169,7 @@ impl NodeMonitor {
             MonitorSource::BmcSummary => {
                 self.record.is_bmc_silent = false;
                 self.silent_since = None;
+                self.hardware.set_in_band_obstacle(None);
             }
             MonitorSource::BmcEventLog => {
                 self.record.log = None;
@@ -192,6 +194,7 @@ impl NodeMonitor {
             return;
         }
 
+        let answer = self.note_in_band_obstacle(source, answer, time.elapsed);
         if source == MonitorSource::BmcSummary {
             self.track_bmc_silence(answer.as_ref().err(), start, time.now);
         }
@@ -210,6 +213,8 @@ impl NodeMonitor {
             // Not reached: the answer is of another kind than the read.
             (_, Ok(_)) => {}
         }
+        // The node may have gone offline during the read.
+        self.follow_node_of_in_band_bmc();
     }
 
     fn track_bmc_silence(&mut self, failure: Option<&PortError>, start: ReadStart, now: Time) {
@@ -218,6 +223,8 @@ impl NodeMonitor {
             self.silent_since = None;
         } else if start.condition.max(self.condition) == NodeCondition::HandedOver {
             // The technician may have pulled the power cords.
+            self.silent_since = None;
+        } else if self.hardware.in_band_obstacle.is_some() || (self.is_read_in_band() && !self.is_online) {
             self.silent_since = None;
         } else if age_at(now, *self.silent_since.get_or_insert(start.at)) >= self.rules.bmc_silent_after.0 {
             self.record.is_bmc_silent = true;

@@ -306,7 +306,8 @@ impl NodeMonitor {
 
     /// Whether a bad reading is what IPMI shows for a slot that never held a part. It has no other way to say so.
     pub(super) fn looks_like_empty_ipmi_slot(&self, reading: &PartReading) -> bool {
-        matches!(self.record.bmc, Some(BmcEndpoint::Ipmi(_)))
+        let is_ipmi = self.is_read_in_band() || matches!(self.record.bmc, Some(BmcEndpoint::Ipmi(_)));
+        is_ipmi
             && matches!(reading.class, PartClass::Fan | PartClass::PowerSupply)
             && reading.health == PartHealth::Critical
             && !reading.is_slot_occupied

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use pitlane_model::in_band::InBandObstacle;
 use pitlane_model::monitor::reading::MonitorSource;
 use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::seen::PortError;
@@ -80,8 +81,14 @@ impl ReadTimer {
         self.is_running = false;
         self.failure = failure.map(|why| match why {
             PortError::NotFound(_) | PortError::NotConfigured(_) => ReadFailure::NoSuchSource,
-            PortError::Refused(_) if was_refused => ReadFailure::RefusedRepeatedly,
-            PortError::Refused(_) => ReadFailure::RefusedOnce,
+            PortError::InBand(obstacle, _) if obstacle.is_lack_of_setup() => ReadFailure::NoSuchSource,
+            PortError::Refused(_) | PortError::InBand(InBandObstacle::AccessRefused, _) => {
+                if was_refused {
+                    ReadFailure::RefusedRepeatedly
+                } else {
+                    ReadFailure::RefusedOnce
+                }
+            }
             _ => ReadFailure::Other,
         });
     }
@@ -121,8 +128,9 @@ impl NodeMonitor {
     }
 
     pub(super) fn may_read_source(&self, source: MonitorSource) -> bool {
+        let needs_running_node = !source.is_from_bmc() || self.is_read_in_band();
         self.is_source_enabled(source)
-            && (self.is_online || source.is_from_bmc())
+            && (self.is_online || !needs_running_node)
             && self.record.outbox.len() < OUTBOX_MAX
     }
 
@@ -141,6 +149,7 @@ impl NodeMonitor {
     fn read_interval(&self, source: MonitorSource, timer: &ReadTimer) -> Duration {
         let rules = &self.rules;
         let is_awaited = self.waiting_phase.is_some();
+        let has_old_helper = self.hardware.in_band_obstacle == Some(InBandObstacle::OldHelper);
         match source {
             MonitorSource::BmcDetails if timer.failure == Some(ReadFailure::NoSuchSource) => rules.details_every.0,
             // A fault is steady only if readings show it for that long, and not one that was taken as the BMC started.
@@ -149,6 +158,8 @@ impl NodeMonitor {
                 rules.details_every.0 / CLOSE_WATCH_FACTOR
             }
             MonitorSource::BmcDetails => rules.details_every.0,
+            // An old helper writes a line to its node's journal for each request that it does not know.
+            MonitorSource::BmcSummary if has_old_helper => timer.interval_after_failures(rules.poll_every.0),
             // Every BMC has a summary, so "not found" is a passing answer of one that is starting.
             MonitorSource::BmcSummary if timer.failure == Some(ReadFailure::NoSuchSource) => rules.poll_every.0,
             _ => timer.interval_after_failures(if is_awaited { rules.poll_every.0 / 2 } else { rules.poll_every.0 }),

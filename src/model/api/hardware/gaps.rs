@@ -7,6 +7,7 @@ use super::parts::class_title;
 use super::sources::{SourceState, WatchedSource};
 use super::unrated_parts::{find_slots_assumed_empty, find_unrated_parts, is_rated_part, list_bmc_readings};
 use crate::ids::NodeName;
+use crate::in_band::InBandObstacle;
 use crate::monitor::reading::{MonitorSource, PartClass, PartCounter, PartHealth, PartReading};
 use crate::monitor::rules::{IgnoredParts, MonitorRules};
 use crate::monitor::status::NodeHardware;
@@ -23,6 +24,9 @@ pub struct WatchGap {
     pub what: String,
     pub why: String,
     pub remedy: String,
+    /// Set if the gap is a BMC that cannot be asked through the root helper.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_band_obstacle: Option<InBandObstacle>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -52,7 +56,7 @@ impl WatchGap {
         why: impl Into<String>,
         remedy: impl Into<String>,
     ) -> Self {
-        Self { kind, what: what.into(), why: why.into(), remedy: remedy.into() }
+        Self { kind, what: what.into(), why: why.into(), remedy: remedy.into(), in_band_obstacle: None }
     }
 }
 
@@ -63,7 +67,13 @@ pub(super) fn find_watch_gaps(
     rules: &MonitorRules,
 ) -> Vec<WatchGap> {
     let mut gaps = find_unconfigured_sources(node, rules);
-    gaps.extend(find_unanswered_sources(sources));
+    let obstacle = hardware.in_band_obstacle;
+    gaps.extend(obstacle.map(|obstacle| describe_in_band_obstacle(obstacle, hardware)));
+
+    // The obstacle is the reason for everything that the BMC's sources lack.
+    let is_unexplained = |watched: &&WatchedSource| obstacle.is_none() || !watched.source.is_from_bmc();
+    let sources: &[WatchedSource] = &sources.iter().filter(is_unexplained).cloned().collect::<Vec<_>>();
+    gaps.extend(find_unanswered_sources(sources, rules.is_read_in_band(node)));
     gaps.extend(find_incomplete_readings(hardware, sources));
     gaps.extend(find_slots_assumed_empty(hardware));
     gaps.extend(find_what_the_bmc_lacks(hardware, sources));
@@ -88,20 +98,41 @@ fn find_unconfigured_sources(node: &NodeName, rules: &MonitorRules) -> Vec<Watch
         let why = "monitoring through Proxmox is off";
         gaps.push(WatchGap::new(WatchGapKind::MonitorOff, what, why, "set monitor.proxmox: true"));
     }
+    if rules.bmc_in_band {
+        return gaps;
+    }
     let (kind, why, remedy) = match (rules.bmc, rules.bmc_endpoints.contains_key(node)) {
         (true, true) => return gaps,
-        (true, false) => (WatchGapKind::NoBmc, "no BMC is configured", "add the node's BMC to bmc.nodes"),
+        (true, false) => (
+            WatchGapKind::NoBmc,
+            "no BMC is configured",
+            "set monitor.bmc_in_band: true, or add the node's BMC to bmc.nodes",
+        ),
         (false, true) => (WatchGapKind::MonitorOff, "monitoring through the BMC is off", "set monitor.bmc: true"),
-        (false, false) => {
-            (WatchGapKind::NoBmc, "no BMC is configured", "add the node's BMC to bmc.nodes, and set monitor.bmc: true")
-        }
+        (false, false) => (
+            WatchGapKind::NoBmc,
+            "no BMC is configured",
+            "set monitor.bmc_in_band: true; or add the node's BMC to bmc.nodes, and set monitor.bmc: true",
+        ),
     };
     gaps.push(WatchGap::new(kind, BMC_SUBJECTS, why, remedy));
     gaps
 }
 
+fn describe_in_band_obstacle(obstacle: InBandObstacle, hardware: &NodeHardware) -> WatchGap {
+    let kind = if obstacle == InBandObstacle::NoDevice { WatchGapKind::NoBmc } else { WatchGapKind::NoAnswer };
+    let failure = hardware.sources.get(&MonitorSource::BmcSummary).and_then(|status| status.failure.as_ref());
+    let why = match (obstacle, failure) {
+        (InBandObstacle::AccessRefused | InBandObstacle::HelperSilent, Some(failure)) => {
+            format!("{} ({})", obstacle.reason(), join_into_one_line(failure.message()))
+        }
+        _ => obstacle.reason().to_owned(),
+    };
+    WatchGap { in_band_obstacle: Some(obstacle), ..WatchGap::new(kind, BMC_SUBJECTS, why, obstacle.remedy()) }
+}
+
 /// One gap for Proxmox and one for the BMC in each state, because their sources usually fail together.
-fn find_unanswered_sources(sources: &[WatchedSource]) -> Vec<WatchGap> {
+fn find_unanswered_sources(sources: &[WatchedSource], is_in_band: bool) -> Vec<WatchGap> {
     let mut gaps = Vec::new();
     for (is_bmc, system) in [(false, "Proxmox"), (true, "the BMC")] {
         for state in [SourceState::Failed, SourceState::Old, SourceState::Pending] {
@@ -113,7 +144,15 @@ fn find_unanswered_sources(sources: &[WatchedSource]) -> Vec<WatchGap> {
                 // The BMC's other sources come first, so they answer.
                 (Some(why), _) if first.source == MonitorSource::BmcEventLog => (
                     format!("the BMC's event log cannot be used ({why})"),
-                    "if the log is full, save it and clear it on the BMC; otherwise check the account's rights",
+                    if is_in_band {
+                        "if the log is full, save it and clear it with ipmi-sel on the node"
+                    } else {
+                        "if the log is full, save it and clear it on the BMC; otherwise check the account's rights"
+                    },
+                ),
+                (Some(why), _) if is_bmc && is_in_band => (
+                    format!("the BMC cannot be read ({why})"),
+                    "try ipmi-sensors on the node, and reset the BMC if it hangs",
                 ),
                 (Some(why), _) if is_bmc => (
                     format!("the BMC cannot be read ({why})"),

@@ -1,0 +1,58 @@
+//! Why a node's own BMC cannot be asked through the root helper. None of these says anything about the BMC's health.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum InBandObstacle {
+    NodeOffline,
+    /// The node is online again, and its sensors have not been read since.
+    NodeStarting,
+    NoDevice,
+    NoPackage,
+    NoHelper,
+    OldHelper,
+    /// The node refuses the key, has another host key, or is not the member that was meant.
+    AccessRefused,
+    HelperSilent,
+}
+
+impl InBandObstacle {
+    pub fn reason(self) -> &'static str {
+        match self {
+            Self::NodeOffline => "the node is offline, and its BMC is read through it",
+            Self::NodeStarting => "the node has just come online, and its BMC has not been read since",
+            Self::NoDevice => "the node has no BMC, or its IPMI interface is switched off",
+            Self::NoPackage => "freeipmi-tools is not installed on the node",
+            Self::NoHelper => "the root helper is not set up on the node",
+            Self::OldHelper => "the root helper on the node is too old to read its BMC",
+            Self::AccessRefused => "the root helper on the node cannot be used",
+            Self::HelperSilent => "the root helper on the node does not answer",
+        }
+    }
+
+    pub fn remedy(self) -> &'static str {
+        match self {
+            Self::NodeOffline => "wait until it is back, or add its BMC to bmc.nodes",
+            Self::NodeStarting => "wait a few minutes",
+            Self::NoDevice => "if it has a BMC, switch on its host interface (KCS), or add it to bmc.nodes",
+            Self::NoPackage => "run apt-get install freeipmi-tools on the node",
+            Self::NoHelper | Self::OldHelper => "run pitlane init again",
+            Self::AccessRefused => "check its address in hand.members, or run pitlane init again",
+            Self::HelperSilent => "check that pitlane reaches the node over SSH",
+        }
+    }
+
+    /// The reason and the remedy in one sentence.
+    pub fn describe(self) -> String {
+        format!("{}; {}", self.reason(), self.remedy())
+    }
+
+    /// Whether it lasts until somebody changes the node's setup. Until then, the node is like one without a BMC.
+    pub fn is_lack_of_setup(self) -> bool {
+        match self {
+            Self::NoDevice | Self::NoPackage | Self::NoHelper | Self::OldHelper => true,
+            Self::NodeOffline | Self::NodeStarting | Self::AccessRefused | Self::HelperSilent => false,
+        }
+    }
+}
