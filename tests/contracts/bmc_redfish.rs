@@ -382,11 +382,14 @@ async fn a_machine_is_known_by_its_systems_serial_number_and_on_dell_by_its_serv
         {
             let mut machine = machine.lock().expect("no panic while held");
             let system = machine.tree.get_mut("/redfish/v1/Systems/1").expect("the system");
-            for (name, value) in [("Manufacturer", manufacturer), ("SerialNumber", "CN7475"), ("SKU", "5N814D2")] {
+            for (name, value) in
+                [("Manufacturer", manufacturer), ("Model", "R1"), ("SerialNumber", "CN7475"), ("SKU", "5N814D2")]
+            {
                 system[name] = json!(value);
             }
         }
         let inventory = expect_inventory(bmcs.read_inventory_now(&"pve2".into()).await);
+        assert_eq!(inventory.system_model, Some(format!("{manufacturer} R1")));
         assert_eq!(Vec::from_iter(inventory.system_serials), expected, "{manufacturer}");
     }
 }

@@ -113,6 +113,11 @@ impl CaseHardware {
         (!fault.component.is_empty()).then(|| self.place_of(fault).describe_part(&fault.component))
     }
 
+    /// The machine's maker and model according to its BMC.
+    pub fn machine_model(&self) -> Option<&str> {
+        self.baseline.get(&PartSource::Bmc)?.inventory.system_model.as_deref()
+    }
+
     /// The machine's serial number according to its BMC. This may be the mainboard's serial number, which is not always
     /// printed on the machine's label.
     pub fn machine_serial(&self) -> Option<&str> {

@@ -48,6 +48,9 @@ pub struct PartInventory {
     /// Serial numbers that only this server has, such as the system's and Dell's service tag.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub system_serials: BTreeSet<String>,
+    /// The server's maker and model, such as `Dell Inc. PowerEdge R640`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub system_model: Option<String>,
 }
 
 /// Identifies a slot for a part. It stays the same when the part is replaced.

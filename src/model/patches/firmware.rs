@@ -54,6 +54,14 @@ impl FirmwareVersions {
         Some(sanitize_name(text.trim())).filter(|text| !UNSET.contains(&text.to_lowercase().as_str()))
     }
 
+    /// The maker and the model as one name; `None` without a model.
+    pub fn describe_model(&self) -> Option<String> {
+        let model = self.model.as_ref()?;
+        let unnamed_maker =
+            self.maker.as_ref().filter(|maker| !model.to_lowercase().starts_with(&maker.to_lowercase()));
+        Some(unnamed_maker.map_or_else(|| model.clone(), |maker| format!("{maker} {model}")))
+    }
+
     pub fn version_of(&self, kind: FirmwareKind) -> Option<&String> {
         match kind {
             FirmwareKind::Bios => self.bios.as_ref(),

@@ -2,6 +2,7 @@
 
 use pitlane_model::patches::FirmwareVersions;
 
+use super::parse::DEVICE_HEADING;
 use super::power::OWN_SERIALS;
 use super::{IpmiClient, IpmiCommand};
 use crate::bmc::STATUS_TIMEOUT;
@@ -17,11 +18,24 @@ impl IpmiClient {
         // IPMI makes this command optional, and many BMCs refuse it.
         let system = self.run_and_capture_stdout(SYSTEM_INFO, STATUS_TIMEOUT).await.unwrap_or_default();
         Ok(FirmwareVersions {
-            maker: find_first_field(&record, &["FRU Product Manufacturer Name", "FRU Board Manufacturer"]),
-            model: find_first_field(&record, &["FRU Product Name", "FRU Board Product Name", "FRU Board Part Number"]),
             bios: find_first_field(&system, &["System Firmware Version"]),
             bmc: find_first_field(&device, &["Firmware Revision"]),
+            ..parse_maker_and_model(&record)
         })
+    }
+}
+
+/// Finds the server's model in a list of all FRU devices, where power supplies name their own.
+pub(super) fn find_server_model(devices: &str) -> Option<String> {
+    let is_server = |record: &&str| record.lines().next().is_some_and(|name| name.trim_end().ends_with("(ID 00h)"));
+    parse_maker_and_model(devices.split(DEVICE_HEADING).find(is_server)?).describe_model()
+}
+
+fn parse_maker_and_model(record: &str) -> FirmwareVersions {
+    FirmwareVersions {
+        maker: find_first_field(record, &["FRU Product Manufacturer Name", "FRU Board Manufacturer"]),
+        model: find_first_field(record, &["FRU Product Name", "FRU Board Product Name", "FRU Board Part Number"]),
+        ..FirmwareVersions::default()
     }
 }
 
@@ -32,4 +46,23 @@ fn find_first_field(output: &str, names: &[&str]) -> Option<String> {
         let (_, value) = fields().find(|(own, _)| own.trim() == *name)?;
         FirmwareVersions::clean_field(value)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_model_is_the_servers_and_never_that_of_a_power_supply() {
+        let supply = "FRU Inventory Device: PSU 1 (ID 03h)\n FRU Product Name: PWR SPLY 750W\n";
+        for (fields, expected) in [
+            ("FRU Board Manufacturer: DELL\n FRU Board Product Name: PowerEdge R640", Some("DELL PowerEdge R640")),
+            ("FRU Board Manufacturer: HPE\n FRU Product Name: HPE ProLiant DL380", Some("HPE ProLiant DL380")),
+            ("FRU Board Manufacturer: Supermicro\n FRU Product Name: To be filled by O.E.M.", None),
+        ] {
+            let devices = format!("FRU Inventory Device: Default FRU Device (ID 00h)\n {fields}\n{supply}");
+            assert_eq!(find_server_model(&devices).as_deref(), expected);
+        }
+        assert_eq!(find_server_model(supply), None);
+    }
 }

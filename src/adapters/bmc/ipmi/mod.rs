@@ -218,7 +218,8 @@ impl IpmiClient {
             let mut parts = parse::parse_sensors(&sensors)?;
             parts.extend(parse::parse_serials(&serials));
             let system_serials = server_serials::parse_server_serials(&serials).own;
-            Ok(PartInventory { parts, system_serials, ..PartInventory::default() })
+            let system_model = firmware::find_server_model(&serials);
+            Ok(PartInventory { parts, system_serials, system_model, ..PartInventory::default() })
         };
         tokio::time::timeout(INVENTORY_TIMEOUT, both).await.map_err(|_| BmcError::TooSlow(INVENTORY_TIMEOUT))?
     }

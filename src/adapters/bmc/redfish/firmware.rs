@@ -17,12 +17,20 @@ impl RedfishClient {
             None => batch.member_links(&tree.root["Managers"]).await?,
         };
         let manager = batch.follow_link(managers.first().unwrap_or(&Value::Null)).await?.unwrap_or_default();
-        let field = |resource: &Value, name: &str| FirmwareVersions::clean_field(text_property(resource, name)?);
-        Ok(FirmwareVersions {
-            maker: field(&tree.system, "Manufacturer"),
-            model: field(&tree.system, "Model"),
-            bios: field(&tree.system, "BiosVersion"),
-            bmc: field(&manager, "FirmwareVersion"),
-        })
+        Ok(FirmwareVersions { bmc: find_field(&manager, "FirmwareVersion"), ..parse_system(&tree.system) })
     }
+}
+
+/// The maker, the model and the BIOS version.
+pub(super) fn parse_system(system: &Value) -> FirmwareVersions {
+    FirmwareVersions {
+        maker: find_field(system, "Manufacturer"),
+        model: find_field(system, "Model"),
+        bios: find_field(system, "BiosVersion"),
+        bmc: None,
+    }
+}
+
+fn find_field(resource: &Value, name: &str) -> Option<String> {
+    FirmwareVersions::clean_field(text_property(resource, name)?)
 }

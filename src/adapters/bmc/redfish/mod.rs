@@ -151,6 +151,7 @@ impl RedfishClient {
         batch.fail_if_request_limits_exceeded()?;
         let (mut inventory, bays) = parts.into_inventory_and_bays();
         inventory.system_serials = server_serials::classify_serials(&tree.system, &tree.neighbours, &tree.chassis).own;
+        inventory.system_model = firmware::parse_system(&tree.system).describe_model();
         self.with_led_cache(|leds| {
             leds.bays = bays.iter().filter_map(|(key, bay)| Some((key.clone(), bay.lit?))).collect();
             leds.paths.retain(|target, _| *target == LocateTarget::Chassis);

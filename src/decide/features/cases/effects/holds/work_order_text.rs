@@ -76,6 +76,7 @@ fn describe_machine(case: &Case, machine: Option<&MachineDetails>) -> Vec<String
         lines.push(format!("Place: {}", machine.place));
     }
 
+    lines.extend(case.parts.machine_model().map(|model| format!("Model: {model}")));
     if let Some((shown, _)) = machine.and_then(MachineDetails::split_serial_into_shown_and_hidden) {
         lines.push(format!("Serial number: {shown}.... (the job sheet asks for its last 4 characters)"));
     } else if !case.has_server_failed()
