@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::message::{Message, message};
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum InBandObstacle {
@@ -31,21 +33,21 @@ impl InBandObstacle {
         }
     }
 
-    pub fn remedy(self) -> &'static str {
+    pub fn remedy(self) -> Message {
         match self {
-            Self::NodeOffline => "wait until it is back, or add its BMC to bmc.nodes",
-            Self::NodeStarting => "wait a few minutes",
-            Self::NoDevice => "if it has a BMC, switch on its host interface (KCS), or add it to bmc.nodes",
-            Self::NoPackage => "run apt-get install freeipmi-tools on the node",
-            Self::NoHelper | Self::OldHelper => "run pitlane init again",
-            Self::AccessRefused => "check its address in hand.members, or run pitlane init again",
-            Self::HelperSilent => "check that pitlane reaches the node over SSH",
+            Self::NodeOffline => message!("wait until it is back, or add its BMC to bmc.nodes"),
+            Self::NodeStarting => message!("wait a few minutes"),
+            Self::NoDevice => message!("if it has a BMC, switch on its host interface (KCS), or add it to bmc.nodes"),
+            Self::NoPackage => message!("run [$ apt-get install freeipmi-tools] on the node"),
+            Self::NoHelper | Self::OldHelper => message!("run [pitlane init] again"),
+            Self::AccessRefused => message!("check its address in hand.members, or run [pitlane init] again"),
+            Self::HelperSilent => message!("check that pitlane reaches the node over SSH"),
         }
     }
 
-    /// The reason and the remedy in one sentence.
+    /// The reason, with the remedy if it does not pass by itself.
     pub fn describe(self) -> String {
-        format!("{}; {}", self.reason(), self.remedy())
+        if self.is_lack_of_setup() { format!("{}; {}", self.reason(), self.remedy()) } else { self.reason().to_owned() }
     }
 
     /// Whether it lasts until somebody changes the node's setup. Until then, the node is like one without a BMC.

@@ -1,11 +1,13 @@
 //! Script events for the built-in monitor and the plain webhook. The setup line `monitor proxmox bmc webhook` switches
-//! them on. Such a story has no Prometheus, unless it also has the line `alertmanagers N`.
+//! them on. Such a story has no Prometheus, unless it also has the line `alertmanagers N`. With the source `in-band`,
+//! the BMCs have no addresses and are read through their nodes.
 //!
 //! - `hardware pve2 fan FAN3 critical`; also `warning`, `good` and `absent`, and the kinds `psu`, `temperature`, `memory`,
 //!   `bay` and `controller`. The BMC logs each change.
 //! - `hardware pve2 fan FAN3 stopped 3 times`: the log has that many stops of five seconds, and the fan runs.
 //! - `hardware pve2 log has fan FAN3 critical`: only an entry; `hardware pve2 log is cleared`.
 //! - `hardware pve2 bay "Bay 2" holds sdb`: the BMC lists that disk.
+//! - `hardware pve2 in-band no-package`; also the other obstacles, and `works`. `hardware pve2 model "Maker R1"`.
 //! - `hardware pve2 disk sdb fails`; also `hangs`, `pending N`, `life N`, `recovers`, `vanishes` and `worries-ceph`.
 //! - `hardware pve2 disk SERIAL arrives as /dev/sdx`, `hardware pve2 usb-stick SERIAL arrives`.
 //! - `hardware pve2 log shifts by 3600`: the times of all entries change by so many seconds.
@@ -24,6 +26,7 @@ use pitlane_model::rules::Rules;
 use pitlane_model::time::Time;
 use pitlane_model::webhook::{ReportedProblem, ReportedSeverity, ReportedState, WebhookReport};
 use pitlane_sim::SimCluster;
+use pitlane_sim::world::SimBmc;
 use pitlane_sim::world::disk_health::{SimSmartData, SimZfsState};
 
 use crate::harness::StoryRunner;
@@ -34,8 +37,9 @@ pub(crate) fn enable_monitor_sources(sources: &[&str], rules: &mut Rules) -> Res
         match *source {
             "proxmox" => rules.monitor.proxmox = true,
             "bmc" => rules.monitor.bmc = true,
+            "in-band" => rules.monitor.bmc_in_band = true,
             "webhook" => rules.monitor.webhook = true,
-            _ => return Err("proxmox, bmc or webhook".to_owned()),
+            _ => return Err("proxmox, bmc, in-band or webhook".to_owned()),
         }
     }
     Ok(())
@@ -74,6 +78,12 @@ pub(crate) fn apply_hardware_event(world: &mut SimCluster, node: &str, words: &[
             world.replace_zfs_member(node, old, new, parse_number(secs)?)
         }
         ["bay", bay, "holds", disk] => put_disk_into_bay(world, node, bay, disk),
+        ["in-band", state] => {
+            let named = (state != "works").then(|| serde_json::from_value(state.into()));
+            let obstacle = named.transpose().map_err(|_| "works, or an obstacle such as no-package")?;
+            find_bmc(world, node).and_then(|bmc| bmc.in_band.as_mut()).map(|access| access.obstacle = obstacle)
+        }
+        ["model", model] => find_bmc(world, node).map(|bmc| bmc.parts.system_model = Some(model.to_owned())),
         ["log", "is", "cleared"] => world.clear_bmc_log(node),
         ["log", "has", kind, name, health] => {
             world.add_bmc_log_entry(node, &parse_bmc_part(kind, name)?, parse_health(health)?, world.now)
@@ -87,12 +97,16 @@ pub(crate) fn apply_hardware_event(world: &mut SimCluster, node: &str, words: &[
     applied.ok_or_else(|| format!("{node} has no such disk, or no BMC"))
 }
 
+fn find_bmc<'a>(world: &'a mut SimCluster, node: &NodeName) -> Option<&'a mut SimBmc> {
+    world.machines.get_mut(node)?.bmc.as_mut()
+}
+
 fn put_disk_into_bay(world: &mut SimCluster, node: &NodeName, bay: &str, disk: &str) -> Option<()> {
     let disk = world.find_disk(node, disk)?.clone();
     let mut listed =
         pitlane_model::observed::HardwarePart { path: None, osds: [].into(), text: "OK".to_owned(), ..disk };
     listed.identity.bay = Some(bay.to_lowercase());
-    let bmc = world.machines.get_mut(node)?.bmc.as_mut()?;
+    let bmc = find_bmc(world, node)?;
     let key = PartKey::new(PartKind::Disk, bay);
     bmc.degraded.remove(&key);
     bmc.parts.parts.insert(key, listed);

@@ -45,6 +45,13 @@ pub fn build_cluster_and_rules(script: &StoryScript) -> Result<(SimCluster, Rule
     }
     let mut world = builder.ok_or("a script begins with: nodes N")?.build();
     world.ceph_through_helper = rules.ceph_through_helper;
+    if rules.monitor.bmc_in_band {
+        for bmc in world.machines.values_mut().filter_map(|machine| machine.bmc.as_mut()) {
+            bmc.in_band = Some(Default::default());
+        }
+        return Ok((world, rules));
+    }
+
     let with_bmc = world.machines.iter().filter(|(_, machine)| machine.bmc.is_some());
     rules.monitor.bmc_endpoints = SimBmc::endpoints_of_nodes(with_bmc.map(|(node, _)| node.clone()));
     Ok((world, rules))

@@ -193,6 +193,7 @@ fn only_listed_files_run_programs() {
     let runners = files_containing(&["child::{", "child::run", "process::Command"], |_| true);
     let wanted = [
         "src/adapters/bmc/ipmi/mod.rs",
+        "src/adapters/bmc/ipmi/through_helper.rs", // only reads a program's output
         "src/adapters/ceph/runner.rs",
         "src/adapters/ceph/error.rs", // only reads a program's output
         "src/adapters/child.rs",

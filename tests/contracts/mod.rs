@@ -8,6 +8,7 @@ mod alertmanager_poll;
 mod alertmanager_silences;
 pub mod backup_server;
 mod backup_sources;
+mod bmc_in_band;
 mod bmc_ipmi;
 mod bmc_redfish;
 #[path = "../bench/turns/bodies.rs"]

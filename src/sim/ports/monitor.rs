@@ -89,7 +89,7 @@ impl BmcMonitorPort for SimulatedPorts {
     }
 
     async fn read_firmware(&self, node: &NodeName) -> Result<FirmwareVersions, PortError> {
-        self.run_query(PortCall::BmcInventory, |world| Ok(world.require_responsive_bmc(node)?.firmware.clone()))
+        self.run_query(PortCall::BmcInventory, |world| Ok(world.reach_bmc_for_reading(node)?.firmware.clone()))
     }
 
     async fn read_details(&self, node: &NodeName) -> Result<PartReadings, PortError> {
@@ -100,7 +100,7 @@ impl BmcMonitorPort for SimulatedPorts {
     }
 
     async fn read_event_log(&self, node: &NodeName, position: Option<&LogPosition>) -> Result<LogPage, PortError> {
-        self.run_query(PortCall::BmcEventLog, |world| Ok(read_log_page(world.require_responsive_bmc(node)?, position)))
+        self.run_query(PortCall::BmcEventLog, |world| Ok(read_log_page(world.reach_bmc_for_reading(node)?, position)))
     }
 }
 
@@ -164,7 +164,7 @@ fn to_part_class(kind: PartKind) -> Option<PartClass> {
 }
 
 fn read_bmc_parts(world: &SimCluster, node: &NodeName) -> Result<Vec<PartReading>, PortError> {
-    let bmc = world.require_responsive_bmc(node)?;
+    let bmc = world.reach_bmc_for_reading(node)?;
     let is_powered = world.nodes.get(node).is_some_and(SimNode::is_powered);
     let present = bmc.parts.parts.iter().filter_map(|(key, part)| {
         let (health, text) = match part.good {

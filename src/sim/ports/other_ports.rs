@@ -216,6 +216,10 @@ impl BmcPort for SimulatedPorts {
         result_to_seen(self.run_action(PortCall::BmcInventory, |world| world.read_bmc_inventory_with_read_time(node)))
     }
 
+    fn forget_in_band_inventory(&self, node: &NodeName) {
+        self.lock_cluster().forget_failed_parts_list(node);
+    }
+
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
         self.run_action(PortCall::BmcLocate, |world| world.set_locate_led(SimActor::Pitlane, node, target, to))
     }

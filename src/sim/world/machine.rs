@@ -51,6 +51,9 @@ pub struct SimBmc {
     pub power_switch: super::SimPowerSwitch,
     #[serde(default)]
     pub firmware: FirmwareVersions,
+    /// Set if the BMC has no address, and is read through its node.
+    #[serde(default)]
+    pub in_band: Option<super::SimInBandAccess>,
 }
 
 /// The inventory of a slow BMC, which is read in the background.
@@ -101,6 +104,10 @@ impl SimBmc {
             parts: PartInventory { parts: fans.chain(psus).chain(memory).collect(), ..PartInventory::default() },
             ..Self::default()
         }
+    }
+
+    pub(super) fn require_answer(&self, node: &NodeName) -> Result<&Self, PortError> {
+        if self.hangs { Err(PortError::TooSlow(format!("the BMC of {node} does not answer"))) } else { Ok(self) }
     }
 
     fn locate_led_targets(&self) -> impl Iterator<Item = LocateTarget> {
@@ -161,9 +168,8 @@ impl SimCluster {
     }
 
     pub(crate) fn require_responsive_bmc(&self, node: &NodeName) -> Result<&SimBmc, PortError> {
-        let bmc = self.machines.get(node).and_then(|machine| machine.bmc.as_ref());
-        let bmc = bmc.ok_or_else(|| PortError::NotConfigured(format!("no BMC of {node} is configured")))?;
-        if bmc.hangs { Err(PortError::TooSlow(format!("the BMC of {node} does not answer"))) } else { Ok(bmc) }
+        let bmc = self.machines.get(node).and_then(|machine| machine.bmc.as_ref()).filter(|bmc| bmc.in_band.is_none());
+        bmc.ok_or_else(|| PortError::NotConfigured(format!("no BMC of {node} is configured")))?.require_answer(node)
     }
 
     pub(crate) fn read_bmc(&self, node: &NodeName) -> Result<BmcView, PortError> {
@@ -182,7 +188,7 @@ impl SimCluster {
         node: &NodeName,
     ) -> Result<(PartInventory, Time), PortError> {
         let now = self.now;
-        let parts = self.require_responsive_bmc(node)?.parts.clone();
+        let parts = self.reach_bmc_for_parts_list(node)?.parts.clone();
         let bmc = self.machines.get_mut(node).and_then(|machine| machine.bmc.as_mut());
         let last = bmc.and_then(|bmc| bmc.list.poll_inventory_with_read_time(now, &parts));
         let (at, parts) = last.ok_or_else(|| PortError::NotYet(format!("the BMC of {node} is being read")))?;

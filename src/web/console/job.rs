@@ -222,7 +222,7 @@ impl JobSheet<'_> {
         html! {
             p.big { (self.seen.case.node) }
             @if !self.machine.place.is_empty() { p { b { (self.machine.place) } } }
-            @if let Some(model) = self.seen.case.parts.machine_model() { p { (words::truncate_line(model, 60)) } }
+            @if let Some(model) = self.seen.case.parts.machine_model() { p { (model) } }
             @if let Some((shown, hidden)) = self.machine.split_serial_into_shown_and_hidden() {
                 p.screen[self.prints_serial] { "Serial " span.code { (shown) "····" } }
                 @if self.prints_serial { p.paper { "Serial " span.code { (shown) (hidden) } } }

@@ -54,6 +54,7 @@ pub(crate) struct FailedNodeSheet<'a> {
     node: &'a NodeName,
     failure: &'a NodeFailure,
     machine: MachineDetails,
+    model: Option<&'a str>,
 }
 
 impl<'a> FailedNodeSheet<'a> {
@@ -76,7 +77,8 @@ impl<'a> FailedNodeSheet<'a> {
         } else {
             FailedNodeTask::CallOperator
         };
-        Some(Self { task, address: format!("{}/job/{code}", web_state.base_path()), node, failure, machine })
+        let model = case_view.case.parts.machine_model();
+        Some(Self { task, address: format!("{}/job/{code}", web_state.base_path()), node, failure, machine, model })
     }
 
     /// `quotes` are the operator's unread messages.
@@ -133,6 +135,7 @@ impl<'a> FailedNodeSheet<'a> {
                 h2 { "Which server" }
                 p.big { (self.node) }
                 @if !self.machine.place.is_empty() { p { b { (self.machine.place) } } }
+                @if let Some(model) = self.model { p { (model) } }
                 @if let Some((shown, _)) = self.machine.split_serial_into_shown_and_hidden() { p { "Serial " span.code { (shown) "····" } } }
                 @if asks_for_serial { form method="get" action={ (self.address) "/off" } {
                     label for="serial" { "Read the serial on the server. What are its last 4 characters?" }

@@ -45,9 +45,9 @@ impl NodeMonitor {
         if !source.is_from_bmc() || !self.is_read_in_band() {
             return answer;
         }
-        let obstacle = match &answer {
-            Err(PortError::InBand(obstacle, _)) => Some(*obstacle),
-            Ok(_) | Err(_) => None,
+        let obstacle = match answer.as_ref().err() {
+            Some(PortError::InBand(obstacle, _)) => Some(*obstacle),
+            _ => None,
         };
 
         if source == MonitorSource::BmcSummary {

@@ -128,7 +128,10 @@ fn describe_in_band_obstacle(obstacle: InBandObstacle, hardware: &NodeHardware) 
         }
         _ => obstacle.reason().to_owned(),
     };
-    WatchGap { in_band_obstacle: Some(obstacle), ..WatchGap::new(kind, BMC_SUBJECTS, why, obstacle.remedy()) }
+    WatchGap {
+        in_band_obstacle: Some(obstacle),
+        ..WatchGap::new(kind, BMC_SUBJECTS, why, obstacle.remedy().to_string())
+    }
 }
 
 /// One gap for Proxmox and one for the BMC in each state, because their sources usually fail together.
