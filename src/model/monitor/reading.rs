@@ -107,7 +107,7 @@ pub struct PartReading {
     /// The part is there, no source reports a fault of it, and none will ever rate it as good.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_present_unrated: bool,
-    /// The reading is about the redundancy of its class, and not about one part.
+    /// The reading is no part of its own: it is about the redundancy of its class, or from a further sensor of a fan.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_redundancy: bool,
     /// The BMC's own rating, if `health` comes from comparing a measurement with its threshold.

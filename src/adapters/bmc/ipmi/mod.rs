@@ -9,6 +9,7 @@ mod firmware;
 mod monitor;
 mod parse;
 mod power;
+mod repeated_faults;
 mod sel_cursor;
 mod sel_records;
 mod sensors;

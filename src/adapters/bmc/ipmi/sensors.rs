@@ -6,6 +6,7 @@ use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading};
 use pitlane_model::text::sanitize::sanitize_name;
 
 use super::parse::{name_repeated_sensor, no_sensors_error};
+use super::repeated_faults::fold_sensors_into_parts;
 use super::states::SensorKind;
 use crate::bmc::error::BmcError;
 
@@ -90,6 +91,7 @@ impl SensorDirectory {
         let mut positions = BTreeMap::new();
         let mut parts = Vec::new();
         let mut unreadable = Vec::new();
+        let mut redundancies = Vec::new();
         for (index, line) in text.lines().filter(|line| !line.is_empty()).enumerate() {
             let bad_line = |why: &str| BmcError::BadResponse(format!("line {} of the sensor list {why}", index + 1));
             // A name may contain commas, so the last columns are counted from the end.
@@ -109,6 +111,9 @@ impl SensorDirectory {
             if bits.is_none() && value == "N/A" {
                 unreadable.push(parts.len());
             }
+            if kind.is_redundancy() {
+                redundancies.push(parts.len());
+            }
             let (health, text) = judge_reading(kind, bits, value, units);
             let is_slot_occupied = bits.is_some_and(|bits| kind.shows_presence(bits))
                 || (sensor.is_memory_module && bits.is_some_and(|bits| kind.shows_memory_presence(bits)))
@@ -122,6 +127,7 @@ impl SensorDirectory {
             return Err(no_sensors_error());
         }
         mark_empty_slots(&mut parts, &unreadable);
+        fold_sensors_into_parts(&mut parts, &redundancies);
         Ok(parts)
     }
 }

@@ -153,6 +153,11 @@ impl SensorKind {
         self.faults == GOOD_SIGNAL_STATES
     }
 
+    /// Whether the sensor rates all fans or all power supplies together, each of which has a sensor of its own.
+    pub(super) fn is_redundancy(self) -> bool {
+        self.reading_type == REDUNDANCY && matches!(self.class, PartClass::Fan | PartClass::PowerSupply)
+    }
+
     pub(super) fn shows_memory_presence(self, bits: u16) -> bool {
         self.class == PartClass::Memory && self.reading_type == SENSOR_SPECIFIC && bits & MEMORY_PRESENT != 0
     }

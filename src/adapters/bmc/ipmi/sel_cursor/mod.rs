@@ -125,6 +125,10 @@ impl SelCursor {
         if kind.adapt_to_name(part).is_good_signal() {
             return;
         }
+        // The broken part has an entry of its own. A loss that no part explains shows in the redundancy's reading.
+        if kind.is_redundancy() && !part.is_empty() {
+            return;
+        }
         let new_event = |health, text: &str| LogEvent {
             id: record.id().to_string(),
             created: record.created(),
