@@ -59,6 +59,7 @@ mod pve_summaries;
 mod pve_timelines;
 mod pve_writes;
 pub mod real;
+mod recorded_servers;
 mod redfish_monitor;
 mod redfish_power;
 pub mod redfish_server;

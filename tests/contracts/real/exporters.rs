@@ -14,7 +14,7 @@ use super::promtool::{prometheus_assets_dir, run_promtool};
 const COMPANION_SERIES: [(&str, &str, [u8; 2]); 3] = [
     ("node_md_disks", r#"node_md_disks_required{node="pve1",device="md0"}"#, [2, 2]),
     ("node_zfs_zpool_state", r#"node_zfs_zpool_state{node="pve1",zpool="rpool",state="online"}"#, [0, 1]),
-    ("node_bonding_active", r#"node_bonding_slaves{node="pve1",master="dmz"}"#, [2, 2]),
+    ("node_bonding_active", r#"node_bonding_slaves{node="pve1",master="bond0"}"#, [2, 2]),
 ];
 
 struct ExporterRow {

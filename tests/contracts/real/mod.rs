@@ -11,6 +11,7 @@ mod postgres_retention;
 mod postgres_schedules;
 mod postgres_store;
 mod promtool;
+mod recorded_servers;
 mod restore_script;
 mod sim_ceph;
 mod sim_shell;

@@ -29,6 +29,8 @@ class Sensor:
     limits: dict | None = None  # raw values of those of LIMITS that are watched; a sensor with None is discrete
     states: int = 0      # state bits that a discrete one may show
     needs: tuple | None = None  # number and bit of the sensor that says whether this one is there
+    reading_type: int = 0x6f    # what the state bits of a discrete one mean; 0x6f: that depends on `kind`
+    is_percent: bool = False
 
     @property
     def events(self):
@@ -59,16 +61,19 @@ def sensors():
 
 
 def record(sensor):
-    """The sensor's data record: type 1 with limits, type 2 for states."""
+    """The sensor's data record: type 1 for a measurement, type 2 for states alone."""
     number, (entity, instance) = sensor.number, sensor.entity
     name = [0xc0 | len(sensor.name)] + list(sensor.name.encode())
     events = [sensor.events & 255, sensor.events >> 8]
+    units = [int(sensor.is_percent), sensor.unit, 0, 0]
     if sensor.limits is None:
-        body = [0x20, 0, number, entity, instance, 0x67, 0x40, sensor.kind, 0x6f] + events * 3
+        body = [0x20, 0, number, entity, instance, 0x67, 0x40, sensor.kind, sensor.reading_type] + events * 3
+        if sensor.unit or sensor.is_percent:
+            return framed(0x01, body + units + [sensor.factor] + [0] * 22 + name)
         return framed(0x02, body + [0xc0, 0, 0, 1] + [0] * 7 + name)
     mask = sum(1 << LIMITS.index(limit) for limit in sensor.limits)
     limits = [sensor.limits.get(limit, 0) for limit in reversed(LIMITS)]
-    body = [0x20, 0, number, entity, instance, 0x7f, 0x68, sensor.kind, 0x01] + events * 2 + [mask, mask, 0, sensor.unit, 0, 0]
+    body = [0x20, 0, number, entity, instance, 0x7f, 0x68, sensor.kind, 0x01] + events * 2 + [mask, mask] + units
     body += [sensor.factor & 255, sensor.factor >> 8 << 6, 0, 0, 0, 0, 1, sensor.value // sensor.factor, 0xff, 0, 0xff, 0]
     return framed(0x01, body + limits + [1, 1, 0, 0, 0] + name)
 
