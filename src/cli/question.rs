@@ -43,14 +43,25 @@ pub(crate) async fn ask_without_default(preview: impl Into<Message>, question: &
     ask(preview, &format!("{question} [y/n]")).await
 }
 
+/// Enter is yes. The end of the input is no, because nobody has agreed.
+pub(crate) async fn ask_with_default_yes(preview: impl Into<Message>, question: &str) -> bool {
+    show_prompt(preview, &format!("{question} [Y/n]"));
+    let answer = read_stdin_line_unless_ended().await;
+    answer.is_some_and(|answer| answer.trim().is_empty() || parse_yes_or_no(&answer) == Some(true))
+}
+
 async fn ask(preview: impl Into<Message>, prompt: &str) -> Option<bool> {
+    show_prompt(preview, prompt);
+    parse_yes_or_no(&read_stdin_line().await)
+}
+
+fn show_prompt(preview: impl Into<Message>, prompt: &str) {
     let preview = crate::screen::fit_to_terminal(preview.into().trim_end());
     let gap = if preview.is_empty() { "" } else { "\n" };
     let text = format!("{}{gap}{prompt} ", sanitize_for_terminal(&preview));
 
     // stderr has no buffer. If the prompt were written in pieces, a quick answer would be echoed between them.
     let _ = std::io::stderr().write_all(text.as_bytes());
-    parse_yes_or_no(&read_stdin_line().await)
 }
 
 pub(crate) fn parse_yes_or_no(answer: &str) -> Option<bool> {
@@ -61,9 +72,14 @@ pub(crate) fn parse_yes_or_no(answer: &str) -> Option<bool> {
     }
 }
 
-/// Returns an empty string at the end of the input. Reads on a separate thread so that Ctrl-C still ends the program.
+/// Returns an empty string at the end of the input.
 pub(crate) async fn read_stdin_line() -> String {
+    read_stdin_line_unless_ended().await.unwrap_or_default()
+}
+
+/// Reads on a separate thread so that Ctrl-C still ends the program.
+async fn read_stdin_line_unless_ended() -> Option<String> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || sender.send(std::io::stdin().lines().next().and_then(Result::ok)));
-    receiver.await.ok().flatten().unwrap_or_default()
+    receiver.await.ok().flatten()
 }

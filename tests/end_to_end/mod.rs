@@ -32,6 +32,7 @@ pub mod init;
 mod init_access;
 mod init_cluster_stop;
 mod init_host;
+mod init_in_band;
 mod init_monitor;
 mod instances;
 mod kills;

@@ -76,7 +76,8 @@ pub struct InitArgs {
     /// Where pitlane itself runs: outside, the ID of a guest, or the name of a node. Asked if not given.
     #[arg(long, value_name = "PLACE", conflicts_with_all = ["print", "undo"])]
     pub runs_on: Option<String>,
-    /// Let pitlane watch disks and ZFS pools itself. At a terminal, and without --yes, it asks for the nodes' BMCs.
+    /// Let pitlane watch disks, ZFS pools and the nodes' own BMCs. With --yes it installs no package, and reads the
+    /// BMCs of the nodes that have freeipmi-tools.
     #[arg(long, conflicts_with_all = ["print", "undo"])]
     pub monitor: bool,
     /// Also watch this node's BMC: NODE=https://ADDRESS for Redfish, or NODE=ipmi://ADDRESS. Repeat it for each node.
@@ -117,7 +118,7 @@ pub struct InitArgs {
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,
-    /// Remove what `init` created on the nodes. The configuration and the store stay.
+    /// Remove what `init` created on the nodes. The configuration, the store and freeipmi-tools stay.
     #[arg(long, conflicts_with = "endpoint")]
     pub undo: bool,
 }

@@ -148,28 +148,36 @@ install_here="umask 022 && cat >$ROOT/usr/local/sbin/pitlane-hand.new && chmod 7
     mv $ROOT/usr/local/sbin/pitlane-hand.new $ROOT/usr/local/sbin/pitlane-hand && cut -d' ' -f1,2 $ROOT/etc/ssh/ssh_host_ed25519_key.pub"
 members=$(members)
 printf '%s\n' "$members" | answer members
-# Three lines: the domain, the addresses that do not move or expire, and the ports of sshd.
+# Four lines: the domain, the addresses that do not move or expire, the ports of sshd, and what the helper would find of a BMC.
 describe_here=$(cat <<'COMMANDS'
 echo $(hostname -d)
 echo $(ip -o address show up scope global | awk '!/ (secondary|temporary|deprecated) / { sub("/.*", "", $4); print $4 }')
 echo ${SSH_CONNECTION##* } $(/usr/sbin/sshd -T | sed -n 's/^listenaddress .*:\([0-9]*\).*/\1/p')
+root=${PITLANE_HAND_ROOT:-$ROOT}
+[ ! -e "$root/dev/ipmi0" ] || printf 'device '
+[ ! -x "$root/usr/sbin/ipmi-sensors" ] || printf 'package '
+[ ! -e "$root/sys/module/ipmi_watchdog" ] || printf 'watchdog '
+echo .
 COMMANDS
 )
 hosts=
 domains=
 addresses=
 ports=
+bmcs=
 while read -r node address; do
     say "helper on $node"
     if key=$(printf '%s\n' "$HELPER" | on "$node" "$address" "$install_here"); then
         hosts="$hosts$address $key
 "
-        description=$(printf '%s\n' "$describe_here" | on "$node" "$address" 'sh -s' 2>/dev/null | tail -n 3)
+        description=$(printf '%s\n' "$describe_here" | on "$node" "$address" "ROOT=$ROOT sh -s" 2>/dev/null | tail -n 4)
         domains="$domains$node $(printf '%s\n' "$description" | sed -n 1p)
 "
         addresses="$addresses$node $(printf '%s\n' "$description" | sed -n 2p)
 "
         ports="$ports$node $(printf '%s\n' "$description" | sed -n 3p)
+"
+        bmcs="$bmcs$node $(printf '%s\n' "$description" | sed -n 4p)
 "
         install_script "$node" "$address" "restore script" "$RESTORE"
         install_script "$node" "$address" "update script" "$UPDATE"
@@ -183,6 +191,7 @@ printf '%s' "$hosts" | answer known_hosts
 printf '%s' "$domains" | answer domains
 printf '%s' "$addresses" | answer addresses
 printf '%s' "$ports" | answer ssh-ports
+printf '%s' "$bmcs" | answer bmcs
 echo "$(uname -n | cut -d. -f1) ${SSH_CONNECTION:-}" | awk '{ print "node", $1; print "address", $4; print "port", $5 }' | answer login
 # The name in a certificate by which this node may be reached: one that begins with the node's name, else the first.
 certificate_name() { # node file

@@ -52,7 +52,7 @@ const MEMBER_SCRIPT: &str = include_str!("member.sh");
 /// The shell code that the setup and undo scripts share.
 const CLUSTER_SCRIPT: &str = include_str!("cluster.sh");
 const CONFIRMATION_TEXT: &str = "pitlane will create the user pitlane@pve with an API token (read; migrate, start and shut down \
-guests), and a root script with its SSH key (HA maintenance mode; list backups; read Ceph, set noout).";
+guests), and a root script with its SSH key (HA maintenance mode; list backups; read Ceph and BMCs; set noout).";
 const UPGRADE_CONFIRMATION_TEXT: &str = "pitlane is set up already, so this is an upgrade: it renews its roles \
 and its scripts, and creates what is missing. Your configuration stays as it is.";
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
@@ -190,6 +190,9 @@ async fn perform_setup(
         Some(storages) => backup_access::adopt_token_files(storages, config_dir)?,
         None => Default::default(),
     };
+    let runs_on = runs_on::determine_own_location(global, args, &found.nodes).await?;
+    let monitor =
+        monitor::determine_monitor_setup(monitor_options, global, args, &members, &sections, backend, printer).await?;
     let ready = ExistingSetup {
         name: config_output::choose_cluster_name(&global.config, found.name.as_deref()),
         restore_key: RESTORE_SCRIPT.is_set_up(&sections, config_dir),
@@ -203,8 +206,8 @@ async fn perform_setup(
         maintenance_api: args.maintenance_api || sections.contains_key("maintenance-api"),
         ssh_addresses,
         domains: access::parse_dns_domains_by_node(&sections).into_values().collect(),
-        runs_on: runs_on::determine_own_location(global, args, &found.nodes).await?,
-        monitor: monitor::determine_monitor_setup(monitor_options, args, &members, backend, printer).await?,
+        runs_on,
+        monitor,
     };
     ready.monitor.iter().try_for_each(|monitor| monitor.write_password_files(config_dir))?;
     let yaml = render_config_yaml(&found, &proxmox, &ready);

@@ -12,7 +12,6 @@ use pitlane_model::wait::Wait;
 use super::config_dir::ConfigDir;
 use super::{InitArgs, backup_access, optional_scripts};
 use crate::discover::{DiscoveredCluster, ExistingSetup};
-use crate::systemd_unit::instructions_for_starting_service;
 use crate::{GlobalArgs, Printer, check};
 
 pub(super) struct SetupSummary<'a> {
@@ -95,11 +94,8 @@ impl SetupSummary<'_> {
             }
             Some(AutomationMode::Act) | None => message!("Next: [pitlane doctor]"),
         };
-        if self.ready.monitor.is_some() {
-            text.push(message!(
-                "\nThe hardware is watched while the service runs: {}",
-                instructions_for_starting_service()
-            ));
+        if let Some(monitor) = &self.ready.monitor {
+            text.push(message!("\n{}", monitor.describe_outcome(config, &self.global.config)));
         }
         text
     }

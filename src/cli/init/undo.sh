@@ -3,6 +3,7 @@
 #
 # It removes the user pitlane@pve with its API tokens, its roles, the Ceph key client.pitlane, the SSH keys that may run the
 # helper, pitlane-work and pitlane-restore, these scripts on every member, and the file that lets the helper disarm HA.
+# The package freeipmi-tools stays, because other programs may use it.
 set -eu
 left=
 
@@ -51,7 +52,9 @@ while read -r node address; do
     say "helper on $node"
     # A link is the package's, which removes it with itself.
     on "$node" "$address" "for script in $ROOT/usr/local/sbin/pitlane-hand $ROOT/usr/local/sbin/pitlane-work $ROOT/usr/local/sbin/pitlane-restore; do
-        [ -L \$script ] || rm -f \$script; done; rm -rf $ROOT/usr/local/lib/site_perl/PitlaneRestore" </dev/null || {
+        [ -L \$script ] || rm -f \$script; done; rm -rf $ROOT/usr/local/lib/site_perl/PitlaneRestore $ROOT/run/pitlane-hand
+        [ ! -e $ROOT/dev/ipmi0 ] || [ ! -x $ROOT/usr/sbin/ipmi-sensors ] ||
+            echo 'pitlane: freeipmi-tools stays on $node; if nothing else needs it: apt-get purge freeipmi-tools' >&2" </dev/null || {
         say "WARNING: $node ($address) could not be reached; remove /usr/local/sbin/pitlane-hand there"
         left=1
     }

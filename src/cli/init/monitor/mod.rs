@@ -1,32 +1,40 @@
-//! Sets up the hardware monitor, from options or by asking at the terminal. It stays off unless it is asked for, and no
-//! BMC is written into the configuration before its login has worked.
+//! Sets up the hardware monitor, from options or by asking at the terminal. It stays off unless it is asked for or
+//! agreed to, and no BMC's address is written into the configuration before its login has worked.
 
 mod bmc_login;
 mod dialogue;
+mod in_band;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
+use std::path::Path;
 
 use bmc_login::{BmcAddress, BmcTester, LoginFailure, SystemBmcTester, test_bmc_login};
 use futures::future::join_all;
-use pitlane_config::BmcNode;
+use in_band::InBandNodes;
+use pitlane_config::{BmcNode, ClusterConfig};
 use pitlane_model::ids::NodeName;
+use pitlane_model::message::{Message, message};
+use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::text::words::format_list;
 use pitlane_net::tls::CertificateFingerprint;
 use serde_json::json;
 
 use super::config_dir::ConfigDir;
 use super::terminal::TerminalQuestions;
-use super::{InitArgs, LocalBackend, Printer, usage_error};
+use super::{GlobalArgs, InitArgs, LocalBackend, Printer, usage_error};
 use crate::exit::{CliError, CliExit};
 use crate::input;
+use crate::systemd_unit::instructions_for_starting_service;
 
 /// The monitor is switched on, with these BMCs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MonitorSetup {
     bmcs: BTreeMap<NodeName, BmcNode>,
+    /// Set if the other nodes' BMCs are read through the helper.
+    in_band: Option<InBandNodes>,
 }
 
 /// Reads the options before anything is changed on the cluster. Returns `None` if they do not ask for the monitor.
@@ -62,7 +70,7 @@ pub(super) fn read_monitor_options(args: &InitArgs) -> Result<Option<MonitorSetu
         let bmc = bmcs.get_mut(&node).filter(|bmc| bmc.redfish.is_some());
         bmc.ok_or_else(|| wrong(format!("it needs --bmc {node}=https://ADDRESS")))?.fingerprint = Some(pin.to_string());
     }
-    Ok(Some(MonitorSetup { bmcs }))
+    Ok(Some(MonitorSetup { bmcs, in_band: None }))
 }
 
 fn split_node_option<'a>(name: &str, option: &'a str, example: &str) -> Result<(NodeName, &'a str), CliError> {
@@ -75,24 +83,48 @@ fn is_valid_password(password: &str) -> bool {
     !password.is_empty() && !password.contains(|c: char| c.is_control() && c != '\t')
 }
 
-/// Tests the BMCs of the options. If the monitor is wanted without any, it asks for them at the terminal.
+/// Tests the BMCs of the options, and offers to read the others through the helper. If the monitor is `wanted` without
+/// addresses, it asks at the terminal for those of the remaining nodes.
 pub(super) async fn determine_monitor_setup(
-    wanted: Option<MonitorSetup>,
+    mut wanted: Option<MonitorSetup>,
+    global: &GlobalArgs,
     args: &InitArgs,
     members: &[&NodeName],
+    sections: &BTreeMap<String, String>,
     backend: &dyn LocalBackend,
     printer: Printer,
 ) -> Result<Option<MonitorSetup>, CliError> {
-    let (Some(setup), tester) = (wanted, SystemBmcTester(backend)) else { return Ok(None) };
-    if !setup.bmcs.is_empty() {
+    let tester = SystemBmcTester(backend);
+    if let Some(setup) = wanted.take_if(|setup| !setup.bmcs.is_empty()) {
         let tested = test_bmcs_from_options(setup, members, &tester).await?;
         printer.print_hint(format!("The BMC login works for {}.", format_list(tested.bmcs.keys())));
-        return Ok(Some(tested));
+        wanted = Some(tested);
     }
-    if args.yes || !std::io::stdin().is_terminal() {
-        return Ok(Some(setup));
+
+    let service = pitlane_config::load_service_config(&global.config).ok();
+    let config = service.as_ref().and_then(|service| service.find_cluster(global.cluster.as_deref()).ok());
+    let has_address = |node: &NodeName| {
+        wanted.as_ref().is_some_and(|setup| setup.bmcs.contains_key(node))
+            || config.is_some_and(|config| config.rules.monitor.bmc_endpoints.contains_key(node))
+    };
+    let without_address: Vec<&NodeName> = members.iter().copied().filter(|node| !has_address(node)).collect();
+    let found = InBandNodes::from_script_output(sections, &without_address);
+    let in_band = in_band::set_up_in_band(found, wanted.as_ref(), config, args, printer).await;
+
+    let Some(mut setup) = wanted else {
+        let is_new = in_band.is_some() && !config.is_some_and(|config| config.rules.monitor.bmc_in_band);
+        return Ok(is_new.then(|| MonitorSetup { bmcs: BTreeMap::new(), in_band }));
+    };
+
+    let covered = in_band.as_ref().map(InBandNodes::list_all).unwrap_or_default();
+    let remaining: Vec<&NodeName> = members.iter().copied().filter(|node| !covered.contains(node)).collect();
+    if setup.bmcs.is_empty() && !remaining.is_empty() && !args.yes && std::io::stdin().is_terminal() {
+        if !covered.is_empty() {
+            printer.print_hint(format!("\nThe helper reads no BMC on {}.", format_list(&remaining)));
+        }
+        setup = dialogue::ask_for_bmcs(&remaining, &tester, &mut TerminalQuestions).await;
     }
-    Ok(Some(dialogue::ask_for_bmcs(members, &tester, &mut TerminalQuestions).await))
+    Ok(Some(MonitorSetup { in_band, ..setup }))
 }
 
 async fn test_bmcs_from_options(
@@ -121,7 +153,7 @@ async fn test_bmcs_from_options(
         }
     }
     if failures.is_empty() {
-        return Ok(MonitorSetup { bmcs });
+        return Ok(MonitorSetup { bmcs, in_band: None });
     }
     let text = format!(
         "not every BMC login works:{failures}\nNo configuration was written. Correct this, and run the command again"
@@ -141,12 +173,40 @@ impl MonitorSetup {
         self.bmcs.iter().try_for_each(write)
     }
 
+    /// Says what is watched, judged by the configuration in force: `init` does not change an existing `file`.
+    pub(super) fn describe_outcome(&self, config: Option<&ClusterConfig>, file: &Path) -> Message {
+        if !config.is_some_and(|config| self.is_covered_by(&config.rules.monitor)) {
+            let sections = if self.bmcs.is_empty() { "`monitor:`" } else { "`monitor:` and `bmc:`" };
+            let file = file.display();
+            return message!(
+                "This hardware is not watched yet. Copy {sections} from {file}.new into {file}, and run [pitlane reload]."
+            );
+        }
+
+        let in_band = self.in_band.iter().flat_map(|nodes| &nodes.with_package);
+        let nodes: BTreeSet<&NodeName> = self.bmcs.keys().chain(in_band).collect();
+        let start = instructions_for_starting_service();
+        if nodes.is_empty() {
+            return message!("The disks are watched while the service runs: {start}");
+        }
+        message!("The disks and the BMC of {} are watched while the service runs: {start}", format_list(nodes))
+    }
+
+    fn is_covered_by(&self, rules: &MonitorRules) -> bool {
+        let has_addresses =
+            self.bmcs.keys().all(|node| rules.is_watching_bmcs() && rules.bmc_endpoints.contains_key(node));
+        rules.proxmox && has_addresses && (rules.bmc_in_band || self.in_band.is_none())
+    }
+
     /// The lines of the sections `monitor` and `bmc`.
     pub(crate) fn render_config_lines(&self) -> Vec<String> {
+        let in_band = if self.in_band.is_some() { ", bmc_in_band: true" } else { "" };
         if self.bmcs.is_empty() {
-            return vec!["monitor: {proxmox: true}".to_owned()];
+            return vec![format!("monitor: {{proxmox: true{in_band}}}")];
         }
-        let mut lines = ["monitor: {proxmox: true, bmc: true}", "bmc:", "  nodes:"].map(str::to_owned).to_vec();
+
+        let monitor = format!("monitor: {{proxmox: true, bmc: true{in_band}}}");
+        let mut lines = vec![monitor, "bmc:".to_owned(), "  nodes:".to_owned()];
         for (node, bmc) in &self.bmcs {
             // A node's name is quoted, because YAML would read a name such as 101 as a number.
             lines.push(format!("    {}:", json!(node)));

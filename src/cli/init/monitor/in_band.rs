@@ -1,0 +1,163 @@
+//! Offers to read each node's own BMC through the root helper, and installs the package that the helper needs for it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_config::ClusterConfig;
+use pitlane_model::ids::NodeName;
+use pitlane_model::message::{Message, message};
+use pitlane_model::text::words::format_list;
+
+use super::MonitorSetup;
+use crate::Printer;
+use crate::init::script_output::parse_script_output_sections;
+use crate::init::{InitArgs, assemble_script, parse_section_key_values, quote_verbatim, run_script_on_member};
+use crate::question::{ask_with_default_yes, ask_yes_or_no};
+
+const INSTALL_SCRIPT: &str = include_str!("freeipmi.sh");
+
+/// The nodes whose kernel has found a BMC.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct InBandNodes {
+    pub with_package: BTreeSet<NodeName>,
+    pub without_package: BTreeSet<NodeName>,
+    /// Their HA watchdog may be the BMC's, whose heartbeat waits while the BMC answers a read.
+    pub with_watchdog: BTreeSet<NodeName>,
+}
+
+impl InBandNodes {
+    /// Reads the setup script's section `bmcs`, for the `members` only.
+    pub(super) fn from_script_output(sections: &BTreeMap<String, String>, members: &[&NodeName]) -> Self {
+        let reports = parse_section_key_values(sections, "bmcs");
+        let mut nodes = Self::default();
+        for &member in members {
+            let has = |word| reports.get(member.as_str()).is_some_and(|line| line.split(' ').any(|one| one == word));
+            if !has("device") {
+                continue;
+            }
+
+            let group = if has("package") { &mut nodes.with_package } else { &mut nodes.without_package };
+            group.insert(member.clone());
+            if has("watchdog") {
+                nodes.with_watchdog.insert(member.clone());
+            }
+        }
+        nodes
+    }
+
+    pub(super) fn list_all(&self) -> BTreeSet<&NodeName> {
+        self.with_package.iter().chain(&self.without_package).collect()
+    }
+}
+
+/// Returns the nodes, unless their BMCs are not to be read this way. `wanted` is what the options ask for, and `config` the
+/// configuration in force.
+pub(super) async fn set_up_in_band(
+    mut nodes: InBandNodes,
+    wanted: Option<&MonitorSetup>,
+    config: Option<&ClusterConfig>,
+    args: &InitArgs,
+    printer: Printer,
+) -> Option<InBandNodes> {
+    let may_ask = printer.is_interactive() && !args.yes;
+    if nodes.list_all().is_empty() {
+        if may_ask && wanted.is_none() && config.is_none() {
+            printer
+                .print_hint("No node shows a BMC (/dev/ipmi0), so no fan is watched: docs/how-to/monitor-hardware.md");
+        }
+        return None;
+    }
+
+    let is_switched_on = config.is_some_and(|config| config.rules.monitor.bmc_in_band);
+    let login = args.member.as_deref().filter(|_| may_ask && args.answer.is_none());
+
+    let is_accepted = if is_switched_on {
+        login.is_some() && ask_to_complete_installation(&nodes).await
+    } else if may_ask {
+        // A site with Prometheus has its way to the sensors, and must not be asked at each upgrade.
+        let is_needed = wanted.is_some() || config.is_none_or(|config| config.file.prometheus.is_none());
+        is_needed && ask_for_consent(&nodes, login.is_some()).await
+    } else if wanted.is_some() && !nodes.with_watchdog.is_empty() {
+        printer.print_hint(message!(
+            "{}\nSo no BMC is read through the helper. To allow it, write `bmc_in_band: true` under `monitor:`.",
+            describe_watchdog(&nodes.with_watchdog)
+        ));
+        false
+    } else {
+        wanted.is_some()
+    };
+    if !is_accepted && !is_switched_on {
+        return None;
+    }
+
+    if let Some(login) = login.filter(|_| is_accepted) {
+        install_package(&mut nodes, login, printer).await;
+    }
+    if !nodes.without_package.is_empty() {
+        printer.print_hint(message!(
+            "No BMC is watched on {} until you run there: [$ apt-get install freeipmi-tools]",
+            format_list(&nodes.without_package)
+        ));
+    }
+    Some(nodes)
+}
+
+/// One setting covers all nodes, so a no for those with the watchdog is a no for all.
+async fn ask_for_consent(nodes: &InBandNodes, may_install: bool) -> bool {
+    let mut offer = message!(
+        "\npitlane can watch fans, power supplies, temperatures and memory through the BMC of {}, and all disks. It \
+         only reads, and needs no BMC address or password.",
+        format_list(nodes.list_all())
+    );
+    if may_install && !nodes.without_package.is_empty() {
+        offer.push(message!(" For that, {}", describe_installation(nodes)));
+    }
+
+    ask_with_default_yes(offer, "Watch the hardware?").await && ask_about_watchdog(&nodes.with_watchdog).await
+}
+
+/// For a node that has joined since the first run, or on which apt has failed.
+async fn ask_to_complete_installation(nodes: &InBandNodes) -> bool {
+    if nodes.without_package.is_empty() {
+        return false;
+    }
+
+    let offer = message!("\nNot every BMC is watched. To read the others, {}", describe_installation(nodes));
+    ask_with_default_yes(offer, "Install it?").await
+        && ask_about_watchdog(&(&nodes.with_watchdog & &nodes.without_package)).await
+}
+
+async fn ask_about_watchdog(with_watchdog: &BTreeSet<NodeName>) -> bool {
+    with_watchdog.is_empty() || ask_yes_or_no(describe_watchdog(with_watchdog), "Read the BMCs all the same?").await
+}
+
+fn describe_installation(nodes: &InBandNodes) -> Message {
+    let nodes = format_list(&nodes.without_package);
+    message!("pitlane logs in once more and installs Debian's freeipmi-tools on {nodes}.")
+}
+
+fn describe_watchdog(nodes: &BTreeSet<NodeName>) -> Message {
+    message!(
+        "The module ipmi_watchdog is loaded on {}. Its heartbeat has to wait while the BMC answers a read, and HA's \
+         watchdog resets a node after 10 s without one: docs/how-to/monitor-hardware.md#the-ipmi-watchdog",
+        format_list(nodes)
+    )
+}
+
+/// A failure is only reported, because everything else works without the package.
+async fn install_package(nodes: &mut InBandNodes, login: &str, printer: Printer) {
+    if nodes.without_package.is_empty() {
+        return;
+    }
+
+    let names: Vec<&str> = nodes.without_package.iter().map(NodeName::as_str).collect();
+    let script = assemble_script(INSTALL_SCRIPT, &format!("NODES={}\n", quote_verbatim(&names.join(" "))));
+    let output = match run_script_on_member(login, &script).await {
+        Ok(output) => output,
+        Err(error) => return printer.print_hint(message!("WARNING: {}", error.text)),
+    };
+
+    let sections = parse_script_output_sections(&output).unwrap_or_default();
+    for name in sections.get("installed").into_iter().flat_map(|names| names.lines()) {
+        nodes.with_package.extend(nodes.without_package.take(&NodeName::from(name)));
+    }
+}
