@@ -7,9 +7,9 @@ from checks import check
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
-def archive(suite, kept, included):
-    """The system with the packages `included`, which stays in the directory `kept` for the next time."""
-    return make_once(kept / (suite + ".tar"), suite, included)
+def archive(suite, kept, included, options=()):
+    """The system with the packages `included`, which stays in the directory `kept` for the next time. `options` are mmdebstrap's."""
+    return make_once(kept / (suite + ".tar"), suite, included, options)
 
 
 def directory(suite, kept, included):
@@ -17,7 +17,7 @@ def directory(suite, kept, included):
     return make_once(kept / suite, suite, included)
 
 
-def make_once(path, suite, included):
+def make_once(path, suite, included, options=()):
     """mmdebstrap tells an archive from a directory by the name's ending. Another lab that comes meanwhile waits."""
     path.parent.mkdir(parents=True, exist_ok=True)
     with open(path.parent / (suite + ".lock"), "w") as lock:
@@ -27,7 +27,7 @@ def make_once(path, suite, included):
             subprocess.run(["rm", "-rf", "--one-file-system", str(new)], check=True)
             # With mounts of its own: killed, it leaves none in the chroot.
             subprocess.run(["unshare", "--mount", "mmdebstrap", "--quiet", "--mode=root", "--variant=apt", "--include=" + included,
-                            *host_apt_options(), suite, str(new)], check=True)
+                            *host_apt_options(), *options, suite, str(new)], check=True)
             new.rename(path)
     return path
 

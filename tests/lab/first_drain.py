@@ -3,6 +3,7 @@
 Each scenario runs this file again in the sandbox tests/end_to_end/pages/machine, which has its own network and plays the nodes,
 with a real sshd for each. The test program serves the simulated cluster there, and pitlane's host is a Debian chroot.
 """
+import contextlib
 import json
 import os
 import pathlib
@@ -15,7 +16,7 @@ import sys
 import tempfile
 import time
 import tomllib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 import debian_system
 import labkit
@@ -96,11 +97,11 @@ class Host(debian_system.System):
         [package] = (pathlib.Path.home() / "target/release-files").glob("pitlane_%s-*.deb" % version)
         return package
 
-    def start_service(self) -> subprocess.Popen[bytes]:
+    def start_service(self, *parent: str) -> subprocess.Popen[bytes]:
         """Runs the unit's command as the unit's user, because a chroot has no running systemd."""
         unit = dict(re.findall(r"^(\w+)=(.*)$", self.path("usr/lib/systemd/system/pitlane.service").read_text(), re.MULTILINE))
         self.works("install", "-d", "-o", unit["User"], "/run/" + unit["RuntimeDirectory"])
-        return subprocess.Popen(self.build_command(unit["User"], *unit["ExecStart"].split()), cwd="/")
+        return subprocess.Popen(self.build_command(unit["User"], *parent, *unit["ExecStart"].split()), cwd="/")
 
     def read_configuration(self) -> dict[pathlib.Path, bytes]:
         return {path: path.read_bytes() for path in self.path("etc/pitlane").rglob("*") if path.is_file()}
@@ -196,15 +197,20 @@ def type_four_commands(host: Host, package: pathlib.Path | None, scenario: str) 
         kill_service(service)
 
 
-def run_scenario_in_sandbox(play: Callable[[Host, pathlib.Path | None, str], None]) -> None:
-    scenario, top, test_program, *packages = sys.argv[1:]
+@contextlib.contextmanager
+def serve_cluster(test_program: str) -> Iterator[subprocess.Popen[bytes]]:
     command = [test_program, "--ignored", "--exact", SERVING_TEST]
     with subprocess.Popen(command, env=os.environ | {"PITLANE_TEST_SERVE": "yes"}, stdin=subprocess.PIPE) as cluster:
         # The cluster writes this file last.
         labkit.wait_for("the simulated cluster", 60, pathlib.Path("/etc/pve/ceph.conf").exists)
-        host = Host(pathlib.Path(top), scenario)
-        play(host, pathlib.Path(packages[0]) if packages else None, scenario)
+        yield cluster
     check("the cluster is as it was", cluster.returncode == 0)
+
+
+def run_scenario_in_sandbox(play: Callable[[Host, pathlib.Path | None, str], None]) -> None:
+    scenario, top, test_program, *packages = sys.argv[1:]
+    with serve_cluster(test_program):
+        play(Host(pathlib.Path(top), scenario), pathlib.Path(packages[0]) if packages else None, scenario)
     finish(scenario)
 
 

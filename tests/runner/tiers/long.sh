@@ -43,6 +43,9 @@ long ceph_18.tests "$labs ceph_18.chroot" env PITLANE_CEPH=18 "${ignored[@]}" "$
 # Real Zabbix and Icinga 2 with the shipped recipes. No other stage needs their packages.
 stage long monitoring_packages "$patient" install tests/lab/install monitoring-systems
 long monitoring_systems "$labs monitoring_packages" "${serial[@]}" end_to_end::monitoring_systems::real_systems::
+# From `init` to the repair of a fan, which pitlane sees through /dev/ipmi0 of a node in QEMU.
+stage long qemu_packages "$patient" install tests/lab/install qemu
+long in_band 'build qemu_packages' env PITLANE_PROGRAM=target/debug/pitlane tests/lab/in-band-test
 # Restore tests, the monthly report and a failed node's page, in the demo with a real browser.
 long recovery_pages "$browser" "$python" tests/pages/recovery.py demo target/debug/pitlane
 # Schedules, and a scheduled update from its plan to its report, in the demo with a real browser.
