@@ -88,6 +88,12 @@ impl HelperLabs {
         fs::write(&path, change(fs::read_to_string(&path).expect("the lab's file"))).expect("the lab's file");
     }
 
+    pub fn count_logins(&self, member: &str) -> usize {
+        let (_, lab) = self.labs.iter().find(|(name, _)| *name == member).expect("it is up");
+        let log = fs::read_to_string(lab.work_dir().join("log/sshd.log")).expect("the lab's file");
+        log.matches("Accepted publickey").count()
+    }
+
     pub fn ports(&self) -> Vec<String> {
         self.labs.iter().map(|(_, lab)| lab.get_fact("port")).collect()
     }

@@ -1,10 +1,15 @@
-//! Measures what the hardware monitor costs for 100 nodes with Redfish BMCs, and how soon a lasting fault is an alert.
-//! It takes about ten minutes and prints a table; docs/development/benchmarks.md has the results.
+//! Measures what the hardware monitor costs for 100 nodes, and how soon a lasting fault is an alert: first with Redfish
+//! BMCs, then through the root helper, which needs sshd and Perl. Each takes about ten minutes and prints a table;
+//! docs/development/benchmarks.md has the results.
 //!
-//! `cargo bench --bench monitor -- [PROGRAM]`
+//! `cargo bench --bench monitor -- [--in-band-only] [PROGRAM]`
 //!
 //! No test may run it, because its results also depend on the machine.
 
+mod in_band;
+#[path = "../../end_to_end/lab.rs"]
+#[allow(dead_code, reason = "the end-to-end tests use the rest")]
+mod lab;
 #[path = "../process_usage.rs"]
 mod process_usage;
 #[path = "../../contracts/redfish_server/mod.rs"]
@@ -16,6 +21,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use in_band::{read_cpu_seconds_of_connections, read_private_mib};
 use process_usage::{read_cpu_seconds, read_memory_mib};
 use site::{BenchSite, NODES};
 use tokio::time::sleep;
@@ -23,6 +29,8 @@ use tokio::time::sleep;
 /// Long enough for the first read of every source, and for the first update of the recovery catalog.
 const WARM_UP: Duration = Duration::from_secs(180);
 const QUIET_PERIOD: Duration = Duration::from_secs(240);
+/// How often the SSH connections are looked at, which come and go.
+const SAMPLE_EVERY: Duration = Duration::from_secs(5);
 const HANGING_BMCS: usize = 10;
 /// The faults begin this far apart, so that they fall on all moments of the poll interval.
 const FAULT_SPACING: Duration = Duration::from_secs(2);
@@ -40,14 +48,54 @@ enum Scenario {
 #[tokio::main]
 async fn main() {
     // Cargo adds `--bench` itself.
-    let program = std::env::args().skip(1).find(|word| word != "--bench");
+    let program = std::env::args().skip(1).find(|word| !word.starts_with("--"));
     let program = PathBuf::from(program.as_deref().unwrap_or(env!("CARGO_BIN_EXE_pitlane")));
     let program = std::path::absolute(program).expect("a path");
+    if !std::env::args().any(|word| word == "--in-band-only") {
+        measure_redfish(&program).await;
+    }
+    measure_in_band(&program).await;
+}
+
+async fn measure_redfish(program: &Path) {
     // The three processes run side by side, so that they meet the same load on the machine.
     let scenarios = [Scenario::MonitorOff, Scenario::MonitorOn, Scenario::HangingBmcs];
-    let rows = futures::future::join_all(scenarios.map(|scenario| measure_scenario(&program, scenario))).await;
+    let rows = futures::future::join_all(scenarios.map(|scenario| measure_scenario(program, scenario))).await;
     println!("| monitor | of one core | resident | requests a minute to each BMC | from fault to alert |");
-    println!("|---|---|---|---|---|\n{}", rows.join("\n"));
+    println!("|---|---|---|---|---|\n{}\n", rows.join("\n"));
+}
+
+/// The nodes' side runs on this machine too, and is not counted.
+async fn measure_in_band(program: &Path) {
+    let site = BenchSite::start_in_band(program).await;
+    let nodes = site.in_band.as_ref().expect("it was started with them");
+    sleep(WARM_UP).await;
+
+    let began = Instant::now();
+    let logins_before = nodes.count_logins();
+    let mut connections = read_cpu_seconds_of_connections(&site.state_dir());
+    let cpu_before = read_cpu_seconds(&site.service) + connections.values().sum::<f64>();
+    let mut most_ssh_mib: f64 = 0.0;
+    while began.elapsed() < QUIET_PERIOD {
+        sleep(SAMPLE_EVERY).await;
+        let open = read_cpu_seconds_of_connections(&site.state_dir());
+        most_ssh_mib = most_ssh_mib.max(open.keys().copied().map(read_private_mib).sum());
+        connections.extend(open);
+    }
+    assert!(connections.len() >= NODES, "only {} shared connections were found", connections.len());
+
+    let seconds = began.elapsed().as_secs_f64();
+    let cpu_seconds = read_cpu_seconds(&site.service) + connections.values().sum::<f64>() - cpu_before;
+    let cpu_percent = cpu_seconds / seconds * 100.0;
+    let ssh_mib = most_ssh_mib / NODES as f64;
+    let all_mib = ssh_mib + read_private_mib(site.service.id()) / NODES as f64;
+    let logins = (nodes.count_logins() - logins_before) as f64 / NODES as f64 / (seconds / 3600.0);
+    let delays = measure_alert_delays(&site).await;
+    let lines = nodes.count_journal_lines();
+
+    println!("| of one core | private for each node | logins an hour to each | journal lines | from fault to alert |");
+    println!("|---|---|---|---|---|");
+    println!("| {cpu_percent:.2} % | {all_mib:.2} MiB, of which ssh {ssh_mib:.2} | {logins:.1} | {lines} | {delays} |");
 }
 
 /// Returns the scenario's row of the table.

@@ -1,7 +1,7 @@
-//! A simulated cluster with a served BMC for each node, and the real program in front of it.
+//! A simulated cluster with a served or an in-band BMC for each node, and the real program in front of it.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 
@@ -13,6 +13,7 @@ use pitlane::sim::world::disk_health::SimZfsState;
 use rusqlite::{Connection, OpenFlags};
 use tempfile::TempDir;
 
+use super::in_band::InBandNodes;
 use super::redfish_server::{PASSWORD, RedfishServer, ServedVendor};
 
 pub const NODES: usize = 100;
@@ -25,6 +26,8 @@ pub struct BenchSite {
     pub service: Child,
     /// In the order of the nodes.
     pub bmcs: Vec<RedfishServer>,
+    /// If it is set, `bmcs` is empty.
+    pub in_band: Option<InBandNodes>,
     world: Arc<Mutex<SimCluster>>,
     dir: TempDir,
     _api: SimApiServer,
@@ -36,6 +39,26 @@ impl BenchSite {
         for vendor in ServedVendor::ALL.into_iter().cycle().take(NODES) {
             bmcs.push(RedfishServer::start(vendor).await);
         }
+        let bmc = |(index, bmc): (usize, &RedfishServer)| {
+            format!("    {}: {}\n", node_name(index), bmc.format_config("bmc-password"))
+        };
+        let nodes: String = bmcs.iter().enumerate().map(bmc).collect();
+        let config = format!("monitor: {{proxmox: {is_monitored}, bmc: {is_monitored}}}\nbmc:\n  nodes:\n{nodes}");
+        Self::start_with_bmcs(program, &config, bmcs, None).await
+    }
+
+    pub async fn start_in_band(program: &Path) -> Self {
+        let nodes = InBandNodes::start();
+        let config = format!("monitor: {{proxmox: true, bmc_in_band: true}}\n{}", nodes.format_config());
+        Self::start_with_bmcs(program, &config, Vec::new(), Some(nodes)).await
+    }
+
+    async fn start_with_bmcs(
+        program: &Path,
+        monitor_config: &str,
+        bmcs: Vec<RedfishServer>,
+        in_band: Option<InBandNodes>,
+    ) -> Self {
         let world = Arc::new(Mutex::new(build_cluster()));
         let options =
             SimApiOptions { speed: 1.0, tokens: vec![SimApiToken::for_pitlane("secret")], ..SimApiOptions::default() };
@@ -45,7 +68,7 @@ impl BenchSite {
         write("token", "pitlane@pve!ctl=secret\n");
         write("ca.pem", &api.ca_pem);
         write("bmc-password", PASSWORD);
-        write("pitlane.yaml", &format_config(&api, &bmcs, is_monitored));
+        write("pitlane.yaml", &format_config(&api, &dir.path().join("state"), monitor_config));
         let service = Command::new(program)
             .args(["run", "--config", "pitlane.yaml"])
             .current_dir(dir.path())
@@ -53,12 +76,19 @@ impl BenchSite {
             .stdout(Stdio::null())
             .spawn()
             .expect("pitlane starts");
-        Self { service, bmcs, world, dir, _api: api }
+        Self { service, bmcs, in_band, world, dir, _api: api }
+    }
+
+    pub fn state_dir(&self) -> PathBuf {
+        self.dir.path().join("state")
     }
 
     /// Returns the name of the node.
     pub fn stop_fan(&self, node_index: usize) -> String {
-        self.bmcs[node_index].lock_state().set_fan_running(3, false);
+        match &self.in_band {
+            Some(nodes) => nodes.stop_fan(node_index),
+            None => self.bmcs[node_index].lock_state().set_fan_running(3, false),
+        }
         node_name(node_index)
     }
 
@@ -72,7 +102,7 @@ impl BenchSite {
     }
 
     pub fn read_nodes_with_alerts(&self) -> Vec<String> {
-        let path = self.dir.path().join("state/pitlane.db");
+        let path = self.state_dir().join("pitlane.db");
         let store = Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_ONLY).expect("pitlane's store");
         let mut query = store.prepare("SELECT DISTINCT json_extract(labels, '$.node') FROM episodes").expect("a query");
         query.query_map([], |row| row.get(0)).and_then(Iterator::collect).expect("node names")
@@ -86,7 +116,7 @@ impl Drop for BenchSite {
     }
 }
 
-fn node_name(index: usize) -> String {
+pub fn node_name(index: usize) -> String {
     format!("pve{}", index + 1)
 }
 
@@ -105,16 +135,12 @@ fn build_cluster() -> SimCluster {
     world
 }
 
-fn format_config(api: &SimApiServer, bmcs: &[RedfishServer], is_monitored: bool) -> String {
+fn format_config(api: &SimApiServer, state_dir: &Path, monitor_config: &str) -> String {
     let endpoint = |(node, url)| format!("    - {{node: {node}, url: \"{url}\"}}\n");
     let endpoints: String = api.endpoints.iter().map(endpoint).collect();
-    let bmc = |(index, bmc): (usize, &RedfishServer)| {
-        format!("    {}: {}\n", node_name(index), bmc.format_config("bmc-password"))
-    };
-    let bmcs: String = bmcs.iter().enumerate().map(bmc).collect();
     format!(
-        "mode: observe\nstate: state\nself: {{outside: true}}\nceph: {{setup: none}}\nhttp: {{listen: \"127.0.0.1:0\"}}\n\
-         monitor: {{proxmox: {is_monitored}, bmc: {is_monitored}}}\n\
-         proxmox:\n  token_file: token\n  ca_file: ca.pem\n  endpoints:\n{endpoints}bmc:\n  nodes:\n{bmcs}"
+        "mode: observe\nstate: {}\nself: {{outside: true}}\nceph: {{setup: none}}\nhttp: {{listen: \"127.0.0.1:0\"}}\n\
+         proxmox:\n  token_file: token\n  ca_file: ca.pem\n  endpoints:\n{endpoints}{monitor_config}",
+        state_dir.display()
     )
 }

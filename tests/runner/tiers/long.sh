@@ -33,7 +33,7 @@ long long_end_to_end.rounds "$labs" "${serial[@]}" end_to_end::rounds::long_
 long long_end_to_end.ceph "$labs ceph_chroot" "${serial[@]}" end_to_end::ceph_verdict::long_
 long long_end_to_end.hardware "$labs" "${serial[@]}" end_to_end::alarm_chain::{power_supplies,memory,disks,hot_room}::long_
 long long_end_to_end.alarms "$labs" "${serial[@]}" end_to_end::alarm_chain::{alertmanagers,prometheus,silences,two_nodes}::long_
-long long_end_to_end.monitor "$labs" "${serial[@]}" end_to_end::monitor::{ipmi,redfish}::long_ contracts::redfish_
+long long_end_to_end.monitor "$labs" "${serial[@]}" end_to_end::monitor::{in_band,ipmi,redfish}::long_ contracts::redfish_
 long long_end_to_end.outages "$labs" "${serial[@]}" end_to_end::{host_failures,network,recovery_power}::long_
 long long_end_to_end.others "$labs" "${serial[@]}" ::long_ \
     --skip=end_to_end::{rounds::,ceph_,alarm_chain::,host_failures::,network::,failover::,monitoring_systems::,monitor::}
