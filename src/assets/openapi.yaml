@@ -395,7 +395,7 @@ paths:
               properties:
                 id: {type: string, description: Twelve random hexadecimal digits that all requests of a drill share}
                 node: {type: string}
-                link: {type: string, enum: [scrape, rules, alerting, route, webhook, policy, channels, ticket]}
+                link: {type: string, enum: [sensor, scrape, rules, alerting, route, webhook, policy, channels, ticket]}
       responses:
         "200":
           description: The result of the test
@@ -407,6 +407,7 @@ paths:
                 properties:
                   result: {type: string, enum: [passed, skipped, waiting, failed]}
                   text: {type: string}
+                  not_checked: {type: boolean, description: The link is skipped because pitlane cannot read it}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/reload:
     post:
@@ -549,6 +550,7 @@ components:
         nodes: {type: array, items: {$ref: "#/components/schemas/Situation"}}
         not_asked: {type: object, additionalProperties: {type: string}}
         access_warnings: {type: array, items: {type: string}}
+        watch_warnings: {type: array, items: {type: string}, description: Why a failed fan would or might go unnoticed}
         pin_warnings: {type: array, items: {type: string}}
         token:
           type: [object, "null"]
@@ -835,6 +837,7 @@ components:
           properties: {alertmanager: {type: boolean}, webhook: {type: boolean}}
         led_by: {type: [string, "null"], description: "The other instance that leads, and has the readings; `nodes` is then empty"}
         ignore_warnings: {type: array, items: {type: string}, description: "A sentence for each entry of `monitor.ignore` that matches no node or no part"}
+        fan_evidence: {type: object, description: "For `pitlane doctor`; its fields may change"}
         nodes:
           type: array
           items:

@@ -46,7 +46,7 @@ alertmanager:                       # asked which alerts fire; without this sect
   urls: ["http://127.0.0.1:9093"]   # every Alertmanager instance
   receiver: pitlane                 # as in docs/integrations/alertmanager.md; without it all alerts are read
   # token_file: secrets/alertmanager  # or user: NAME and password_file: FILE
-  # ca_file, cert_file, key_file as above; fingerprints: ["AB:CD:…"]
+  # headers, ca_file, cert_file, key_file as above; fingerprints: ["AB:CD:…"]
   # silences:                       # off by default, see docs/integrations/alertmanager.md; needs `name`
   #   for: 30m                      # 10m to 4h; renewed while the node is out
   #   alertnames: [NodeDown, TargetDown, CephOSDHostDown]   # whole names, no patterns

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, StoreLocation};
 use pitlane_decide::cluster_needs::ClusterDesign;
+use pitlane_decide::{WatchEvidence, judge_fan_watch};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::api::coverage::SensorCoverage;
 use pitlane_model::api::hardware::HardwareReport;
@@ -15,9 +16,11 @@ use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::rights::{CephRights, TokenRights};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::certificate_pin::PinState;
+use pitlane_model::fan_watch::{ClusterWatch, OwnEvidence, PrometheusAlerting};
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::node_state::NodeSituation;
 use pitlane_model::notice::ChannelName;
+use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::observed::maintenance_api::MaintenanceCallSupport;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::token_expiry::TokenExpiry;
@@ -125,11 +128,28 @@ pub struct SystemChecks {
     pub helpers: Vec<(NodeName, Result<HelperVersion, PortError>)>,
     /// Which nodes the policies' sensor queries cover.
     pub sensors: Option<Result<SensorCoverage, PortError>>,
-    /// What keeps the alerts of Prometheus from reaching a policy. Without a configured Alertmanager these are only hints,
-    /// because Grafana may raise the alerts instead.
-    pub alerting_problems: Vec<String>,
+    /// `None` if the cluster cannot be read.
+    pub fan_watch: Option<FanWatchReadings>,
     /// The result of checking the ticket system. `None` if only the built-in board is used.
     pub tickets: Option<TicketCheckResult>,
+}
+
+/// What a command reads itself to judge whether a failed fan would be noticed.
+pub struct FanWatchReadings {
+    pub members: ClusterSnapshot,
+    /// `None` if no alert of Prometheus could arrive.
+    pub prometheus: Option<Result<PrometheusAlerting, PortError>>,
+}
+
+impl FanWatchReadings {
+    /// Another check reports an Alertmanager that does not answer.
+    pub(crate) fn judge(&self, own: Option<&OwnEvidence>, config: &ClusterConfig) -> ClusterWatch {
+        let prometheus = self.prometheus.as_ref().map(Result::as_ref);
+        let evidence = WatchEvidence { members: &self.members, own, prometheus, alertmanager_failure: None };
+        let mut watch = judge_fan_watch(&evidence, &config.rules);
+        watch.nodes.retain(|node, _| self.members.is_online(node));
+        watch
+    }
 }
 
 /// What `config check --send` found.

@@ -29,8 +29,9 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
     let ConnectionTestResults { systems, channels, alertmanager, design } =
         backend.test_connections(cluster_config).await;
     let blockers = find_drain_blockers(cluster_config, design.as_ref());
-    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, alerting_problems, tickets } =
-        systems;
+    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, fan_watch, tickets } = systems;
+    let watch = fan_watch.map(|readings| readings.judge(None, cluster_config)).unwrap_or_default();
+    let alerting_problems = watch.describe_setup_mistakes();
     let all: Vec<_> = channels
         .iter()
         .map(|(name, sent)| json!({"channel": name, "error": sent.as_ref().err().map(ToString::to_string)}))

@@ -20,6 +20,7 @@ use pitlane_model::api::demo::DemoMails;
 use pitlane_model::api::doctor::{DoctorFindings, describe_service_problems};
 use pitlane_model::api::hardware::HardwareReport;
 use pitlane_model::api::views::ServiceStatus;
+use pitlane_model::fan_watch::OwnEvidence;
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
 use pitlane_model::text::words::format_list;
@@ -28,7 +29,8 @@ use pitlane_model::time::Time;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::{
-    Diagnosis, GlobalArgs, LocalBackend, LoopCaller, Printer, SystemChecks, UpdateScriptAnswer, local, systemd_unit,
+    Diagnosis, FanWatchReadings, GlobalArgs, LocalBackend, LoopCaller, Printer, SystemChecks, UpdateScriptAnswer,
+    local, systemd_unit,
 };
 
 /// Replaces the hints about the configuration, which would call the simulated systems missing.
@@ -52,16 +54,19 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
     let config = service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
     let status = async { ServiceClient::new(global)?.get_json::<ServiceStatus>("/api/v1/status").await };
     let mut findings = DoctorFindings::default();
-    let (status, (update_scripts, may_power_off)) =
+    let (status, SystemFacts { update_scripts, may_power_off, fan_watch }) =
         tokio::join!(status, add_external_system_findings(config, backend, &mut findings));
     let members = status.as_ref().map(|status| status.members.clone()).unwrap_or_default();
+    let hardware = if status.is_ok() { fetch_hardware_report(global).await } else { None };
     if status.is_ok() && is_service_a_demo(global).await {
         findings.works.push(DEMO_FINDING.into());
     } else {
         add_config_findings(config, &members, &mut findings);
+        let own = hardware.as_ref().and_then(|report| report.fan_evidence.as_ref());
+        add_watch_findings(fan_watch, own, config, &mut findings);
     }
+    hardware.iter().for_each(|report| findings.add_hardware_coverage(report));
     if status.is_ok() {
-        add_hardware_findings(global, &mut findings).await;
         update_script::add_findings_for_stored_updates(&update_scripts, global, &mut findings).await;
     }
     if status.as_ref().is_ok_and(|status| status.assessment.find_cluster_stop().is_some()) {
@@ -93,11 +98,16 @@ fn is_service_expected(global: &GlobalArgs, backend: &dyn LocalBackend) -> bool 
     command_loop.ok().is_none_or(|command_loop| command_loop.is_service_expected())
 }
 
-/// Checks the configuration and the systems that it names, but not the running service.
-pub async fn examine_setup(config: &ClusterConfig, backend: &dyn LocalBackend) -> DoctorFindings {
+/// Checks the configuration and the systems that it names, from inside the service.
+pub async fn examine_setup(
+    config: &ClusterConfig,
+    own: Option<&OwnEvidence>,
+    backend: &dyn LocalBackend,
+) -> DoctorFindings {
     let mut findings = DoctorFindings::default();
-    add_external_system_findings(config, backend, &mut findings).await;
+    let facts = add_external_system_findings(config, backend, &mut findings).await;
     add_config_findings(config, &[], &mut findings);
+    add_watch_findings(facts.fan_watch, own, config, &mut findings);
     findings
 }
 
@@ -110,10 +120,19 @@ pub async fn examine_demo_setup(config: &ClusterConfig, backend: &dyn LocalBacke
 }
 
 /// Only the service has the monitor's readings. One of an older version lacks the route, and is reported as outdated.
-async fn add_hardware_findings(global: &GlobalArgs, findings: &mut DoctorFindings) {
-    let Ok(client) = ServiceClient::new(global) else { return };
-    if let Ok(report) = client.get_json::<HardwareReport>("/api/v1/hardware").await {
-        findings.add_hardware_coverage(&report);
+async fn fetch_hardware_report(global: &GlobalArgs) -> Option<HardwareReport> {
+    ServiceClient::new(global).ok()?.get_json("/api/v1/hardware").await.ok()
+}
+
+/// Without `readings` the cluster cannot be read, which is reported as missing.
+fn add_watch_findings(
+    readings: Option<FanWatchReadings>,
+    own: Option<&OwnEvidence>,
+    config: &ClusterConfig,
+    findings: &mut DoctorFindings,
+) {
+    if let Some(readings) = readings {
+        findings.add_fan_watch(&readings.judge(own, config), own.is_some() && config.rules.monitor.is_enabled());
     }
 }
 
@@ -128,8 +147,8 @@ fn add_config_findings(config: &ClusterConfig, discovered_members: &[NodeName], 
         .could_be_added
         .extend(pitlane_config::config_hints_with_members(config, discovered_members).into_iter().map(Message::from));
     if let Some(warning) = pitlane_config::warn_if_no_source_of_alerts(config) {
+        // It stands under "Not watched".
         findings.could_be_added.retain(|hint| hint != warning);
-        findings.not_watched.push(warning.into());
     } else if !config.rules.monitor.is_enabled() {
         findings.could_be_added.push(suggest_monitor());
     }
@@ -164,13 +183,20 @@ fn find_running_service_problems(status: Result<ServiceStatus, CliError>) -> Vec
     missing
 }
 
-/// Checks every external system that the configuration names. For further checks, it returns the answers of
-/// `pitlane-work`, and whether the token may switch nodes off.
+/// What further checks need of the external systems.
+struct SystemFacts {
+    update_scripts: Vec<UpdateScriptAnswer>,
+    /// The token may switch nodes off.
+    may_power_off: bool,
+    fan_watch: Option<FanWatchReadings>,
+}
+
+/// Checks every external system that the configuration names.
 async fn add_external_system_findings(
     config: &ClusterConfig,
     backend: &dyn LocalBackend,
     findings: &mut DoctorFindings,
-) -> (Vec<UpdateScriptAnswer>, bool) {
+) -> SystemFacts {
     let Diagnosis {
         systems,
         reachability: answers,
@@ -193,8 +219,7 @@ async fn add_external_system_findings(
     names::add_name_findings(&reported_names, config, findings);
     restore_script::add_restore_script_findings(&restore_scripts, findings);
     update_script::add_update_script_findings(&update_scripts, config, findings);
-    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, alerting_problems, tickets } =
-        systems;
+    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, fan_watch, tickets } = systems;
     // If Proxmox does not answer, that is reported once, below.
     if let (Some(checks), Some(Ok(_))) = (&api_checks, &rights) {
         proxmox_api::add_proxmox_api_findings(checks, config.helper.is_some(), findings);
@@ -271,8 +296,6 @@ async fn add_external_system_findings(
             .push(Message::from_stored(&pin.describe(&server)));
     }
     missing.extend(tickets.into_iter().flat_map(|found| found.lacks).map(|line| message!("tickets: {line}")));
-    let list = if config.alertmanager.is_some() { &mut *missing } else { &mut *could_be_added };
-    list.extend(alerting_problems.into_iter().map(Message::from));
     match sensors {
         Some(Ok(found)) => {
             could_be_added.extend(found.describe_gaps().into_iter().map(|line| message!("prometheus: {line}")))
@@ -280,7 +303,7 @@ async fn add_external_system_findings(
         Some(Err(why)) => missing.push(message!("prometheus: {why}")),
         None => {}
     }
-    (update_scripts, may_power_off)
+    SystemFacts { update_scripts, may_power_off, fan_watch }
 }
 
 /// Describes how the policies in `dir` differ from the shipped ones. A directory that an earlier version of pitlane
@@ -331,7 +354,7 @@ fn format_findings(findings: &DoctorFindings) -> Message {
         lines.iter().for_each(|line| out.push(message!("  - {line}\n")));
     }
     if findings.missing.is_empty() && findings.blocks_drains.is_empty() {
-        out.push("Nothing is missing.\n");
+        out.push(format!("{}.\n", findings.describe_complete_setup()));
     } else if findings.missing.is_empty() {
         out.push(message!(
             "No node can be drained yet. Fix what blocks every drain, then run `[pitlane doctor]` again.\n"

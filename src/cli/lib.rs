@@ -84,8 +84,8 @@ pub use args::{
     PolicyCommand, StoreCommand, expand_drain_flag,
 };
 pub use backend::{
-    BackupChecks, CommandOutput, ConnectionTestResults, Diagnosis, JudgedCluster, LocalBackend, LocalVerdicts,
-    ProxmoxApiChecks, SystemChecks, TicketCheckResult, UpdateScriptAnswer,
+    BackupChecks, CommandOutput, ConnectionTestResults, Diagnosis, FanWatchReadings, JudgedCluster, LocalBackend,
+    LocalVerdicts, ProxmoxApiChecks, SystemChecks, TicketCheckResult, UpdateScriptAnswer,
 };
 pub use cancel::CancelArgs;
 pub use case_ref::CaseRef;

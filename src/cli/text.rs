@@ -73,6 +73,7 @@ pub(crate) fn format_status(status: &ServiceStatus, node_table: &str) -> Message
         out.push(message!("{node} is not queried: {why:stored}.\n"));
     }
     out.extend(status.access_warnings.iter().map(|line| message!("ACCESS: {line}.\n")));
+    out.push(format_watch_warnings(status));
     out.extend(status.token_warning.iter().map(|line| message!("TOKEN: {line:stored}\n")));
     out.extend(status.pin_warnings.iter().map(|line| message!("CERTIFICATE: {line:stored}.\n")));
     out.extend(status.token.iter().map(format_token_problems));
@@ -101,6 +102,10 @@ pub(crate) fn format_status(status: &ServiceStatus, node_table: &str) -> Message
     out.push(node_table);
     out.push(format_case_list(&status.cases));
     fit_to_terminal(out + node_state::format_failures_and_needs(status))
+}
+
+fn format_watch_warnings(status: &ServiceStatus) -> Message {
+    status.watch_warnings.iter().map(|line| line.clone().capitalized() + ".\n").collect()
 }
 
 pub(crate) fn describe_kill_file(status: &ServiceStatus) -> Message {
@@ -148,6 +153,8 @@ pub(crate) fn format_alerts_report(status: &ServiceStatus) -> Message {
     out.push(format_alert_lines(status));
     if status.lacks_alert_source {
         out.push(message!("The hardware is not watched. To set that up: [pitlane init root@NODE --monitor]\n"));
+    } else {
+        out.push(format_watch_warnings(status));
     }
     if out.is_empty() { message!("No hardware faults.\n") } else { fit_to_terminal(&out) }
 }

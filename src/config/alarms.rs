@@ -64,6 +64,9 @@ pub struct AlertmanagerSettings {
     pub client_certificate: ClientCertificateSettings,
     #[serde(flatten)]
     pub login: LoginSettings,
+    /// Headers to send with each call, for example `X-Scope-OrgID: lab` to Mimir.
+    #[serde(default)]
+    pub headers: HashMap<String, String>,
     /// Silences the listed alerts of a node during its maintenance. Without this section, pitlane creates no silences.
     /// Needs `name`.
     pub silences: Option<SilenceSettings>,

@@ -239,6 +239,7 @@ fn apply_fleet_settings(config: ClusterConfig, name: &ClusterName, fleet_config:
     let mut rules = config.rules;
     rules.people = fleet_config.rules.people.clone();
     rules.has_technicians |= fleet_config.rules.has_technicians;
+    rules.alert_sources.has_senders = fleet_config.rules.alert_sources.has_senders;
     rules.work_orders.has_sheet_link = fleet_config.rules.work_orders.has_sheet_link;
     // The fleet has already routed each alert by its cluster label, so the cluster must not filter again.
     rules.mapping.site = AlertSite { clusters: BTreeSet::new(), ..rules.mapping.site };

@@ -9,7 +9,6 @@ use std::path::Path;
 use pitlane_model::ceph_codes;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::votes::CONFIRMING_MEMBERS;
-use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::CephSetup;
 use pitlane_model::server_identity::{ExpectedServer, IdentityDoubt};
 
@@ -127,11 +126,7 @@ pub fn warn_if_too_few_nodes_can_be_queried(
 
 /// Returns a warning if no alert can reach pitlane in any way.
 pub fn warn_if_no_source_of_alerts(config: &ClusterConfig) -> Option<&'static str> {
-    let has_source = config.rules.monitor.has_source()
-        || config.alertmanager.is_some()
-        || config.http.has_alert_certificates()
-        || config.tokens.iter().any(|token| token.role.has_right(AccessRight::DeliverAlerts));
-    (!has_source).then_some(
+    (!config.rules.has_alert_source()).then_some(
         "no source of alerts: pitlane notices no hardware fault; run pitlane init root@NODE --monitor, or \
          connect your monitoring system (docs/how-to/monitor-hardware.md)",
     )

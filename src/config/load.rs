@@ -7,9 +7,12 @@ use std::sync::Arc;
 use pitlane_model::api::access::KnownToken;
 use pitlane_model::calendar::Calendar;
 use pitlane_model::people::People;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::recovery::RecoveryRules;
 use pitlane_model::rules::rounds::{FleetPeers, RoundRules};
-use pitlane_model::rules::{AlarmsSetup, BackupRequired, CephSetup, HelperSetup, Policy, RecoveryLimits, Rules};
+use pitlane_model::rules::{
+    AlarmsSetup, AlertSources, BackupRequired, CephSetup, HelperSetup, Policy, RecoveryLimits, Rules,
+};
 use pitlane_model::text::translations::Translations;
 
 use super::file::{self, ConfigFile};
@@ -190,6 +193,12 @@ fn build_rules(
         helper: if file.helper.is_some() { HelperSetup::Installed } else { HelperSetup::Absent },
         maintenance_api: file.proxmox.as_ref().is_some_and(|proxmox| proxmox.maintenance_api),
         alarms: if file.alertmanager.is_some() { AlarmsSetup::Polled } else { AlarmsSetup::Delivered },
+        alert_sources: AlertSources {
+            has_prometheus: file.prometheus.is_some(),
+            has_receiver: file.alertmanager.as_ref().is_some_and(|alertmanager| alertmanager.receiver.is_some()),
+            has_senders: file.http.has_alert_certificates()
+                || tokens.iter().any(|token| token.role.has_right(AccessRight::DeliverAlerts)),
+        },
         budgets: file.budgets.clone(),
         limits: file.limits.clone(),
         packing: file.packing.clone(),

@@ -136,6 +136,7 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
         helper: HelperSetup::Absent,
         maintenance_api: false,
         alarms: Default::default(),
+        alert_sources: Default::default(),
         budgets: Default::default(),
         limits: Default::default(),
         packing: Default::default(),

@@ -80,6 +80,7 @@ pub(crate) fn test_rules() -> Rules {
         ceph: CephSetup::None,
         ceph_through_helper: false,
         alarms: Default::default(),
+        alert_sources: Default::default(),
         helper: Default::default(),
         maintenance_api: false,
         budgets: Default::default(),

@@ -20,6 +20,7 @@ use std::time::Duration;
 use features::cases::plan_guest_reads;
 pub use features::cluster_stop::preview_cluster_stop;
 use features::cluster_stop::{plan_installation_reads, plan_stop_reads};
+pub use features::fan_watch::{WatchEvidence, judge_fan_watch};
 use features::preflight::find_open_window;
 pub use features::preflight::{
     REQUIRED_PRIVILEGES, guests_that_might_make_room, preview_drain_by_policy, verdict_and_plan_for_node,

@@ -21,6 +21,7 @@ pub mod customers;
 pub mod debian_version;
 pub mod disk_identity;
 mod documents;
+pub mod fan_watch;
 pub mod fault;
 mod flat_enum;
 pub mod harm;

@@ -142,6 +142,9 @@ pub struct Observed {
     /// Only the service tests its access.
     #[serde(skip)]
     pub access: crate::access::AccessTests,
+    /// Whether a failed fan of each member would be noticed. Only the service watches.
+    #[serde(skip)]
+    pub fan_watch: BTreeMap<NodeName, crate::fan_watch::TrackedFanWatch>,
     /// Why the backup of pitlane's store is failing, if it is.
     #[serde(default)]
     pub backup_fails: Option<StoreBackupFailure>,
@@ -223,6 +226,7 @@ impl Observed {
             kill_file: false,
             kill_files: Vec::new(),
             access: BTreeMap::new(),
+            fan_watch: BTreeMap::new(),
             backup_fails: None,
             watching_since: at,
             blind_since: None,

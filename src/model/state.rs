@@ -11,6 +11,7 @@ use super::case::Case;
 use super::case::time_box::TimeBox;
 use super::cluster_stop::{ClusterStop, StopCall, StopOrder};
 use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook, RoundOwnerHints};
+use super::fan_watch::KnownFanSource;
 use super::fault::{Fault, FaultKey, UnmappedAlert};
 use super::helper_job::WorkCall;
 use super::ids::{CaseId, GuestId, NodeName, RequestId};
@@ -66,6 +67,8 @@ pub struct StoredState {
     pub needs: Vec<PagedNeed>,
     #[serde(skip)]
     pub reported_access_losses: Vec<ReportedAccessLoss>,
+    #[serde(skip)]
+    pub known_fan_sources: Vec<KnownFanSource>,
     /// The channels to which notices cannot be delivered.
     #[serde(default)]
     pub silent: BTreeMap<ChannelName, FailingChannel>,

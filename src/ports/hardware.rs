@@ -1,6 +1,7 @@
 //! The ports that report on a machine's parts: sensors and management controllers.
 
 use async_trait::async_trait;
+use pitlane_model::fan_watch::PrometheusAlerting;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory, SensorReading};
@@ -13,6 +14,11 @@ use pitlane_model::seen::{PortError, Seen};
 #[async_trait]
 pub trait SensorPort: Send + Sync {
     async fn read_sensor(&self, fault: &FaultKey, query: &SensorQuery) -> Seen<SensorReading>;
+
+    /// Lists the fans of all targets, and the rules that could raise their alerts. A simulated sensor has neither.
+    async fn read_fan_alerting(&self) -> Result<PrometheusAlerting, PortError> {
+        Err(PortError::NotConfigured("Prometheus is simulated".to_owned()))
+    }
 }
 
 /// The machines' management controllers (Redfish, IPMI). A node without a configured BMC yields

@@ -20,6 +20,7 @@ pub mod delivery;
 mod descriptions;
 mod drain_requests;
 mod failure_reasons;
+mod fan_watch;
 mod heartbeat;
 mod lease;
 mod machines;
@@ -66,6 +67,7 @@ pub use backup_descriptions::DESCRIPTIONS_PER_RENEWAL_MAX;
 pub use backup_lists::{BackupListLimit, BackupLister};
 use change_watch::ChangeWatch;
 pub use command_run::CommandRun;
+pub use fan_watch::FreshFanWatch;
 use futures::future::BoxFuture;
 use heartbeat::Heartbeat;
 pub use monitor::{MonitorFindings, MonitorPorts, read_monitor_once};
@@ -158,6 +160,7 @@ pub struct Reconciler {
     /// `None` in the service.
     command: Option<watch::Receiver<CommandRun>>,
     access: Mutex<access::AccessWatch>,
+    alerting: Mutex<fan_watch::KeptAlerting>,
     patches: patches::PatchTracker,
     fleet_records: FleetRecords,
     /// The reasons why Proxmox tasks failed.
@@ -203,6 +206,7 @@ impl Reconciler {
             monitor: Default::default(),
             command: None,
             access: Mutex::default(),
+            alerting: Mutex::default(),
             patches: Default::default(),
             fleet_records: FleetRecords::default(),
             change_watch: Default::default(),
@@ -285,6 +289,7 @@ impl Reconciler {
                 () = self.run_monitor() => {}
                 () = self.maintain_patch_state(), if self.command.is_none() => {}
                 () = self.watch_access() => {}
+                () = self.watch_prometheus_alerting() => {}
                 () = self.renew_readings_beside_turns() => {}
             }
         })

@@ -224,6 +224,7 @@ async fn observe_once(
         catalog_documents_hash: None,
         posts: Vec::new(),
         access: BTreeMap::new(),
+        fan_watch: BTreeMap::new(),
         backup_fails: None,
         watching_since: start_of_uninterrupted_observation(previous, at),
         blind_since: None,

@@ -137,6 +137,7 @@ impl Reconciler {
         observed.precedents = precedents;
         self.add_alerts_of_command(&mut observed);
         observed.hardware = self.monitored_hardware(inputs, &observed);
+        observed.fan_watch = self.track_fan_watch(rules, state, &observed, previous);
         observed.power_calls = self.power_reports.lock_ignoring_poison().clone();
         observed.stop_calls = self.stop_reports.lock_ignoring_poison().clone();
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();

@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use pitlane_config::ClusterConfig;
 use pitlane_model::api::doctor::DoctorFindings;
 use pitlane_model::api::drill::{DrillRequest, DrillResult};
+use pitlane_model::api::hardware::collect_own_evidence;
 use pitlane_ports::DoctorPort;
 
 use super::ClusterContext;
@@ -23,7 +24,10 @@ pub(crate) struct ConfiguredDoctor {
 #[async_trait]
 impl DoctorPort for ConfiguredDoctor {
     async fn examine_setup(&self) -> DoctorFindings {
-        pitlane_cli::examine_setup(&self.config, &InProcessBackend).await
+        let snapshot = self.leadership.subscribe_snapshot().borrow().clone();
+        let own =
+            snapshot.led_by.is_none().then(|| collect_own_evidence(&snapshot.observed, &self.config.rules.monitor));
+        pitlane_cli::examine_setup(&self.config, own.as_ref(), &InProcessBackend).await
     }
 
     async fn test_drill_link(&self, request: DrillRequest) -> DrillResult {

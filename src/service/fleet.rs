@@ -11,7 +11,7 @@ use pitlane_adapters::alertmanager::{
 };
 use pitlane_cli::CliError;
 use pitlane_config::{ClusterConfig, ServiceConfig};
-use pitlane_model::alert::drill::{is_drill_alert, to_fan_alert};
+use pitlane_model::alert::drill::is_drill_alert;
 use pitlane_model::alert::matcher::Labels;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::roles::Role;
@@ -186,9 +186,9 @@ fn has_node_named_in_labels(
     snapshot: &TurnSnapshot,
     rules: &pitlane_model::rules::Rules,
 ) -> Option<bool> {
-    if is_drill_alert(labels) {
-        return has_node_named_in_labels(&to_fan_alert(labels), snapshot, rules);
-    }
+    // The shipped rule gives a drill's alert a `name` by which it belongs to no node.
+    let without_name = is_drill_alert(labels).then(|| labels.with_label("name", ""));
+    let labels = without_name.as_ref().unwrap_or(labels);
     let members = snapshot.observed.pve.first.last_value()?;
     let cluster = pitlane_decide::ResolverCluster { members, ceph: snapshot.observed.ceph.last_value() };
     Some(pitlane_decide::resolve_node_with_explanation(labels, rules, cluster).1.is_ok())

@@ -223,8 +223,7 @@ impl ClusterContext {
             registry: self.metrics.registry(),
             access: Arc::new(
                 AcceptedTokens::new(config.tokens.clone(), config.http.is_reached_by_https())
-                    .with_public_url(config.http.public_url.as_deref())
-                    .with_alert_certificates(config.http.has_alert_certificates()),
+                    .with_public_url(config.http.public_url.as_deref()),
             ),
             sign_in: SignInService::for_tokens_only(self.stored.records.clone(), self.clock.clone()),
             rate_limiter: self.rate_limiter.clone(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_adapters::alertmanager::{self, AlertFilter, Alertmanagers, AlertmanagersConfig};
+use pitlane_adapters::alertmanager::{self, AlertFilter, Alertmanagers, AlertmanagersConfig, SharedDirectory};
 use pitlane_adapters::bmc::{
     BmcAdapter, BmcConfig, IdentitySettings, InBandAccess, IpmiConfig, PowerLogin, RedfishConfig,
 };
@@ -16,7 +16,7 @@ use pitlane_adapters::tickets::{JobLinkTickets, TeamTickets};
 use pitlane_cli::CliError;
 use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, ProxmoxSettings};
 use pitlane_model::api::job_sheet::JobSheetSettings;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{ClusterName, NodeName};
 use pitlane_net::tls::NodeTrust;
 use pitlane_ports::{
     AlarmPort, BackupServerPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LetterPorts,
@@ -117,7 +117,7 @@ pub(crate) fn build_adapters(
         helper: helper.map(|helper| Arc::new(helper) as Arc<dyn HelperPort>),
         backup_server: backup_servers.map(|servers| Arc::new(servers) as Arc<dyn BackupServerPort>),
         ceph: build_ceph_client(config, &clock, connections).map(|ceph| Arc::new(ceph) as Arc<dyn CephPort>),
-        sensors: build_sensor_port(config, &clock)?,
+        sensors: build_sensor_port(config, context)?,
         alarms: build_alarm_port(config, clock.clone())?.map(|all| filter_alarms_by_cluster(all, context)),
         alerts_missed: context.alerts_missed.clone(),
         lease: stored.lease.clone(),
@@ -206,8 +206,24 @@ fn shared_ssh_connections(config: &ClusterConfig) -> SharedConnections {
     }
 }
 
-fn build_sensor_port(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Option<Arc<dyn SensorPort>>, CliError> {
-    Ok(build_prometheus_client(config, clock)?.map(|prometheus| Arc::new(prometheus) as Arc<dyn SensorPort>))
+fn build_sensor_port(
+    config: &ClusterConfig,
+    context: &ClusterContext,
+) -> Result<Option<Arc<dyn SensorPort>>, CliError> {
+    let Some(prometheus) = build_prometheus_client(config, &context.clock)? else { return Ok(None) };
+    Ok(Some(Arc::new(match context.cluster.clone() {
+        Some(cluster) => restrict_fans_to_cluster(prometheus, cluster, context.directory.clone()),
+        None => prometheus,
+    })))
+}
+
+/// The clusters of a fleet may share a Prometheus, and the names of their nodes.
+pub(super) fn restrict_fans_to_cluster(
+    prometheus: PrometheusClient,
+    cluster: ClusterName,
+    directory: SharedDirectory,
+) -> PrometheusClient {
+    prometheus.with_fleet_routing(Box::new(move |labels| directory.ensure_alert_reaches(&cluster, labels)))
 }
 
 pub(super) fn build_prometheus_client(
@@ -268,27 +284,28 @@ pub(super) fn build_alarm_port(
 ) -> Result<Option<Arc<dyn AlarmPort>>, CliError> {
     let policies = config.rules.policies.clone();
     let filter: AlertFilter = Arc::new(move |labels| policies.iter().any(|policy| policy.matches_alert(labels)));
-    build_filtered_alarm_port(config, clock, filter)
+    Ok(build_alertmanagers(config, clock, filter)?.map(|all| Arc::new(all) as Arc<dyn AlarmPort>))
 }
 
-pub(super) fn build_filtered_alarm_port(
+pub(super) fn build_alertmanagers(
     config: &ClusterConfig,
     clock: Arc<dyn Clock>,
     filter: AlertFilter,
-) -> Result<Option<Arc<dyn AlarmPort>>, CliError> {
+) -> Result<Option<Alertmanagers>, CliError> {
     let Some(settings) = config.alertmanager.clone() else { return Ok(None) };
     let urls = settings.urls.iter().map(|url| url.parse());
     let urls = urls.collect::<Result<_, _>>().map_err(|e| usage_error(format!("alertmanager.urls: {e}")))?;
     let settings = AlertmanagersConfig {
         urls,
         receiver: settings.receiver,
+        headers: settings.headers,
         login: build_http_auth(settings.login),
         trust: build_tls_trust("alertmanager", settings.ca_pem, &settings.fingerprints)?,
         certificate: build_client_certificate(settings.client_certificate),
         filter,
     };
     let alertmanagers = Alertmanagers::new(settings, clock).map_err(|e| command_failed_error("alertmanager", e))?;
-    Ok(Some(Arc::new(alertmanagers)))
+    Ok(Some(alertmanagers))
 }
 
 pub(super) fn bmc_power_logins(bmcs: &BTreeMap<NodeName, BmcNode>) -> BTreeMap<NodeName, PowerLogin> {

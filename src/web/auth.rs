@@ -29,8 +29,6 @@ pub struct AcceptedTokens {
     /// Browsers reach pitlane by HTTPS, so cookies can have the `Secure` flag.
     pub secure: bool,
     pub(crate) public_address: PublicAddress,
-    /// A client certificate may deliver alerts.
-    has_alert_certificates: bool,
 }
 
 /// The authenticated sender of a request.
@@ -46,23 +44,13 @@ pub struct Caller {
 
 impl AcceptedTokens {
     pub fn new(tokens: Vec<KnownToken>, uses_https: bool) -> Self {
-        Self { tokens, secure: uses_https, public_address: PublicAddress::default(), has_alert_certificates: false }
+        Self { tokens, secure: uses_https, public_address: PublicAddress::default() }
     }
 
     /// `public_url` is where browsers reach pitlane. Its path precedes every link.
     #[must_use]
     pub fn with_public_url(self, public_url: Option<&str>) -> Self {
         Self { public_address: public_url.map(PublicAddress::from_url).unwrap_or_default(), ..self }
-    }
-
-    #[must_use]
-    pub fn with_alert_certificates(self, has_alert_certificates: bool) -> Self {
-        Self { has_alert_certificates, ..self }
-    }
-
-    /// Whether anybody may deliver alerts.
-    pub(crate) fn has_alert_senders(&self) -> bool {
-        self.has_alert_certificates || self.tokens.iter().any(|token| token.role.has_right(AccessRight::DeliverAlerts))
     }
 
     /// Returns the caller to whom `token` belongs.

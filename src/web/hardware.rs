@@ -36,11 +36,7 @@ pub(crate) fn build_hardware_report(web_state: &WebState, only_node: Option<&Nod
     snapshot.hardware_report(&web_state.rules.monitor, senders, only_node, web_state.clock.now())
 }
 
-pub(crate) fn has_alert_source(web_state: &WebState) -> bool {
-    web_state.rules.monitor.has_source() || find_alert_senders(web_state) != AlertSenders::default()
-}
-
 fn find_alert_senders(web_state: &WebState) -> AlertSenders {
     let alertmanager = web_state.rules.alarms == AlarmsSetup::Polled;
-    AlertSenders { alertmanager, webhook: web_state.access.has_alert_senders() }
+    AlertSenders { alertmanager, webhook: web_state.rules.alert_sources.has_senders }
 }

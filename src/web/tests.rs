@@ -7,6 +7,7 @@ pub(super) mod fakes;
 mod form_ties;
 mod guest_choices;
 mod hardware;
+mod hardware_watch;
 mod monthly_report;
 mod node_and_overview;
 mod outage_page;

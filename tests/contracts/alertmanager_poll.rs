@@ -96,6 +96,7 @@ fn responds_with_alerts(alerts: &[usize]) -> PollBehaviour {
 
 fn config_for(members: &[&FakeAlertmanager]) -> AlertmanagersConfig {
     AlertmanagersConfig {
+        headers: Default::default(),
         urls: members.iter().map(|member| member.url.clone()).collect(),
         receiver: None,
         login: HttpAuth::None,

@@ -157,6 +157,7 @@ fn adapter_for(members: &[&FakeSilenceServer], limit: Duration) -> Alertmanagers
     // Another test may already have installed the provider.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let config = AlertmanagersConfig {
+        headers: Default::default(),
         urls: members.iter().map(|member| member.url.clone()).collect(),
         receiver: None,
         login: HttpAuth::None,

@@ -86,4 +86,4 @@ mod tickets_statuses;
 mod tickets_survey;
 pub mod tickets_systems;
 mod webhook;
-mod webhook_server;
+pub mod webhook_server;

@@ -87,6 +87,7 @@ fn new_adapter(members: &[&AlertmanagerProcess], receiver: &str) -> Alertmanager
     // Another test may have installed the provider already.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let config = AlertmanagersConfig {
+        headers: Default::default(),
         urls: members.iter().map(|member| member.url.parse().expect("a URL")).collect(),
         receiver: Some(receiver.to_owned()),
         login: HttpAuth::None,

@@ -13,8 +13,8 @@ const FLOORS: [(&str, &str); 4] = [
     ),
     (
         "readings and rules",
-        "access alert ceph_codes certificate_pin fault machines monitor need notice observed people rates rules \
-         server_identity settings webhook",
+        "access alert ceph_codes certificate_pin fan_watch fault machines monitor need notice observed people rates \
+         rules server_identity settings webhook",
     ),
     (
         "stored records",

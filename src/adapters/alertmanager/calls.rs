@@ -8,6 +8,8 @@ use reqwest::{Method, Url};
 pub(crate) enum AlertmanagerCall<'a> {
     /// Lists the firing alerts.
     Alerts,
+    /// Raises the alert of a drill.
+    PostTestAlert,
     /// Lists the names of the configured receivers.
     Receivers,
     Silences,
@@ -21,7 +23,7 @@ impl AlertmanagerCall<'_> {
     pub(crate) fn http_method(self) -> Method {
         match self {
             Self::Alerts | Self::Receivers | Self::Silences => Method::GET,
-            Self::SetSilence => Method::POST,
+            Self::SetSilence | Self::PostTestAlert => Method::POST,
             Self::EndSilence(_) => Method::DELETE,
         }
     }
@@ -29,7 +31,7 @@ impl AlertmanagerCall<'_> {
     /// The URL of this call; `None` if a silence ID is not safe to put in a path.
     pub(crate) fn request_url(self, api_base: &Url) -> Option<Url> {
         match self {
-            Self::Alerts => api_base.join("alerts").ok(),
+            Self::Alerts | Self::PostTestAlert => api_base.join("alerts").ok(),
             Self::Receivers => api_base.join("receivers").ok(),
             Self::Silences | Self::SetSilence => api_base.join("silences").ok(),
             // An ID is a UUID; other characters could change the path.
@@ -46,14 +48,18 @@ impl AlertmanagerCall<'_> {
         let describe = |call: AlertmanagerCall| {
             let effect = if call.http_method() == Method::GET { CallEffect::Read } else { CallEffect::Change };
             let path = call.request_url(&api).map(|url| url.path().to_owned()).unwrap_or_default();
-            let needs = match effect {
-                CallEffect::Read => "reading below /api/v2",
+            let needs = match call {
+                _ if effect == CallEffect::Read => "reading below /api/v2",
+                AlertmanagerCall::PostTestAlert => {
+                    "optional; only in a drill, with alertmanager.receiver and no scrape job for pitlane"
+                }
                 _ => "writing below /api/v2; only with alertmanager.silences",
             };
             ExternalCall::new(ExternalSystem::Alertmanager, call.http_method(), path, effect, needs)
         };
         [
             AlertmanagerCall::Alerts,
+            AlertmanagerCall::PostTestAlert,
             AlertmanagerCall::Receivers,
             AlertmanagerCall::Silences,
             AlertmanagerCall::SetSilence,

@@ -109,6 +109,16 @@ impl SharedDirectory {
         *self.0.write_ignoring_poison() = Arc::new(directory);
     }
 
+    /// # Errors
+    /// Says why an alert with these labels would not be given to `own_cluster`.
+    pub fn ensure_alert_reaches(&self, own_cluster: &ClusterName, labels: &Labels) -> Result<(), String> {
+        match self.current_directory().cluster_for_alert(labels) {
+            Ok(cluster) if cluster == own_cluster => Ok(()),
+            Ok(cluster) => Err(format!("it would be given to the cluster {cluster}")),
+            Err(NoCluster::Refused(why) | NoCluster::Later(why)) => Err(why),
+        }
+    }
+
     pub(crate) fn current_directory(&self) -> Arc<ClusterDirectory> {
         self.0.read_ignoring_poison().clone()
     }

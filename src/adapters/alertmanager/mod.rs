@@ -17,6 +17,7 @@ mod receivers;
 mod route;
 mod silences;
 mod sorter;
+mod test_alert;
 
 pub use alerts::compute_fingerprint;
 pub(crate) use calls::AlertmanagerCall;

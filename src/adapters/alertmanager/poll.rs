@@ -2,7 +2,7 @@
 //! the union of their lists. An alert fires if any instance lists it. It is known to be absent only if all instances
 //! answer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::io::{BufReader, Read};
 use std::sync::Arc;
 use std::time::Duration;
@@ -51,6 +51,7 @@ pub struct AlertmanagersConfig {
     /// Restricts the poll to alerts routed to this receiver; `None` lists all alerts.
     pub receiver: Option<String>,
     pub login: HttpAuth,
+    pub headers: HashMap<String, String>,
     /// The certificates to trust.
     pub trust: TlsTrust,
     /// The client certificate, for a server that asks for one.
@@ -88,6 +89,7 @@ impl Alertmanagers {
             trust: config.trust,
             certificate: config.certificate,
             login: config.login,
+            headers: config.headers,
             deadline: REQUEST_TIMEOUT,
             connect_timeout: CONNECT_TIMEOUT,
             body_max: SILENCES_BODY_MAX,

@@ -153,7 +153,7 @@ impl Alertmanagers {
 
     /// Sends the call to the first reachable instance. After an error response no other instance is tried, because the
     /// call may have taken effect.
-    async fn send_to_one_instance(
+    pub(super) async fn send_to_one_instance(
         &self,
         instance_indices: &[usize],
         call: AlertmanagerCall<'_>,

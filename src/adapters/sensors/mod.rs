@@ -4,6 +4,7 @@
 //! A part is healthy only if every sample is 1. Missing samples never count as healthy: a hung BMC and a removed power
 //! supply both produce none.
 
+mod alert_rules;
 mod alerting;
 mod coverage;
 mod node_matching;
@@ -13,10 +14,12 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use alerting::AlertingSetup;
+pub use alerting::FleetRouting;
 use async_trait::async_trait;
+use bytes::Bytes;
 use node_matching::NodeMatchers;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::fan_watch::PrometheusAlerting;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::observed::SensorReading;
 use pitlane_model::rules::{NodeMapping, SensorQuery};
@@ -25,12 +28,13 @@ use pitlane_model::time::{Time, time_after};
 use pitlane_net::http::{HttpAuth, HttpCallError, HttpClient, HttpClientSettings, HttpSetupError};
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use pitlane_ports::{Clock, SensorPort};
-use reqwest::header::HeaderMap;
-use reqwest::{Method, StatusCode, Url};
+use reqwest::{Method, RequestBuilder, StatusCode, Url};
 use serde::Deserialize;
 use serde_json::Value;
 pub use template::QueryTemplateError;
 
+/// A shared Prometheus lists about 1,700 rules in each MiB.
+const BODY_MAX: usize = 64 << 20;
 /// How far in the future a sample may be dated. Beyond that the clocks disagree, and the sample's age is meaningless.
 const CLOCK_SKEW_MAX: Duration = Duration::from_secs(10);
 
@@ -52,8 +56,8 @@ pub struct PrometheusConfig {
 pub struct PrometheusClient {
     client: HttpClient,
     endpoint: Url,
-    headers: HeaderMap,
     naming: NodeMatchers,
+    fleet_routing: Option<FleetRouting>,
     clock: Arc<dyn Clock>,
 }
 
@@ -63,8 +67,6 @@ pub enum SensorError {
     Query(#[from] QueryTemplateError),
     #[error("the Prometheus address {0} is not usable")]
     Url(Url),
-    #[error("prometheus.headers: {0} cannot be sent")]
-    Header(String),
     #[error("the Prometheus client: {0}")]
     Setup(#[from] HttpSetupError),
     #[error("Prometheus: {0}")]
@@ -87,11 +89,9 @@ impl From<SensorError> for PortError {
     fn from(error: SensorError) -> Self {
         let text = error.to_string();
         match error {
-            SensorError::Query(_)
-            | SensorError::Url(_)
-            | SensorError::Header(_)
-            | SensorError::Setup(_)
-            | SensorError::NoQuery => Self::NotConfigured(text),
+            SensorError::Query(_) | SensorError::Url(_) | SensorError::Setup(_) | SensorError::NoQuery => {
+                Self::NotConfigured(text)
+            }
             SensorError::Call(failure) => failure.to_port_error_for_read(text),
             SensorError::ServerError(_) => Self::Unreachable(text),
             SensorError::Unauthorised(_) | SensorError::Refused(_) => Self::Refused(text),
@@ -165,10 +165,11 @@ impl PrometheusClient {
             trust: config.trust,
             certificate: config.certificate,
             login: config.login,
+            headers: config.headers,
+            body_max: BODY_MAX,
             ..HttpClientSettings::default()
         })?;
-        let headers = HeaderMap::try_from(&config.headers).map_err(|why| SensorError::Header(why.to_string()))?;
-        Ok(Self { client, endpoint, headers, naming: NodeMatchers::default(), clock })
+        Ok(Self { client, endpoint, naming: NodeMatchers::default(), fleet_routing: None, clock })
     }
 
     /// Matches samples to nodes by the same label mapping that is used for alerts.
@@ -246,20 +247,20 @@ impl PrometheusClient {
     /// Runs an instant query. On success the result has at least one sample.
     async fn fetch_samples(&self, promql: &str) -> Result<Vec<SampleRow>, SensorError> {
         let request = self.client.build_request(Method::GET, self.endpoint.clone());
-        let request = request.headers(self.headers.clone());
-        let answer = self.client.send(request.query(&[("query", promql), ("timeout", "8s")])).await?;
-        let status = answer.status();
-        match status {
-            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
-                return Err(SensorError::Unauthorised(status));
-            }
-            // Only 5xx is handled here: 400 and 422 carry a reason in the body, which is parsed below.
-            status if status.is_server_error() => return Err(SensorError::ServerError(status)),
-            _ => {}
-        }
-        let answer: QueryResponse = serde_json::from_slice(answer.body())
+        let (status, body) = self.send_request(request.query(&[("query", promql), ("timeout", "8s")])).await?;
+        let answer: QueryResponse = serde_json::from_slice(&body)
             .map_err(|e| SensorError::BadResponse(format!("no answer of Prometheus ({status}): {e}")))?;
         extract_samples(answer)
+    }
+
+    async fn send_request(&self, request: RequestBuilder) -> Result<(StatusCode, Bytes), SensorError> {
+        let answer = self.client.send(request).await?;
+        match answer.status() {
+            status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => Err(SensorError::Unauthorised(status)),
+            status if status.is_server_error() => Err(SensorError::ServerError(status)),
+            // 400 and 422 carry a reason in the body.
+            status => Ok((status, answer.into_body())),
+        }
     }
 }
 
@@ -332,6 +333,10 @@ impl SensorPort for PrometheusClient {
             Ok((reading, at)) => Seen::known(reading, at),
             Err(error) => PortError::from(error).into(),
         }
+    }
+
+    async fn read_fan_alerting(&self) -> Result<PrometheusAlerting, PortError> {
+        self.fetch_fan_alerting().await
     }
 }
 

@@ -144,7 +144,7 @@ async fn every_unusable_response_gives_an_unknown_reading() {
         (http_response("400 Bad Request", wrong), "refused", "parse error"),
         (http_response("401 Unauthorized", ""), "refused", "token"),
         (http_response("503 Service Unavailable", ""), "unreachable", "503"),
-        (http_response("200 OK", &"x".repeat((1 << 20) + 1)), "nonsense", "more than 1048576 bytes"),
+        (http_response("200 OK", &"x".repeat(BODY_MAX + 1)), "nonsense", "more than 67108864 bytes"),
     ];
     for (answer, kind, words) in table {
         let Seen::Unknown { why } = read_sensor_given_response(answer).await else {

@@ -127,9 +127,24 @@ pub(crate) fn open_work_records_query() -> SqlQuery {
     )
 }
 
-pub(crate) fn records_of_kinds_query(kinds: [&str; 12]) -> SqlQuery {
-    let [a, b, c, d, e, f, g, h, i, j, k, l] = kinds;
-    select!("AND kind IN (?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13)", a, b, c, d, e, f, g, h, i, j, k, l)
+pub(crate) fn records_of_kinds_query(kinds: [&str; 13]) -> SqlQuery {
+    let [a, b, c, d, e, f, g, h, i, j, k, l, m] = kinds;
+    select!(
+        "AND kind IN (?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)",
+        a,
+        b,
+        c,
+        d,
+        e,
+        f,
+        g,
+        h,
+        i,
+        j,
+        k,
+        l,
+        m
+    )
 }
 
 pub(crate) fn pending_records_query(kind: &str) -> SqlQuery {

@@ -8,6 +8,7 @@ use pitlane_model::attendance::Attendance;
 use pitlane_model::case::{self, Case, Phase};
 use pitlane_model::cluster_stop::{ClusterStop, StopOrder};
 use pitlane_model::customers::{CustomerLetter, RoundOwnerHints};
+use pitlane_model::fan_watch::KnownFanSource;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
 use pitlane_model::need::PagedNeed;
@@ -91,6 +92,7 @@ pub(super) fn load_state(
             Outage::KIND,
             PagedNeed::KIND,
             ReportedAccessLoss::KIND,
+            KnownFanSource::KIND,
             GuestTakeover::KIND,
             RestoreTest::KIND,
             RestoreTestLedger::KIND,
@@ -122,6 +124,7 @@ pub(super) fn load_state(
         issued_notices: notices::parse_notice_ids(known)?,
         needs: records::parse_records(recovery)?,
         reported_access_losses: records::parse_records(recovery)?,
+        known_fan_sources: records::parse_records(recovery)?,
         silent: notices::parse_failing_deliveries(failing)?,
         rates: MigrationRates::default(),
         maintenances: records::parse_records(records)?,

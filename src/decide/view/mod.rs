@@ -54,7 +54,7 @@ use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::{AccessWait, ApprovalWait, ClusterWait, DrainWait, NodeOutCause, ReadingSource, Wait};
 pub(crate) use reading::{ConversionResult, LastReading, Reading};
 pub(crate) use request_expiry::refusal_message_if_expired;
-pub(crate) use resolve::{MemberMatch, find_member};
+pub(crate) use resolve::{MemberMatch, find_member, resolve_node};
 pub use resolve::{ResolveStep, ResolverCluster, resolve_node_with_explanation};
 
 /// The maximum age of the list of alerts. It is twice the polling interval, so that one poll may be lost.

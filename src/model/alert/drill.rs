@@ -11,7 +11,7 @@ pub fn is_drill_alert(labels: &Labels) -> bool {
     labels.get("alertname") == Some(DRILL_ALERT_NAME)
 }
 
-/// The labels with which a real fan's alert would have arrived.
-pub fn to_fan_alert(drill_labels: &Labels) -> Labels {
-    drill_labels.with_label("alertname", "FanFailed").with_label("name", "FAN1")
+/// The alert takes the routes of a real fan's, and its name keeps it from becoming a fault.
+pub fn to_drill_alert(fan_alert: &Labels, id: &str) -> Labels {
+    fan_alert.with_label("alertname", DRILL_ALERT_NAME).with_label(DRILL_ID_LABEL, id)
 }

@@ -4,6 +4,8 @@ use serde::Serialize;
 
 use super::hardware::{HardwareReport, NodeHardwareView, WatchedPart, group_nodes_by_value};
 use super::views::ServiceStatus;
+use crate::fan_watch::{ClusterWatch, FanSource, WatchProblem, describe_watch_problems};
+use crate::ids::NodeName;
 use crate::message::{JoinMessages, Message, message};
 use crate::monitor::reading::PartHealth;
 use crate::text::words::format_list;
@@ -24,6 +26,10 @@ pub struct DoctorFindings {
     pub not_watched: Vec<Message>,
     /// What follows from the cluster's design in every drain. Verdicts do not warn of it.
     pub by_design: Vec<Message>,
+    /// The nodes whose failed fan would go unnoticed, at a site that has a source of alerts.
+    pub fans_not_watched: Vec<NodeName>,
+    /// The nodes of which that could not be found out.
+    pub fans_not_checked: Vec<NodeName>,
 }
 
 impl DoctorFindings {
@@ -33,6 +39,45 @@ impl DoctorFindings {
             list.retain(|other| other != finding);
             list.push(finding.into());
         }
+    }
+
+    /// With `has_monitor_report`, [`Self::add_hardware_coverage`] lists the gaps of the monitor.
+    pub fn add_fan_watch(&mut self, watch: &ClusterWatch, has_monitor_report: bool) {
+        self.missing.extend(watch.describe_setup_mistakes());
+
+        for source in [FanSource::Bmc, FanSource::Prometheus] {
+            let watched = watch.nodes.iter().filter(|(_, one)| one.watching_source() == Some(source));
+            let nodes: Vec<&NodeName> = watched.map(|(node, _)| node).collect();
+            if !nodes.is_empty() {
+                let reader = source.describe_reader();
+                self.works.push(message!("{reader} would report a failed fan of {}", format_list(nodes)));
+            }
+        }
+
+        for (problem, text) in describe_watch_problems(watch.nodes.iter()) {
+            let is_listed_elsewhere = problem.is_setup_mistake() || (has_monitor_report && problem.is_gap_of_monitor());
+            if !is_listed_elsewhere {
+                self.not_watched.push(text);
+            }
+        }
+
+        for (node, one) in &watch.nodes {
+            match one.problem() {
+                None | Some(WatchProblem::NoAlertSource) => {}
+                Some(problem) if problem.is_certain() => self.fans_not_watched.push(node.clone()),
+                Some(_) => self.fans_not_checked.push(node.clone()),
+            }
+        }
+    }
+
+    /// The conclusion if nothing is missing and nothing blocks drains.
+    pub fn describe_complete_setup(&self) -> String {
+        if !self.fans_not_watched.is_empty() {
+            let nodes = format_list(&self.fans_not_watched);
+            return format!("Drains have what they need, but a failed fan of {nodes} would go unnoticed");
+        }
+        let limit = if self.fans_not_checked.is_empty() { "" } else { " in what could be checked" };
+        format!("Nothing is missing{limit}")
     }
 
     /// Adds what the monitor watches and what it does not. Nodes that are alike share a line.

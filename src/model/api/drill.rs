@@ -11,6 +11,7 @@ use crate::time::Time;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DrillLink {
+    Sensor,
     Scrape,
     Rules,
     Alerting,
@@ -24,7 +25,12 @@ pub enum DrillLink {
 impl DrillLink {
     /// Whether the link carries the alert, and so depends on the links before it.
     pub fn is_on_alert_path(self) -> bool {
-        !matches!(self, Self::Policy | Self::Channels | Self::Ticket)
+        !matches!(self, Self::Sensor | Self::Policy | Self::Channels | Self::Ticket)
+    }
+
+    /// Whether its result depends on which source reads the node's fans.
+    pub fn depends_on_sensor(self) -> bool {
+        matches!(self, Self::Sensor | Self::Rules | Self::Policy)
     }
 }
 
@@ -38,13 +44,59 @@ pub struct DrillRequest {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case", tag = "result", content = "text")]
+#[serde(from = "DrillAnswer", into = "DrillAnswer")]
 pub enum DrillResult {
     Passed(String),
+    /// The site does not have this link.
     Skipped(String),
+    /// The site has this link, and pitlane cannot read it.
+    NotChecked(String),
     /// Ask again. The text says what is wrong if the result stays the same.
     Waiting(String),
     Failed(String),
+}
+
+/// A result in JSON. Scripts know four results, so a link that is not checked is a skipped one with a flag.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct DrillAnswer {
+    pub result: DrillOutcome,
+    pub text: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub not_checked: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DrillOutcome {
+    Passed,
+    Skipped,
+    Waiting,
+    Failed,
+}
+
+impl From<DrillResult> for DrillAnswer {
+    fn from(result: DrillResult) -> Self {
+        let not_checked = matches!(result, DrillResult::NotChecked(_));
+        let (result, text) = match result {
+            DrillResult::Passed(text) => (DrillOutcome::Passed, text),
+            DrillResult::Skipped(text) | DrillResult::NotChecked(text) => (DrillOutcome::Skipped, text),
+            DrillResult::Waiting(text) => (DrillOutcome::Waiting, text),
+            DrillResult::Failed(text) => (DrillOutcome::Failed, text),
+        };
+        Self { result, text, not_checked }
+    }
+}
+
+impl From<DrillAnswer> for DrillResult {
+    fn from(DrillAnswer { result, text, not_checked }: DrillAnswer) -> Self {
+        match result {
+            DrillOutcome::Passed => Self::Passed(text),
+            DrillOutcome::Skipped if not_checked => Self::NotChecked(text),
+            DrillOutcome::Skipped => Self::Skipped(text),
+            DrillOutcome::Waiting => Self::Waiting(text),
+            DrillOutcome::Failed => Self::Failed(text),
+        }
+    }
 }
 
 /// A drill's alert. The instance whose webhook received it writes it.

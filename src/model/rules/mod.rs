@@ -1,6 +1,7 @@
 //! The operator's configuration: policies, budgets and limits. It is everything that `decide` needs apart from
 //! observations and stored state.
 
+mod alert_sources;
 pub mod customers;
 mod own_location;
 mod policy;
@@ -13,6 +14,7 @@ mod work_orders;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+pub use alert_sources::{AlarmsSetup, AlertSources};
 use customers::CustomerRules;
 pub use own_location::{DeclaredLocation, OwnLocation};
 pub use policy::{
@@ -56,6 +58,8 @@ pub struct Rules {
     pub maintenance_api: bool,
     #[serde(default)]
     pub alarms: AlarmsSetup,
+    #[serde(default)]
+    pub alert_sources: AlertSources,
     pub budgets: Budgets,
     pub limits: LoopLimits,
     pub packing: PackingRules,
@@ -189,15 +193,6 @@ pub enum HelperSetup {
     #[default]
     Absent,
     Installed,
-}
-
-/// Whether Alertmanager is polled. If it is, a webhook delivery alone never drains a node.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum AlarmsSetup {
-    #[default]
-    Delivered,
-    Polled,
 }
 
 /// Safety limits on how much of the cluster may be out of service, for whatever reason. They block new drains, never a

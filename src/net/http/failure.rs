@@ -16,6 +16,8 @@ pub enum HttpSetupError {
     Trust(#[from] TlsSetupError),
     #[error("the token is not a valid HTTP header value")]
     Token,
+    #[error("an entry of headers cannot be sent: {0}")]
+    Header(String),
     #[error("the proxy's URL is not valid; write for example http://proxy.example.org:3128")]
     Proxy,
     #[error("no HTTP client can be made: {0}")]

@@ -8,13 +8,14 @@ mod failure;
 mod proxy;
 mod retry_after;
 
+use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 pub use failure::{HttpCallError, HttpSetupError};
 pub use proxy::HttpProxy;
-use reqwest::header::HeaderValue;
+use reqwest::header::{HeaderMap, HeaderValue};
 use reqwest::{Method, RequestBuilder, Response};
 use retry_after::HostBackoff;
 
@@ -43,6 +44,8 @@ impl HttpAuth {
 pub struct HttpClientSettings {
     pub trust: TlsTrust,
     pub login: HttpAuth,
+    /// Sent with every request.
+    pub headers: HashMap<String, String>,
     /// The client certificate, for a server that requires one in addition to the login.
     pub certificate: Option<ClientCertificate>,
     /// The timeout of a whole call, from connecting to the last byte.
@@ -62,6 +65,7 @@ impl Default for HttpClientSettings {
         Self {
             trust: TlsTrust::System,
             login: HttpAuth::None,
+            headers: HashMap::new(),
             certificate: None,
             deadline: Duration::from_secs(10),
             connect_timeout: Duration::from_secs(4),
@@ -93,6 +97,7 @@ impl HttpClient {
         if matches!(&settings.login, HttpAuth::Bearer(token) if HeaderValue::from_str(token).is_err()) {
             return Err(HttpSetupError::Token);
         }
+        let headers = HeaderMap::try_from(&settings.headers).map_err(|why| HttpSetupError::Header(why.to_string()))?;
         let mut client = reqwest::Client::builder()
             .tls_backend_preconfigured(settings.trust.client_config(settings.certificate.as_ref())?)
             .http1_only()
@@ -104,7 +109,8 @@ impl HttpClient {
             .pool_idle_timeout(settings.idle_timeout)
             .pool_max_idle_per_host(if settings.idle_timeout.is_zero() { 0 } else { 2 })
             .tcp_nodelay(true)
-            .user_agent(concat!("pitlane/", env!("CARGO_PKG_VERSION")));
+            .user_agent(concat!("pitlane/", env!("CARGO_PKG_VERSION")))
+            .default_headers(headers);
         if let Some((name, address)) = &settings.dns_override {
             client = client.resolve(name, *address);
         }

@@ -1,17 +1,17 @@
 //! The checks of outside systems that the commands `doctor` and `config check --send` run. The checks run concurrently.
 //! They change nothing, except that `config check --send` sends test notices.
 
-pub(super) mod alerting;
 mod backups;
 mod bmc;
 mod design;
+mod fan_watch;
 mod inspection;
 mod names;
 mod node_readings;
 mod proxmox_api;
 mod reachability;
 mod restore_script;
-pub(super) mod sensors;
+mod sensors;
 mod update_script;
 mod verdicts;
 
@@ -94,16 +94,16 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
 }
 
 async fn probe_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
-    let (token_rights, ceph_rights, helpers, sensors, alerting_problems, tickets) = tokio::join!(
+    let (token_rights, ceph_rights, helpers, sensors, fan_watch, tickets) = tokio::join!(
         fetch_proxmox_token_rights(config, clock.clone()),
         probe_ceph_key(config, clock.clone()),
         fetch_helper_versions(config, clock.clone()),
         sensors::query_sensor_coverage(config, clock.clone()),
-        alerting::find_alerting_problems(config, clock.clone()),
+        fan_watch::read_fan_watch(config, clock.clone()),
         tickets::probe_ticket_system_setup(config, clock.clone()),
     );
     let tickets = tickets.map(|report| TicketCheckResult { saw: report.confirmed, lacks: report.problems });
-    SystemChecks { token_rights, ceph_rights, helpers, sensors, alerting_problems, tickets }
+    SystemChecks { token_rights, ceph_rights, helpers, sensors, fan_watch, tickets }
 }
 
 /// Queries the token's privileges. Returns `None` if no Proxmox cluster is configured.

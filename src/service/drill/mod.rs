@@ -4,18 +4,19 @@
 mod alert_path;
 pub(super) mod intake;
 mod preview;
+mod sensor;
 pub(super) mod ticket;
 
 use std::sync::Arc;
 
+use pitlane_adapters::sensors::PrometheusClient;
 use pitlane_config::ClusterConfig;
 use pitlane_model::api::drill::{DrillLink, DrillRequest, DrillResult};
 use pitlane_model::seen::PortError;
 use pitlane_model::text::words::format_list;
 
-use super::checks::alerting::needs_prometheus_alerts;
 use super::leadership::Leadership;
-use super::{ClusterContext, notify};
+use super::{ClusterContext, notify, wiring};
 
 pub(super) struct Drill {
     pub config: ClusterConfig,
@@ -27,24 +28,20 @@ pub(super) struct Drill {
 impl Drill {
     pub(super) async fn test_link(self) -> DrillResult {
         let link = self.request.link;
-        if link.is_on_alert_path() {
-            if !needs_prometheus_alerts(&self.config) {
-                return DrillResult::Skipped("alerts from Prometheus are not configured".into());
-            }
-            self.context.metrics.drill.raise_or_renew(self.request.id.clone(), self.request.node.to_string());
-        }
-
         let result = match link {
-            DrillLink::Scrape => self.test_scrape().await,
-            DrillLink::Rules => self.test_rules().await,
-            DrillLink::Alerting => self.test_alerting().await,
-            DrillLink::Route => self.test_route().await,
-            DrillLink::Webhook => self.test_webhook().await,
+            DrillLink::Sensor => self.test_sensor().await,
+            DrillLink::Scrape | DrillLink::Rules | DrillLink::Alerting | DrillLink::Route | DrillLink::Webhook => {
+                self.test_alert_path().await
+            }
             DrillLink::Policy => self.preview_policy().await,
             DrillLink::Channels => Ok(self.test_channels().await),
             DrillLink::Ticket => self.test_ticket().await,
         };
         result.unwrap_or_else(|error| describe_port_error(link, &error))
+    }
+
+    fn connect_prometheus(&self) -> Result<Option<PrometheusClient>, PortError> {
+        wiring::build_prometheus_client(&self.config, &self.context.clock).map_err(configuration_error)
     }
 
     async fn test_channels(&self) -> DrillResult {
@@ -71,7 +68,7 @@ fn describe_port_error(link: DrillLink, error: &PortError) -> DrillResult {
         DrillLink::Scrape | DrillLink::Rules => "prometheus",
         DrillLink::Alerting | DrillLink::Route => "alertmanager",
         DrillLink::Webhook => "store",
-        DrillLink::Policy => "proxmox",
+        DrillLink::Sensor | DrillLink::Policy => "proxmox",
         DrillLink::Channels => "notify",
         DrillLink::Ticket => "tickets",
     };

@@ -28,6 +28,8 @@ struct NodeTimeline<'a> {
     out: Vec<(u64, u64)>,
     /// The start and end of each failure of the node, in seconds ago.
     down: Vec<(u64, u64)>,
+    /// The start and end of each time in which its fans were known to be watched, in seconds ago.
+    watched: Vec<(u64, u64)>,
     /// pitlane cannot see whether the node is in service now.
     is_unseen: bool,
 }
@@ -42,6 +44,7 @@ pub(crate) fn render_day_timeline<'a>(
     let row = |summary: &'a NodeSummary| NodeTimeline {
         node: &summary.name,
         is_unseen: summary.situation.condition == NodeCondition::NotSeen,
+        watched: watched_periods_in_secs_ago(&summary.name, snapshot, now),
         down: failure_periods_in_secs_ago(summary, snapshot, now),
         faults: part_histories
             .iter()
@@ -62,7 +65,7 @@ pub(crate) fn render_day_timeline<'a>(
     let left_out = if rows.len() > SHOW_ALL_NODES_MAX { rows.iter().filter(|row| quiet(row)).count() } else { 0 };
     let is_any_unseen = rows.iter().any(|row| row.is_unseen && quiet(row));
     html! {
-        div.head { h2 { "The last 24 hours" } small { "tall mark: a fault · blue block: in maintenance · red block: down" } }
+        div.head { h2 { "The last 24 hours" } small { "green line: hardware watched · tall mark: a fault · blue block: in maintenance · red block: down" } }
         @if left_out == rows.len() && (is_any_unseen || rows.is_empty()) { p.dim { "pitlane cannot see every node." } }
         @else if left_out == rows.len() { p.dim { "Nothing happened." } }
         @else { ul.gantt.day {
@@ -94,7 +97,10 @@ fn render_timeline_row(row: &NodeTimeline<'_>) -> Markup {
     let x = |ago: u64| formatting::format_percent(DAY_SECS - ago.min(DAY_SECS), DAY_SECS);
     html! {
         li { b title=(row.node) { (row.node) } svg role="img" aria-label=(label) {
-            rect.base y="10" width="100%" height="4" rx="2" {}
+            rect.unwatched y="10" width="100%" height="4" rx="2" {}
+            @for (from, until) in &row.watched {
+                rect.base x=(x(*from)) width=(formatting::format_percent(from - until, DAY_SECS)) y="10" height="4" rx="2" {}
+            }
             @if row.is_unseen && row.down.is_empty() { rect.you x="98.5%" y="2" width="1.5%" height="20" rx="2" {} }
             @for (from, until) in &row.out {
                 rect.pit x=(x(*from)) width=(formatting::format_percent(from.min(&DAY_SECS) - until, DAY_SECS)) y="4" height="16" rx="2" {}
@@ -106,6 +112,13 @@ fn render_timeline_row(row: &NodeTimeline<'_>) -> Markup {
             @for ago in &row.faults { rect.you x=(x(*ago)) y="2" width="3" height="20" rx="1" {} }
         } }
     }
+}
+
+fn watched_periods_in_secs_ago(node: &NodeName, snapshot: &TurnSnapshot, now: Time) -> Vec<(u64, u64)> {
+    let ago = |at: Time| age_at(now, at).as_secs().min(DAY_SECS);
+    let periods = snapshot.observed.fan_watch.get(node).into_iter().flat_map(|tracked| &tracked.watched_periods);
+    // A clock that was set back can put the end before the start.
+    periods.map(|(from, until)| (ago(*from), ago(*until))).filter(|(from, until)| from >= until).collect()
 }
 
 /// The node's present failure, and its earlier ones of the last day whose outage is still stored.

@@ -20,6 +20,7 @@ mod fault_evidence;
 pub(crate) mod formatting;
 pub(crate) mod forms;
 mod hardware;
+mod hardware_watch;
 mod job;
 mod job_board;
 mod job_failed_node;

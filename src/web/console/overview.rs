@@ -20,7 +20,7 @@ use super::overview_banner::OverviewFacts;
 use super::planned_work::{ObjectionsByCase, render_planned_work};
 use super::request_result::{RequestQuery, render_request_result};
 use super::tiles::{is_cluster_seen, render_node_tiles};
-use super::{day_timeline, formatting, lane, paused, words};
+use super::{day_timeline, formatting, lane, words};
 use crate::api::build_status;
 use crate::customers::objections::load_objections;
 use crate::error::HttpRefusal;
@@ -59,6 +59,7 @@ pub(crate) async fn show_overview(
         caller: &caller,
         snapshot: &snapshot,
         open_cases: &open,
+        nodes: &nodes,
         situations: &situations,
         objections: &objections,
         now,
@@ -90,7 +91,7 @@ pub(crate) async fn show_overview(
         @if let Some(round) = &round { (rounds::cards::render_round_card(&base, round, now)) }
         @if shows_lane { section.card data-live="lane" { (lane::render_pit_lane(&base, &open, &situations, now)) } }
         @if is_large { (render_member_card(&base, &nodes, &snapshot, is_cluster_seen(assessment))) }
-        @else { section { h2.hide { "Nodes" } (render_node_tiles(&base, &nodes, assessment, paused::is_paused(&snapshot), now)) } }
+        @else { section { h2.hide { "Nodes" } (render_node_tiles(&base, &nodes, assessment, &snapshot, now)) } }
         div.cols {
             div {
                 (render_planned_work(&base, &snapshot, &open, &objections, status.site, now))

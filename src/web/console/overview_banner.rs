@@ -2,21 +2,23 @@
 //! reader, such as customers' names, and judges nothing about the cluster.
 
 use maud::{Markup, html};
+use pitlane_model::api::views::NodeSummary;
 use pitlane_model::assessment::{Concern, ConcernKind};
 use pitlane_model::case::Case;
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::node_state::NodeSituation;
 use pitlane_model::roles::AccessRight;
-use pitlane_model::text::words::format_count;
+use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::{DrainWait, Wait};
 
 use super::commands::render_command_block;
+use super::hardware_watch::mark_quiet_cluster;
 use super::lost_quorum::LostQuorumPage;
 use super::marks::StatusMark;
 use super::planned_work::{self, ObjectionsByCase};
-use super::{case_banner, date, failed_node, formatting, lane, messages, paused, roles, words};
+use super::{case_banner, date, failed_node, formatting, lane, messages, paused, roles, tiles, words};
 use crate::WebState;
 use crate::auth::Caller;
 use crate::rounds::cards::expected_return_of_node;
@@ -34,6 +36,7 @@ pub(super) struct OverviewFacts<'a> {
     pub caller: &'a Caller,
     pub snapshot: &'a TurnSnapshot,
     pub open_cases: &'a [Case],
+    pub nodes: &'a [NodeSummary],
     pub situations: &'a [NodeSituation],
     pub objections: &'a ObjectionsByCase,
     pub now: Time,
@@ -252,11 +255,19 @@ impl OverviewFacts<'_> {
             1 => "The node is in service".to_owned(),
             all => format!("All {all} nodes are in service"),
         };
-        let text = html! { p {
-            @if self.open_cases.is_empty() { "Nobody is needed, and there are no changes to undo." }
-            @else { "Nobody is needed now. " (describe_waiting_cases(self.open_cases.len())) }
-        } };
-        new_banner(StatusMark::Good, title, text, None)
+        let faults = self.nodes.iter().filter_map(|node| Some((&node.name, tiles::find_firing_fault(node)?)));
+        let faults: Vec<String> = faults.map(|(node, fault)| format!("{} of {node}", fault.what)).collect();
+        let text = html! {
+            @if !faults.is_empty() { p { "Failing now: " (words::truncate_line(&format_list(faults), 300)) "." } }
+            p {
+                @if self.open_cases.is_empty() { "Nobody is needed, and there are no changes to undo." }
+                @else { "Nobody is needed now. " (describe_waiting_cases(self.open_cases.len())) }
+            }
+            @for warning in self.snapshot.watch_warnings() {
+                p { (messages::format_sentence(&(warning.capitalized() + "."), None, self.now)) }
+            }
+        };
+        new_banner(mark_quiet_cluster(self.nodes, self.snapshot), title, text, None)
     }
 }
 

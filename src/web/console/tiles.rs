@@ -7,10 +7,12 @@ use pitlane_model::case::PhaseName;
 use pitlane_model::node_state::{FailureCause, NodeCondition, NodeFailure};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 
+use super::hardware_watch::HardwareState;
 use super::marks::StatusMark;
 use super::words::{to_sentence, truncate_line};
-use super::{failed_node, formatting};
+use super::{failed_node, formatting, paused};
 
 /// The tiles are wide if the cluster has at most this many nodes.
 const WIDE_TILES_MAX: usize = 5;
@@ -18,7 +20,7 @@ const WIDE_TILES_MAX: usize = 5;
 const PIPS_MAX: usize = 24;
 /// The most characters that a tile shows of the reason why its node may not leave.
 const REASON_CHARS_MAX: usize = 60;
-const FAULT_CHARS_MAX: usize = 120;
+pub(super) const FAULT_CHARS_MAX: usize = 120;
 
 /// Whether what the last turn read of the cluster can be shown as its present state.
 pub(crate) fn is_cluster_seen(assessment: &ClusterAssessment) -> bool {
@@ -58,7 +60,7 @@ pub(crate) fn node_state_mark_and_label(node_summary: &NodeSummary, is_seen: boo
         NodeCondition::DiskChange => (StatusMark::Working, "Disk replacement"),
         NodeCondition::NotSeen => (StatusMark::Unknown, "Unknown"),
         NodeCondition::Waits => (StatusMark::Idle, "Waiting"),
-        NodeCondition::Watched => (StatusMark::Idle, "Confirming"),
+        NodeCondition::Watched => (StatusMark::Warning, "Confirming"),
     }
 }
 
@@ -76,12 +78,12 @@ fn choose_text_by_case_phase(
     }
 }
 
-/// While `paused` is true, no tile says that its node may leave, whatever the verdict.
+/// While pitlane is paused, no tile says that its node may leave, whatever the verdict.
 pub(crate) fn render_node_tiles(
     base_path: &str,
     nodes: &[NodeSummary],
     assessment: &ClusterAssessment,
-    paused: bool,
+    snapshot: &TurnSnapshot,
     now: Time,
 ) -> Markup {
     let is_seen = is_cluster_seen(assessment);
@@ -89,7 +91,7 @@ pub(crate) fn render_node_tiles(
         ul class={ "tiles" @if nodes.len() <= WIDE_TILES_MAX { " by5" } } data-live="nodes" {
             @for node_summary in order_nodes(nodes) {
                 @if node_summary.situation.is_missing_from_quorum().is_some() { (render_tile_without_quorum(base_path, node_summary, assessment)) }
-                @else { (render_node_tile(base_path, node_summary, is_seen, paused, now)) }
+                @else { (render_node_tile(base_path, node_summary, is_seen, snapshot, now)) }
             }
         }
     } }
@@ -118,7 +120,16 @@ fn render_tile_without_quorum(base_path: &str, node_summary: &NodeSummary, asses
     } }
 }
 
-fn render_node_tile(base_path: &str, node_summary: &NodeSummary, is_seen: bool, paused: bool, now: Time) -> Markup {
+fn render_node_tile(
+    base_path: &str,
+    node_summary: &NodeSummary,
+    is_seen: bool,
+    snapshot: &TurnSnapshot,
+    now: Time,
+) -> Markup {
+    let paused = paused::is_paused(snapshot);
+    let hardware = HardwareState::of_node(node_summary, snapshot).filter(|_| is_seen);
+    let is_hardware_good = hardware.as_ref().is_none_or(|hardware| hardware.mark == StatusMark::Good);
     let (mark, word) = node_state_mark_and_label(node_summary, is_seen);
     let situation = &node_summary.situation;
     let failure = node_summary.situation.failure.as_ref();
@@ -132,14 +143,15 @@ fn render_node_tile(base_path: &str, node_summary: &NodeSummary, is_seen: bool, 
                 div { (render_stacked_bar(&[(load.memory_used, "")], load.memory)) small { (was) (formatting::format_memory_usage(load.memory_used, load.memory)) " memory" } }
                 div { (render_guest_squares(load.guests, load.stopped)) small { (was) (describe_guest_count(load)) } }
             }
-            dl.facts {
+            dl.facts.always[!is_hardware_good] {
+                @if let Some(hardware) = &hardware { (hardware.render_row()) }
                 @if let Some(osds) = node_summary.osds { dt { "Ceph" } dd { (osds.up) " of " (osds.all) " disks up" } }
                 dt { "Last fault" }
                 dd { @match (&node_summary.last_fault, failure) {
                     (Some(fault), _) if fault.fires => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", now" }
                     (_, Some(failure)) => { (word) ", " (formatting::format_time_ago(now, failure.since)) }
                     (Some(fault), None) => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", " (formatting::format_time_ago(now, fault.at)) }
-                    (None, None) => "None in 7 days",
+                    (None, None) => "None reported in 7 days",
                 } }
             }
             p.may { @match failure {

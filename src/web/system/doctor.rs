@@ -40,6 +40,7 @@ pub(super) async fn submit_doctor_form(
     let mut findings = doctor.examine_setup().await;
     findings.missing.splice(0..0, describe_service_problems(&build_status(&web_state, &caller).await));
     findings.add_hardware_coverage(&build_hardware_report(&web_state, None));
+    let conclusion = findings.describe_complete_setup();
     let DoctorFindings {
         works,
         missing,
@@ -49,11 +50,15 @@ pub(super) async fn submit_doctor_form(
         blocks_drains,
         not_watched,
         by_design,
+        fans_not_watched,
+        fans_not_checked,
     } = findings;
     could_be_added.retain(|line| !blocks_drains.contains(line));
     let (mark, title) = match missing.len() {
         0 if !blocks_drains.is_empty() => (StatusMark::ActionNeeded, "No node can be drained yet".to_owned()),
-        0 => (StatusMark::Good, "Nothing is missing".to_owned()),
+        0 if !fans_not_watched.is_empty() => (StatusMark::Warning, conclusion),
+        0 if !fans_not_checked.is_empty() => (StatusMark::Idle, conclusion),
+        0 => (StatusMark::Good, conclusion),
         1 => (StatusMark::ActionNeeded, "1 thing is missing".to_owned()),
         count => (StatusMark::ActionNeeded, format!("{count} things are missing")),
     };
@@ -82,6 +87,7 @@ fn list_known_problems(status: &ServiceStatus) -> Vec<Message> {
     problems.extend(status.not_asked.iter().map(|(node, why)| format!("{node} is not polled: {why}")));
     problems.extend(status.config.iter().flat_map(|config| config.tickets_lack.iter().cloned()));
     let failures = describe_service_problems(status).into_iter().chain(status.access_warnings.iter().cloned());
+    let failures = failures.chain(status.watch_warnings.iter().cloned());
     failures.chain(problems.into_iter().map(Message::from)).collect()
 }
 

@@ -17,7 +17,7 @@ use super::browser::{assert_says, open_page, text_between};
 use super::fakes::{WebFixture, time_after_noon, web_fixture};
 
 /// The nodes are pve1 and up. The fixture's case has pve2 out of service.
-fn fixture_with_nodes(count: usize, quorate: bool, offline: &[&str]) -> WebFixture {
+pub(super) fn fixture_with_nodes(count: usize, quorate: bool, offline: &[&str]) -> WebFixture {
     let fixture = web_fixture();
     let node = |number| {
         let name = format!("pve{number}");
@@ -43,7 +43,7 @@ fn set_concerns(fixture: &WebFixture, concerns: Vec<Concern>) {
 }
 
 /// Gives the node a firing alert, and a later one that has ended.
-fn add_firing_alert(fixture: &WebFixture, node: &str) {
+pub(super) fn add_firing_alert(fixture: &WebFixture, node: &str) {
     let fault = |class: &str, component: &str, starts_at, ends_at| Fault {
         key: FaultKey { node: node.into(), class: class.into(), component: component.into() },
         policy: class.into(),

@@ -54,7 +54,7 @@ fn prometheus_understands_every_shipped_sensor() {
 #[test]
 #[ignore = "needs root or other programs: tests/run real_modules"]
 fn prometheus_accepts_the_job_that_reads_our_metrics() {
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/start/put-into-service.md"))
+    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/integrations/alertmanager.md"))
         .expect("it is there");
     let job = &page[page.find("scrape_configs:").expect("the manual shows it")..];
     let dir = tempfile::tempdir().expect("a directory");

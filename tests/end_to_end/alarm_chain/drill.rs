@@ -10,7 +10,7 @@ use crate::contracts::tickets_systems::TicketFixture;
 use crate::end_to_end::lab::LabEnvironment;
 use crate::end_to_end::site::{EVENT_TIMEOUT, QUICK_CONFIG, TestSite, free_port, small_cluster};
 
-const DRILL: [&str; 3] = ["drill", "pve1", "--yes"];
+const DRILL: [&str; 5] = ["drill", "pve1", "--yes", "--timeout", "40s"];
 
 /// Serves one healthy fan at every path, and returns its address.
 async fn start_fan_exporter() -> String {
@@ -27,7 +27,7 @@ async fn start_chain(cut: &str) -> AlarmChain {
     let exporter = start_fan_exporter().await;
     site.write_file("revoked", "revoked\n");
     let alerts = site.path(if cut == "token" { "revoked" } else { "alertmanager" }).display().to_string();
-    let read = site.path("bob").display().to_string();
+    let read = site.path(if cut == "scrape-token" { "revoked" } else { "bob" }).display().to_string();
     let addresses = ["--exporter", &exporter, "--pager", &pager.url, "--pitlane", site.listen_address()];
     let args = [&addresses[..], &["--alerts-token", &alerts, "--read-token", &read, "--cut", cut][..]].concat();
     let lab = tokio::task::block_in_place(|| LabEnvironment::start("monitoring-lab", &args));
@@ -55,10 +55,10 @@ async fn start_chain(cut: &str) -> AlarmChain {
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn each_cut_is_named_with_its_remedy() {
     for (cut, link, remedy, is_seen_by_doctor) in [
-        ("job", "scrape", "scrape_configs", false),
+        ("scrape-token", "scrape", "scrape_configs", false),
         ("rules", "rules", "rule_files", true),
         ("label", "policy", "mapping.clusters", true),
-        ("node", "policy", "give them the label node", false),
+        ("node", "sensor", "give them the label node", false),
         ("alerting", "alerting", "no Alertmanager", true),
         ("route", "route", "continue: true", false),
         ("token", "webhook", "token was refused", false),

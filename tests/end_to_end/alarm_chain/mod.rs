@@ -8,6 +8,7 @@ mod alertmanagers;
 mod disks;
 mod drill;
 mod every_class;
+mod fan_watch;
 mod hot_room;
 mod memory;
 mod pager;

@@ -118,11 +118,20 @@ async fn a_node_that_is_off_for_maintenance_pages_nobody_and_a_second_one_does()
     .await;
     assert_eq!(paged_alerts(&pager), BTreeSet::new());
 
+    // Alertmanager knows nothing of pitlane's `mapping`, as the manual warns.
+    let alerts_url = format!("{}/api/v2/alerts", lab.get_fact("alertmanager"));
+    let by_address = serde_json::json!([{"labels": {"alertname": "InstanceDown", "instance": "pve2:9100"}}]);
+    reqwest::Client::new().post(alerts_url).json(&by_address).send().await.expect("it answers");
+    let unlabelled = equals_names(&["InstanceDown"]);
+    site.wait_until("an alert without the label node pages", EVENT_TIMEOUT, async || paged_alerts(&pager), unlabelled)
+        .await;
+
     down.lock().expect("unhurt").push("pve3");
     let second = equals_names(&[
         "CephHealthWarning",
         "CephMonDown",
         "CephOSDHostDown",
+        "InstanceDown",
         "NodeDown pve3 by pve1",
         "NodeDown pve3 by pve2",
     ]);

@@ -27,6 +27,10 @@ const OUTPUT_TIMEOUT: Duration = Duration::from_secs(330);
 /// The relay on pitlane's host that the start page names. It discards all mail, and ends with the sandbox.
 const START_MAIL_RELAY: &str =
     "nohup setsid -f /usr/bin/python3 -m aiosmtpd -n -l 127.0.0.1:25 </dev/null >/dev/null 2>&1";
+/// The hardware exporter that the start page takes for granted.
+const START_EXPORTER: &str = r#"mkdir /run/exporter
+printf 'ipmi_fan_speed_state{name="FAN%s"} 0\n' 1 2 >/run/exporter/fans.txt
+nohup setsid -f /usr/bin/python3 -m http.server -b 127.0.0.1 -d /run/exporter 9290 </dev/null >/dev/null 2>&1"#;
 /// Configuration that shortens pitlane's intervals for tests.
 const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
 
@@ -49,6 +53,7 @@ const WITH_THE_PACKAGE: &[&str] = &[
     "start/install.md#Install the Debian package",
     "start/quick-start.md",
     "start/put-into-service.md",
+    "integrations/alertmanager.md#Deliver alerts to pitlane",
     "start/install.md#Back up",
     "start/install.md#Upgrade",
     "start/install.md#Uninstall",
@@ -133,6 +138,7 @@ fn every_command_block_of_the_start_pages_is_run() {
 async fn follow_guides(pages: &[&str], cluster: SimCluster, wrapper: &str) {
     let site = SandboxCluster::serve(cluster, 10.0).await;
     site.run_in_terminal(wrapper, "the mail relay", START_MAIL_RELAY).await;
+    site.run_in_terminal(wrapper, "the exporter", START_EXPORTER).await;
     let mut output = String::new();
     let mut before = String::new();
     for block in pages.iter().flat_map(|page| blocks::read_doc_blocks(page)) {

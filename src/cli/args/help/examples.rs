@@ -141,7 +141,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Read first what it would run there", "pitlane init --print"),
     ("Remove pitlane's access again", "pitlane init root@192.0.2.11 --undo"),
     ("Check the installation", "pitlane doctor"),
-    ("Test the way from an alert to its ticket", "pitlane drill pve3"),
+    ("Test the way from a fan's sensor to its ticket", "pitlane drill pve3"),
     ("Check the files after an edit", "pitlane config check"),
     ("Also test every connection", "pitlane config check --send"),
     ("Draft a configuration", "pitlane config discover --endpoint https://pve1:8006 --api-token-file token"),

@@ -120,7 +120,12 @@ fn fingerprint_of_alert(node: &NodeName, id: &PartId, is_escalation: bool) -> St
     hex::encode(&Sha256::digest(identity)[..8])
 }
 
-fn labels_of_alert(node: &NodeName, id: &PartId, severity: FindingSeverity, bmc_failure: Option<&PortError>) -> Labels {
+pub(crate) fn labels_of_alert(
+    node: &NodeName,
+    id: &PartId,
+    severity: FindingSeverity,
+    bmc_failure: Option<&PortError>,
+) -> Labels {
     let name = match id.class {
         PartClass::Fan => "FanUnhealthy",
         PartClass::PowerSupply => "PowerSupplyUnhealthy",

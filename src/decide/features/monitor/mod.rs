@@ -32,6 +32,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use alerts::ended_episode;
+pub(super) use alerts::labels_of_alert;
 use node::NodeMonitor;
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::ids::NodeName;

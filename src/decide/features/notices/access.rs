@@ -1,8 +1,11 @@
 //! The notice that pitlane has lost an access that a drain needs. It is sent once for each loss.
 
+use std::time::Duration;
+
 use pitlane_model::access::{AccessPath, ReportedAccessLoss};
 use pitlane_model::need::NoticeKind;
 use pitlane_model::record::Record as _;
+use pitlane_model::rules::Rules;
 use pitlane_model::seen::PortError;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::words::format_list;
@@ -21,7 +24,7 @@ pub(super) fn add_lost_access_notice(view: &DecisionView, decision: &mut TurnDec
     decision.records.extend(ended.map(ReportedAccessLoss::to_removal));
 
     // One cause often breaks several paths, so all that fail share the notice of the first.
-    let lasting_after = view.rules.limits.turn_quiet.0.saturating_mul(LASTING_AFTER_QUIET_TURNS);
+    let lasting_after = loss_lasts_after(view.rules);
     let mut is_lasting = false;
     let mut losses = Vec::new();
     for (path, test) in &view.seen.access {
@@ -37,6 +40,10 @@ pub(super) fn add_lost_access_notice(view: &DecisionView, decision: &mut TurnDec
 
     add_notice(NoticeDraft::new(describe_losses(&losses, view), view), false, view, decision);
     decision.records.extend(losses.into_iter().map(|(path, _)| ReportedAccessLoss { path: path.clone() }.to_write()));
+}
+
+pub(super) fn loss_lasts_after(rules: &Rules) -> Duration {
+    rules.limits.turn_quiet.0.saturating_mul(LASTING_AFTER_QUIET_TURNS)
 }
 
 fn has_loss_ended(path: &AccessPath, view: &DecisionView) -> bool {

@@ -31,7 +31,7 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
         add_storm_notice(storm, view, decision);
     }
     for episode in view.seen.episodes.iter().filter(|episode| episode.is_firing()) {
-        add_refused_bmc_notice(episode, view, decision);
+        add_unread_bmc_notice(episode, view, decision);
     }
 
     // Known faults are reported even while Ceph is down and some alerts cannot be mapped to a node.
@@ -117,28 +117,37 @@ fn add_fault_notice(
     }
 }
 
-/// A silent BMC may recover by itself. One that is another server's, or refuses the account, needs a person.
-/// That holds without a policy for BMCs, too.
-fn add_refused_bmc_notice(refused: &AlertEpisode, view: &DecisionView, decision: &mut TurnDecision) {
-    let Some(why) = refused.labels.get(BMC_REFUSAL_LABEL) else { return };
-    if !is_about_silent_bmc(&refused.labels) || AlertOrigin::of_labels(&refused.labels) != AlertOrigin::Monitor {
+/// Nothing watches the fans of a node whose BMC is not read, so the operators are told even if the policy only records
+/// it. A silent BMC may recover by itself, and is reported once its policy confirms the fault. One that is another
+/// server's, or refuses the account, needs a person.
+fn add_unread_bmc_notice(episode: &AlertEpisode, view: &DecisionView, decision: &mut TurnDecision) {
+    if !is_about_silent_bmc(&episode.labels) || AlertOrigin::of_labels(&episode.labels) != AlertOrigin::Monitor {
         return;
     }
-    let Some(node) = refused.labels.get("node").map(NodeName::from) else { return };
+    let Some(node) = episode.labels.get("node").map(NodeName::from) else { return };
 
-    let fault = view
-        .derived
-        .faults
-        .iter()
-        .find(|fault| fault.episodes.iter().any(|one| one.fingerprint == refused.fingerprint));
+    let mut faults = view.derived.faults.iter();
+    let fault = faults.find(|fault| fault.episodes.iter().any(|one| one.fingerprint == episode.fingerprint));
     let policy = fault.and_then(|fault| view.rules.find_policy(&fault.policy));
+    let refusal = episode.labels.get(BMC_REFUSAL_LABEL);
 
+    let id = match (refusal, fault.zip(policy)) {
+        (Some(_), _) => format!("bmc-refused/{node}/{}", episode.starts_at),
+        (None, None) => format!("bmc-silent/{node}/{}", episode.starts_at),
+        // Any other response notifies by itself.
+        (None, Some((_, policy))) if policy.respond.action != FaultResponse::Record => return,
+        (None, Some((fault, policy))) if fault_confirmation(fault, policy, view.now).is_none() => return,
+        (None, Some((fault, policy))) => format!("bmc-silent/{node}/{}", latest_period_start(fault, policy, view.now)),
+    };
     let text = notice_text(
         Tell,
-        &format!("bmc-refused/{node}/{}", refused.starts_at),
-        format!("{node}: The BMC of {node} is not read: {}", join_into_one_line(why)),
+        &id,
+        format!(
+            "{node}: The BMC of {node} is not read: {}",
+            join_into_one_line(refusal.unwrap_or("it does not answer"))
+        ),
         "takes no readings from this BMC.",
-        format!("check bmc.nodes.{node} with pitlane doctor"),
+        format!("check the BMC; pitlane hardware {node} says why it is not read"),
     );
     let draft = NoticeDraft::new(text, view).under_policy(policy, view);
     add_notice(NoticeDraft { node: Some(node), ..draft }, false, view, decision);

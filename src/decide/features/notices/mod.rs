@@ -4,6 +4,7 @@
 //! Each event causes one notice. An event that repeats within a case is sent again, up to [`REPEATS_MAX`] times in all.
 
 mod access;
+mod fan_watch;
 mod faults;
 mod lost_quorum;
 mod needs;

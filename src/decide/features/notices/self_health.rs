@@ -11,6 +11,7 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Period, age_at};
 
 use super::access::add_lost_access_notice;
+use super::fan_watch::add_lost_watch_notice;
 use super::text::notice_text;
 use super::token_expiry::add_token_expiry_notice;
 use super::{NoticeDraft, NoticeOutcome, add_journal_entry, add_journaled_notice, add_notice};
@@ -76,6 +77,7 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
 
     add_token_expiry_notice(view, decision);
     add_lost_access_notice(view, decision);
+    add_lost_watch_notice(view, decision);
 
     for entry in &view.rules.unused_entries {
         let text = notice_text(

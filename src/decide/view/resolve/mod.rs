@@ -367,6 +367,7 @@ mod tests {
             ceph: CephSetup::Hyperconverged,
             ceph_through_helper: false,
             alarms: Default::default(),
+            alert_sources: Default::default(),
             helper: Default::default(),
             maintenance_api: false,
             budgets: Default::default(),

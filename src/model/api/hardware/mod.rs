@@ -1,6 +1,7 @@
 //! What is watched on each node, by which source, how old the readings are, and what is not watched. The command line,
 //! the API, the node's page, the metrics and `doctor` all show this view.
 
+mod fans;
 mod gaps;
 mod ignore_entries;
 mod parts;
@@ -11,11 +12,13 @@ mod unrated_parts;
 
 use std::collections::BTreeSet;
 
+pub use fans::collect_own_evidence;
 pub use gaps::{WatchGap, WatchGapKind};
 pub use parts::{FindingSource, PartFinding, PartGroup, WatchedPart, collect_part_groups};
 use serde::{Deserialize, Serialize};
 pub use sources::{SourceState, WatchedSource};
 
+use crate::fan_watch::OwnEvidence;
 use crate::ids::NodeName;
 use crate::monitor::reading::{PartClass, PartHealth};
 use crate::monitor::rules::MonitorRules;
@@ -38,6 +41,9 @@ pub struct HardwareReport {
     /// A sentence for each entry of `monitor.ignore` that matches no node or no part.
     #[serde(default)]
     pub ignore_warnings: Vec<String>,
+    /// What `doctor` needs to judge whether a failed fan would be noticed. Only a report on all nodes has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fan_evidence: Option<OwnEvidence>,
 }
 
 /// The other ways in which alerts can reach pitlane. It cannot tell which parts they cover.
@@ -87,6 +93,8 @@ impl TurnSnapshot {
             led_by: self.led_by.clone(),
             nodes: names.into_iter().map(|node| self.describe_node_hardware(node, rules, now)).collect(),
             ignore_warnings,
+            fan_evidence: (only_node.is_none() && self.led_by.is_none())
+                .then(|| collect_own_evidence(&self.observed, rules)),
         }
     }
 

@@ -114,6 +114,9 @@ pub struct ServiceStatus {
     /// The endpoints, helpers or Ceph that a drain needs and the service cannot use, each with what to do.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub access_warnings: Vec<Message>,
+    /// The nodes in service whose failed fan would or might go unnoticed, with the reason and what to do.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub watch_warnings: Vec<Message>,
     /// Pinned certificates of members that were replaced or will be soon, each with what to do.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pin_warnings: Vec<String>,
