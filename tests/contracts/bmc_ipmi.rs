@@ -34,13 +34,13 @@ esac"#;
 const RECORD_15: &str = "0F 00 02 18 30 00 00 20 00 04 04 03 81 50 50 14";
 const RECORD_17: &str = "11 00 02 18 30 00 00 20 00 04 04 03 81 54 50 05";
 
-struct ReplayedBmc {
+pub(super) struct ReplayedBmc {
     dir: tempfile::TempDir,
-    adapter: BmcAdapter,
+    pub(super) adapter: BmcAdapter,
 }
 
 impl ReplayedBmc {
-    fn new() -> Self {
+    pub(super) fn new() -> Self {
         let dir = tempfile::tempdir().expect("a directory");
         for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/ipmi")).expect("recordings") {
             let entry = entry.expect("a file");
@@ -64,7 +64,7 @@ impl ReplayedBmc {
         Self { dir, adapter }
     }
 
-    fn edit_file(&self, name: &str, edit: impl FnOnce(String) -> String) {
+    pub(super) fn edit_file(&self, name: &str, edit: impl FnOnce(String) -> String) {
         let path = self.dir.path().join(name);
         fs::write(&path, edit(fs::read_to_string(&path).unwrap_or_default())).expect("our own directory");
     }
@@ -77,11 +77,11 @@ impl ReplayedBmc {
         calls
     }
 
-    async fn read_summary(&self) -> Result<PartReadings, PortError> {
+    pub(super) async fn read_summary(&self) -> Result<PartReadings, PortError> {
         self.adapter.read_summary(&"pve1".into()).await
     }
 
-    async fn read_log(&self, position: Option<&LogPosition>) -> Result<LogPage, PortError> {
+    pub(super) async fn read_log(&self, position: Option<&LogPosition>) -> Result<LogPage, PortError> {
         self.adapter.read_event_log(&"pve1".into(), position).await
     }
 }

@@ -1,5 +1,7 @@
-//! The recordings of `tests/data/servers`, and the faults that must follow from them.
-//! `tests/contracts/real/recorded_servers.rs` holds the shipped rules against this table.
+//! The recordings of `tests/data/servers`, and the faults that must follow from them. `monitor.rs` holds the built-in
+//! monitor against this table, and `tests/contracts/real/recorded_servers.rs` the shipped rules.
+
+mod monitor;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,14 +10,16 @@ use std::path::Path;
 pub(super) type Faults = &'static [(&'static str, &'static str)];
 
 /// A server that is in one state when it is first seen, and then in another.
+#[derive(Debug)]
 pub(super) struct ServerChange {
     pub server: &'static str,
     pub states: [&'static str; 2],
     pub by_rules: Faults,
+    pub by_monitor: Faults,
 }
 
 const fn same(server: &'static str, states: [&'static str; 2], faults: Faults) -> ServerChange {
-    ServerChange { server, states, by_rules: faults }
+    ServerChange { server, states, by_rules: faults, by_monitor: faults }
 }
 
 const fn breaks(server: &'static str, state: &'static str, faults: Faults) -> ServerChange {
@@ -24,6 +28,12 @@ const fn breaks(server: &'static str, state: &'static str, faults: Faults) -> Se
 
 const fn stays(server: &'static str, state: &'static str, faults: Faults) -> ServerChange {
     same(server, [state, state], faults)
+}
+
+impl ServerChange {
+    const fn but_monitor_gives(self, by_monitor: Faults) -> Self {
+        Self { by_monitor, ..self }
+    }
 }
 
 pub(super) const CHANGES: &[ServerChange] = &[
@@ -59,16 +69,18 @@ pub(super) const CHANGES: &[ServerChange] = &[
     breaks("supermicro", "failed-supply", &[("psu", "PS1 Status")]),
     breaks("supermicro", "hot-processor", &[("temperature", "CPU1 Temp")]),
     // The rules read the kernel's counter of a memory controller, and the monitor a log entry that names no sensor.
-    breaks("supermicro", "memory-warning", &[("ecc-correctable", "0")]),
-    breaks("supermicro", "memory-failure", &[("ecc", "0")]),
+    breaks("supermicro", "memory-warning", &[("ecc-correctable", "0")]).but_monitor_gives(&[("ecc-correctable", "")]),
+    breaks("supermicro", "memory-failure", &[("ecc", "0")]).but_monitor_gives(&[("ecc", "")]),
     // A fan that was dead from the start looks like an empty bay, unless a sensor tells its presence. The rules believe a
     // tachometer even so.
     stays("hpe-gen8", "dead-fan", &[]),
-    stays("dell", "dead-fan", &[("fan", "Fan2")]),
+    stays("dell", "dead-fan", &[("fan", "Fan2")]).but_monitor_gives(&[]),
     // Only the monitor remembers which slots were occupied.
-    breaks("dell", "pulled-fan", &[("fan", "Fan Redundancy")]),
-    breaks("dell", "pulled-supply", &[("psu", "PS Redundancy")]),
-    breaks("hpe", "pulled-fan", &[("fan", "Fan 2")]),
+    breaks("dell", "pulled-fan", &[("fan", "Fan Redundancy")])
+        .but_monitor_gives(&[("fan", "Fan Redundancy"), ("fan", "Fan2")]),
+    breaks("dell", "pulled-supply", &[("psu", "PS Redundancy")])
+        .but_monitor_gives(&[("psu", "PS Redundancy"), ("psu", "Status")]),
+    breaks("hpe", "pulled-fan", &[("fan", "Fan 2")]).but_monitor_gives(&[("fan", "Fan 2"), ("fan", "Fans")]),
 ];
 
 /// Returns the outputs of one recording by their names.
