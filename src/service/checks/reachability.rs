@@ -63,7 +63,7 @@ async fn probe_bmc_reachability(config: &ClusterConfig, clock: Arc<dyn Clock>) -
         super::test_bmc_logins(
             &config.bmc.nodes,
             &config.rules.recovery.machines,
-            config.rules.monitor.bmc,
+            config.rules.monitor.is_watching_bmcs(),
             clock.clone()
         ),
         super::bmc::test_power_accounts(config, clock)

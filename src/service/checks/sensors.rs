@@ -26,7 +26,7 @@ pub(crate) async fn query_sensor_coverage(
     }
     let by_bmc = |policy: &Policy, node: &NodeName| {
         policy.sensor.as_ref().is_some_and(|sensor| sensor.bmc)
-            && config.bmc.nodes.contains_key(node)
+            && (config.bmc.nodes.contains_key(node) || config.rules.monitor.bmc_in_band)
             && exporters::is_part_class_listed_by_bmc(&policy.class)
     };
     Some(prometheus.measure_sensor_coverage(&config.rules.policies, &nodes, by_bmc).await)
