@@ -6,6 +6,7 @@ mod disk_identity;
 mod disks;
 mod event_log;
 mod identity;
+mod in_band;
 mod offline_parts;
 mod readings;
 mod schedule;
