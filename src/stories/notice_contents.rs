@@ -16,10 +16,10 @@ pub(crate) fn assert_linked_and_explained(notice: &Notice) {
         (_, Some(case)) => format!("/cases/{case}"),
         ("round", _) => format!("/rounds/{}", parts[1]),
         ("schedule", _) => "/schedules".to_owned(),
-        ("fault" | "bmc-refused", _) => format!("/nodes/{node}"),
+        ("fault" | "bmc-refused" | "bmc-silent", _) => format!("/nodes/{node}"),
         ("outage" | "old-disks" | "never-off", _) => format!("/recovery/{node}"),
         ("red-cards" | "trial" | "restore-test" | "test-copy", _) => "/recovery".to_owned(),
-        ("cluster-stop", _) => "/".to_owned(),
+        ("cluster-stop" | "watch", _) => "/".to_owned(),
         ("storm" | "blind" | "quorum" | "clock" | "backup" | "token" | "access" | "channel" | "configuration", _) => {
             "/".to_owned()
         }

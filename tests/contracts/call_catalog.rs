@@ -264,8 +264,13 @@ fn no_call_destroys_anything() {
     assert_eq!(write_calls(ExternalSystem::Bmc), string_set(&bmc));
     assert_eq!(write_calls(ExternalSystem::BackupServer), string_set(&[]));
     assert_eq!(write_calls(ExternalSystem::Prometheus), string_set(&[]));
-    let silences = ["DELETE /api/v2/silence/ID", "POST /api/v2/silences"];
-    assert_eq!(write_calls(ExternalSystem::Alertmanager), string_set(&silences));
+    let alertmanager = [
+        "DELETE /api/v2/silence/ID",
+        "POST /api/v2/silences",
+        // The test alert of a drill that an operator has confirmed. It ends by itself.
+        "POST /api/v2/alerts",
+    ];
+    assert_eq!(write_calls(ExternalSystem::Alertmanager), string_set(&alertmanager));
 }
 
 /// The one exception is the forced stop of a guest, which a cluster stop with a deadline sends.

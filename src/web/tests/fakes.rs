@@ -339,7 +339,8 @@ pub(crate) fn web_fixture() -> WebFixture {
     last_turn.observed.at = time_after_noon(0);
     last_turn.turn_interval = Period::secs(10);
     last_turn.display.safe_to_power_off.insert(CaseId(7), Ok(time_after_noon(0)));
-    let rules = Rules { mode: AutomationMode::Approve, ..minimal_rules(vec![manual_policy()]) };
+    let mut rules = Rules { mode: AutomationMode::Approve, ..minimal_rules(vec![manual_policy()]) };
+    rules.alert_sources.has_senders = true;
     last_turn.display.assessment = pitlane_decide::assess_cluster(&last_turn);
     let (sender, last_turn) = watch::channel(Arc::new(last_turn));
     let app = WebContext {
