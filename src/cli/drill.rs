@@ -32,8 +32,8 @@ const LINKS: [(DrillLink, &str); 9] = [
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The channels are tested one after the other, and each may run into its own deadline.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
-const ANNOUNCEMENT: &str = "The drill raises a test alert, which your routes may also send to people. It notifies each \
-    channel, and opens and closes a test ticket. It changes nothing in the cluster.";
+const ANNOUNCEMENT: &str = "If you have Alertmanager, the drill raises a test alert, which your routes may also send to \
+    people. It notifies each channel, and opens and closes a test ticket. It changes nothing in the cluster.";
 
 #[derive(Clone, Debug, Args)]
 pub struct DrillArgs {

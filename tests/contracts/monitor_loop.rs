@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use pitlane::adapters::store::SqlStore;
 use pitlane::config::policy::{load_policies, minimal_rules};
 use pitlane::model::ids::NodeName;
+use pitlane::model::in_band::InBandObstacle;
 use pitlane::model::monitor::event_log::{LogPage, LogPosition};
 use pitlane::model::monitor::reading::{PartHealth, PartReadings};
 use pitlane::model::monitor::record::MonitorRecord;
@@ -18,8 +19,8 @@ use pitlane::model::record::{Record, RecordFilter, RecordWrite};
 use pitlane::model::rules::Rules;
 use pitlane::model::seen::PortError;
 use pitlane::model::time::{Period, Time};
-use pitlane::ports::{BmcMonitorPort, NoLease, RecordPort, StorePort};
-use pitlane::reconcile::{Ports, Reconciler};
+use pitlane::ports::{BmcMonitorPort, NoLease, PvePort as _, RecordPort, StorePort};
+use pitlane::reconcile::{MonitorPorts, Ports, Reconciler, read_monitor_once};
 use pitlane::sim::world::SimBmc;
 use pitlane::sim::{SimCluster, SimulatedPorts};
 use tokio_util::sync::CancellationToken;
@@ -265,5 +266,54 @@ async fn the_background_tasks_follow_reloads_and_wait_for_no_hanging_bmc() {
         () = service.run(CancellationToken::new()) => panic!("the loop ended"),
         () = tokio::time::sleep(Duration::from_secs(60)) => panic!("stuck with {:?}", cluster.stored_alerts().await),
         () = operator => {}
+    }
+}
+
+#[tokio::test]
+async fn the_first_reading_of_the_fans_is_shown_without_waiting_for_a_quiet_turn() {
+    let mut cluster = MonitoredCluster::watching(&["pve1"]);
+    cluster.rules.limits.turn_quiet = Period::hours(1);
+    let service = Reconciler::new(cluster.ports.clone(), cluster.rules.clone(), Arc::default());
+    let mut turns = service.subscribe_snapshots();
+    let shown = turns.wait_for(|turn| turn.observed.fan_watch.values().any(|tracked| tracked.watch.reading.is_some()));
+
+    tokio::select! {
+        () = service.run(CancellationToken::new()) => panic!("the loop ended"),
+        () = tokio::time::sleep(Duration::from_secs(60)) => panic!("no turn has shown the reading"),
+        shown = shown => assert!(shown.is_ok()),
+    }
+}
+
+#[tokio::test]
+async fn a_command_does_not_suspect_a_node_whose_bmc_is_not_set_up_to_be_read() {
+    let world = SimulatedPorts::new(SimCluster::builder(3).with_bmcs().build());
+    let rules = MonitorRules { bmc_in_band: true, ..MonitorRules::default() };
+    let view = world.observe_cluster(&[].into(), &[].into(), &[].into()).await;
+    let members = view.first.last_value().expect("the cluster answers");
+
+    for (obstacle, suspected) in [(InBandObstacle::NoPackage, 0), (InBandObstacle::HelperSilent, 3)] {
+        let ports = MonitorPorts { disks: None, bmcs: Some(&UnreadableBmcs(obstacle)), clock: &world };
+        assert_eq!(read_monitor_once(ports, &rules, members).await.unread_nodes.len(), suspected, "{obstacle:?}");
+    }
+}
+
+struct UnreadableBmcs(InBandObstacle);
+
+#[async_trait]
+impl BmcMonitorPort for UnreadableBmcs {
+    async fn read_summary(&self, _node: &NodeName) -> Result<PartReadings, PortError> {
+        Err(self.0.into())
+    }
+
+    async fn read_firmware(&self, _node: &NodeName) -> Result<FirmwareVersions, PortError> {
+        Err(self.0.into())
+    }
+
+    async fn read_details(&self, _node: &NodeName) -> Result<PartReadings, PortError> {
+        Err(self.0.into())
+    }
+
+    async fn read_event_log(&self, _node: &NodeName, _: Option<&LogPosition>) -> Result<LogPage, PortError> {
+        Err(self.0.into())
     }
 }

@@ -2,7 +2,9 @@
 
 use serde::Serialize;
 
-use super::hardware::{HardwareReport, NodeHardwareView, WatchedPart, group_nodes_by_value};
+use super::hardware::{
+    FindingSource, HardwareReport, NodeHardwareView, PartFinding, SourceState, WatchedPart, group_nodes_by_value,
+};
 use super::views::ServiceStatus;
 use crate::fan_watch::{ClusterWatch, FanSource, WatchProblem, describe_watch_problems};
 use crate::ids::NodeName;
@@ -103,7 +105,16 @@ impl DoctorFindings {
 }
 
 fn list_watched_classes(view: &NodeHardwareView) -> Vec<&'static str> {
-    let is_watched = |part: &WatchedPart| part.has_current_reading() && part.health != PartHealth::Absent;
+    // A bad reading goes on counting while its source is silent.
+    let is_from_current_source = |finding: &PartFinding| {
+        let mut current = view.sources.iter().filter(|one| one.state == SourceState::Current);
+        current.any(|one| finding.source == FindingSource::Reading(one.source))
+    };
+    let is_watched = |part: &WatchedPart| {
+        part.has_current_reading()
+            && part.health != PartHealth::Absent
+            && part.findings.iter().any(is_from_current_source)
+    };
     let watched = view.groups.iter().filter(|group| group.parts.iter().any(is_watched));
     let mut titles: Vec<_> = watched.map(|group| group.title()).collect();
     titles.sort_unstable_by_key(|title| title.to_lowercase());

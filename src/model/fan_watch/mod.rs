@@ -87,11 +87,19 @@ impl FanSource {
 
 /// A sentence for each problem, with the nodes that have it. They are not named if all of `watches` have it.
 pub fn describe_watch_problems<'a>(
-    watches: impl Iterator<Item = (&'a NodeName, &'a FanWatch)>,
+    watches: impl ExactSizeIterator<Item = (&'a NodeName, &'a FanWatch)>,
 ) -> Vec<(&'a WatchProblem, Message)> {
-    let watches: Vec<_> = watches.collect();
+    let node_count = watches.len();
+    describe_watch_problems_of_some(watches, node_count)
+}
+
+/// Like [`describe_watch_problems`], for some of a cluster's `node_count` nodes.
+pub fn describe_watch_problems_of_some<'a>(
+    watches: impl Iterator<Item = (&'a NodeName, &'a FanWatch)>,
+    node_count: usize,
+) -> Vec<(&'a WatchProblem, Message)> {
     let mut groups: Vec<(&WatchProblem, Vec<&NodeName>)> = Vec::new();
-    for (node, watch) in &watches {
+    for (node, watch) in watches {
         let Some(problem) = watch.problem() else { continue };
         match groups.iter_mut().find(|(known, _)| *known == problem) {
             Some((_, nodes)) => nodes.push(node),
@@ -100,7 +108,7 @@ pub fn describe_watch_problems<'a>(
     }
 
     let describe = |(problem, nodes): (&'a WatchProblem, Vec<&NodeName>)| {
-        let whose = if nodes.len() == watches.len() { String::new() } else { format!(" of {}", format_list(nodes)) };
+        let whose = if nodes.len() == node_count { String::new() } else { format!(" of {}", format_list(nodes)) };
         let text = match problem {
             WatchProblem::NoAlertSource => message!("the hardware is not watched; {problem}"),
             _ => message!("the fans{whose} are {}: {problem}", problem.label()),

@@ -11,9 +11,11 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use pitlane_decide::monitor::{ClusterMonitor, MonitorRead, MonitorTime};
+use pitlane_decide::monitor::{ClusterMonitor, MonitorRead, MonitorTime, NodeRead, ReadTarget};
 use pitlane_model::alert::AlertEpisode;
+use pitlane_model::fan_watch::WatchProblem;
 use pitlane_model::ids::NodeName;
+use pitlane_model::in_band::InBandObstacle;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::monitor::status::SharedNodeHardware;
@@ -153,8 +155,20 @@ impl Reconciler {
         let answer = reads::read_with_deadline(inputs.ports.for_monitor(), &read.target).await;
         // A turn may have handed the node over while the read was running.
         self.follow_last_turn(&self.current_inputs());
+        let is_awaited = self.is_first_reading_of_fans(&read.target);
         self.monitor.lock_state().cluster.finish_read(read, answer, monitor_time(&inputs.ports));
         self.monitor.changed.notify_one();
+        if is_awaited {
+            self.wake.notify_one();
+        }
+    }
+
+    /// People look at the status right after a start, and only a turn shows what the monitor has read.
+    fn is_first_reading_of_fans(&self, target: &ReadTarget) -> bool {
+        let ReadTarget::Node(node, NodeRead::BmcSummary) = target else { return false };
+        let snapshot = self.snapshot.borrow();
+        let tracked = snapshot.observed.fan_watch.get(node);
+        tracked.is_some_and(|tracked| tracked.is_expected && tracked.watch.problem() == Some(&WatchProblem::Pending))
     }
 
     /// What the monitor knows of each node, for an observation.
@@ -203,7 +217,10 @@ pub async fn read_monitor_once(
     let mut unread_nodes = BTreeMap::new();
     let hardware = monitor.hardware_of_members(rules, members.nodes.keys());
     for (node, hardware) in &hardware {
-        let mut failures = hardware.sources.values().filter_map(|source| source.failure.as_ref());
+        // A BMC that is not set up to be read is not watched, like that of a node without one.
+        let lacks_setup = hardware.in_band_obstacle.is_some_and(InBandObstacle::is_lack_of_setup);
+        let watched = hardware.sources.iter().filter(|(source, _)| !(lacks_setup && source.is_from_bmc()));
+        let mut failures = watched.filter_map(|(_, status)| status.failure.as_ref());
         // A source that the node does not have, such as ZFS, hides no fault.
         if let Some(why) = failures.find(|why| !matches!(why, PortError::NotFound(_))) {
             unread_nodes.insert(node.clone(), why.clone());

@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use pitlane_model::api::hardware::SourceState;
 use pitlane_model::api::views::NodeSummary;
+use pitlane_model::fan_watch::WatchProblem;
 use pitlane_model::ids::NodeName;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 
@@ -24,12 +25,14 @@ impl HardwareState {
 
         let tracked = snapshot.observed.fan_watch.get(&node.name).filter(|tracked| tracked.is_expected)?;
         let (mark, text) = match tracked.watch.problem() {
-            Some(problem) if tracked.needs_attention() => (StatusMark::Warning, problem.label()),
-            Some(problem) => (StatusMark::Idle, problem.label()),
-            None if has_unanswered_source(&node.name, snapshot) => (StatusMark::Idle, "partly read"),
-            None => (StatusMark::Good, "good"),
+            Some(problem @ WatchProblem::NoAlertSource) => (StatusMark::Idle, problem.label().to_owned()),
+            // The disks may be watched all the same.
+            Some(problem) if tracked.needs_attention() => (StatusMark::Warning, format!("fans {}", problem.label())),
+            Some(problem) => (StatusMark::Idle, format!("fans {}", problem.label())),
+            None if has_unanswered_source(&node.name, snapshot) => (StatusMark::Idle, "partly read".to_owned()),
+            None => (StatusMark::Good, "good".to_owned()),
         };
-        Some(Self { mark, text: text.to_owned() })
+        Some(Self { mark, text })
     }
 
     pub(super) fn render_row(&self) -> Markup {

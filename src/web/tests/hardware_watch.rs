@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::fan_watch::{FanWatch, TrackedFanWatch, WatchProblem};
+use pitlane_model::ids::NodeName;
 
 use super::browser::{assert_says, open_page, text_between};
 use super::fakes::{WebFixture, time_after_noon};
@@ -30,9 +31,9 @@ fn tile_of_pve1(page: &str) -> &str {
 async fn each_tile_says_whether_its_hardware_is_watched() {
     for (alert, banner, row) in [
         (Ok(Labels::new()), "call ok", "good"),
-        (Err(WatchProblem::BmcSilent("it hangs".into())), "call you", "not watched"),
+        (Err(WatchProblem::BmcSilent("it hangs".into())), "call you", "fans not watched"),
         (Err(WatchProblem::NoAlertSource), "call idle", "not watched"),
-        (Err(WatchProblem::OtherSystem), "call idle", "not checked"),
+        (Err(WatchProblem::OtherSystem), "call idle", "fans not checked"),
     ] {
         let is_watched = alert.is_ok();
 
@@ -42,6 +43,16 @@ async fn each_tile_says_whether_its_hardware_is_watched() {
         assert_says(text_between(tile_of_pve1(&page), "Hardware", "</dd>"), &[row]);
         assert_eq!(page.matches(r#"rect class="base""#).count(), 1 + usize::from(is_watched), "{page}");
     }
+}
+
+#[tokio::test]
+async fn unwatched_nodes_are_named_also_while_the_watched_one_is_out() {
+    let fixture = quiet_fixture(Err(WatchProblem::BmcUnavailable("the node has no BMC".into())));
+    fixture.change_snapshot(|snapshot| {
+        snapshot.observed.fan_watch.get_mut(&NodeName::from("pve2")).expect("it is tracked").is_expected = false;
+    });
+
+    assert_says(&open_page(&fixture, "/").await, &["fans of pve1 are not watched"]);
 }
 
 #[tokio::test]

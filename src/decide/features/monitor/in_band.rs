@@ -56,6 +56,9 @@ impl NodeMonitor {
                 self.timers.entry(MonitorSource::BmcEventLog).or_default().retry_if_failed(elapsed);
             }
             self.hardware.set_in_band_obstacle(obstacle);
+        } else if source == MonitorSource::BmcEventLog && obstacle.is_some() {
+            // Otherwise the log itself would be blamed until the next summary.
+            self.hardware.set_in_band_obstacle(obstacle);
         }
 
         let has_listed_parts = self.record.listed_classes.contains_key(&MonitorSource::BmcSummary);

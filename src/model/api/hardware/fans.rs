@@ -3,7 +3,7 @@
 use super::gaps::{WatchGapKind, find_watch_gaps};
 use super::sources::{SourceState, list_watched_sources};
 use super::unrated_parts::is_rated_part;
-use crate::fan_watch::{BmcFans, OwnEvidence, WatchProblem, describe_watch_problems};
+use crate::fan_watch::{BmcFans, OwnEvidence, WatchProblem, describe_watch_problems_of_some};
 use crate::ids::NodeName;
 use crate::in_band::InBandObstacle;
 use crate::message::Message;
@@ -68,7 +68,8 @@ impl TurnSnapshot {
     /// A sentence for each reason why the fans of nodes in service are not known to be watched.
     pub fn watch_warnings(&self) -> Vec<Message> {
         let expected = self.observed.fan_watch.iter().filter(|(_, tracked)| tracked.is_expected);
-        let lines = describe_watch_problems(expected.map(|(node, tracked)| (node, &tracked.watch)));
+        let watches = expected.map(|(node, tracked)| (node, &tracked.watch));
+        let lines = describe_watch_problems_of_some(watches, self.observed.fan_watch.len());
         lines.into_iter().filter(|(problem, _)| **problem != WatchProblem::Pending).map(|(_, text)| text).collect()
     }
 }

@@ -163,7 +163,7 @@ fn find_unanswered_sources(sources: &[WatchedSource], is_in_band: bool) -> Vec<W
                 ),
                 (Some(why), _) => (
                     format!("Proxmox cannot be read ({why})"),
-                    "check that the node answers, and the rights of the API token",
+                    "if the node is on, check that it answers, and the rights of the API token",
                 ),
             };
             let what = format_list(alike().flat_map(WatchedSource::describe_subjects));

@@ -220,6 +220,8 @@ fn an_ignored_part_does_not_make_its_node_faulty() {
 fn doctor_names_what_is_watched_and_what_is_not() {
     let mut node = TestNode::healthy();
     node.source_mut(BmcSummary).failure = Some(PortError::Refused("401".into()));
+    // It still counts as faulty, and nothing watches it.
+    node.source_mut(BmcSummary).readings.parts[0].health = Critical;
     let mut findings = DoctorFindings::default();
     findings.add_hardware_coverage(&node.build_report());
     assert_eq!(findings.works, ["the monitor watches on pve1: disks, memory and storage controllers"]);

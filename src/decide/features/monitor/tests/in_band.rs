@@ -103,6 +103,17 @@ fn a_bmc_that_cannot_be_asked_is_one_gap_with_its_reason_and_no_fault() {
 }
 
 #[test]
+fn a_lost_connection_is_not_blamed_on_the_log_that_meets_it_first() {
+    let mut server = TestServer::watched_in_band();
+    server.hanging.insert(BmcSummary);
+    server.fail_bmc_reads(InBandObstacle::HelperSilent);
+    server.run_for(60);
+
+    assert_eq!(server.shown_obstacle(), Some(InBandObstacle::HelperSilent));
+    assert!(!server.build_view().not_watched.iter().any(|gap| gap.remedy.contains("ipmi-sel")));
+}
+
+#[test]
 fn an_old_helper_is_asked_rarely() {
     let mut server = TestServer::unread_in_band();
     server.fail_bmc_reads(InBandObstacle::OldHelper);
