@@ -193,6 +193,7 @@ pub fn healthy_cluster() -> ScriptedCluster {
         .with_reply("GET /cluster/options", recorded_reply("get-cluster-options"))
         .with_reply("GET /cluster/config/nodes", recorded_reply("get-cluster-config-nodes"))
         .with_reply("GET /cluster/config/qdevice", ScriptedReply::Data(json!({})))
+        .with_reply("GET /cluster/firewall/options", ScriptedReply::Data(json!({})))
         .with_reply("GET /cluster/tasks", ScriptedReply::Data(json!([])))
         .with_reply("GET /access/permissions", recorded_reply("get-access-permissions"))
         .with_reply("GET /nodes/pve1/qemu", recorded_reply("get-nodes-qemu-full"))

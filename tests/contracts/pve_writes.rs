@@ -7,7 +7,7 @@ use pitlane::model::observed::GuestKind;
 use pitlane::model::plan::MoveMethod;
 use pitlane::model::seen::PortError;
 use pitlane::ports::{MigrationRequest, PvePort};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::contracts::pve_scripted::{
     ScriptedCluster, ScriptedReply, healthy_cluster, recorded_reply, scripted_adapter,
@@ -25,6 +25,7 @@ fn live_migration() -> MigrationRequest {
 }
 
 const MIGRATE_CALL: &str = "POST /nodes/pve1/qemu/103/migrate";
+const CONFIG_CALL: &str = "GET /nodes/pve1/qemu/103/config";
 const TASK_UPID: &str = "UPID:pve1:0000012B:00043B30:6B022382:qmigrate:103:pitlane@pve!ctl:";
 
 async fn migrate_scripted(
@@ -45,15 +46,50 @@ async fn a_migration_is_ordered_once_and_not_through_the_node_it_leaves() {
     .await;
     assert_eq!(result, Ok(TASK_UPID.to_owned()));
     let posts: Vec<String> = script.logged_requests().into_iter().filter(|line| line.contains("POST")).collect();
-    assert_eq!(posts, [format!("pve2: {MIGRATE_CALL} target=pve2&online=1&with-conntrack-state=1")]);
+    assert_eq!(posts, [format!("pve2: {MIGRATE_CALL} target=pve2&online=1")]);
+}
+
+/// The switches are those of the datacenter, the VM and its card. `None` is a call that fails.
+fn cluster_with_firewall(switches: [Option<Value>; 3]) -> ScriptedCluster {
+    let calls = ["GET /cluster/firewall/options", "GET /nodes/pve1/qemu/103/firewall/options", CONFIG_CALL];
+    let mut script = healthy_cluster().with_reply(MIGRATE_CALL, ScriptedReply::Data(json!(TASK_UPID)));
+    for (call, switch) in calls.into_iter().zip(switches) {
+        script = script.with_reply(call, switch.map_or(ScriptedReply::Error(403, "denied"), ScriptedReply::Data));
+    }
+    script
+}
+
+#[tokio::test(start_paused = true)]
+async fn connection_tracking_moves_unless_a_firewall_is_known_to_be_off() {
+    let enable = |value: Value| Some(json!({"enable": value}));
+    let on = || enable(json!(1));
+    let card =
+        |option: &str| Some(json!({"net0": "virtio,bridge=vmbr1", "net1": format!("virtio,bridge=vmbr0{option}")}));
+
+    for (switches, is_moved) in [
+        ([on(), on(), card(",firewall=1")], true),
+        ([enable(json!("1767600000")), on(), card(",firewall=yes")], true),
+        ([None, None, None], true),
+        ([on(), None, card(",firewall=1")], true),
+        ([enable(json!("garbled")), on(), card(",firewall=1")], true),
+        ([Some(json!({"digest": "da39"})), on(), card(",firewall=1")], false),
+        ([enable(json!(0)), None, None], false),
+        ([None, enable(json!("0")), card(",firewall=1")], false),
+        ([on(), on(), card(",firewall=0")], false),
+        ([on(), on(), card("")], false),
+    ] {
+        let (script, result) = migrate_scripted(cluster_with_firewall(switches.clone()), &live_migration()).await;
+
+        assert_eq!(result, Ok(TASK_UPID.to_owned()));
+        let is_asked = script.logged_requests().iter().any(|line| line.ends_with("&with-conntrack-state=1"));
+        assert_eq!(is_asked, is_moved, "{switches:?}");
+    }
 }
 
 #[tokio::test(start_paused = true)]
 async fn an_older_target_is_not_asked_for_what_it_does_not_know() {
     let old = ScriptedReply::Data(json!({"version": "8.4.14", "release": "8.4"}));
-    let script = healthy_cluster()
-        .with_reply(MIGRATE_CALL, ScriptedReply::Data(json!(TASK_UPID)))
-        .with_reply("GET /nodes/pve2/version", old);
+    let script = cluster_with_firewall([None, None, None]).with_reply("GET /nodes/pve2/version", old);
     let (script, _) = migrate_scripted(script, &live_migration()).await;
     assert!(script.logged_requests().iter().all(|line| !line.contains("conntrack")), "{:?}", script.logged_requests());
 }

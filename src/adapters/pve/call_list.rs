@@ -92,6 +92,7 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         example!(cluster_members(), AUDIT_CLUSTER),
         example!(qdevice_status(), AUDIT_CLUSTER),
         example!(cluster_options(), AUDIT_CLUSTER),
+        example!(cluster_firewall_options(), AUDIT_CLUSTER),
         example!(backup_jobs(), AUDIT_CLUSTER),
         example!(storage_configs(), LIST_STORAGES),
         example!(token_permissions(), ANY_USER),
@@ -139,6 +140,7 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         example!(migrate_lxc(NODE, VMID, &restart), MIGRATE_GUEST),
         example!(migration_preconditions(qemu), MIGRATE_GUEST),
         example!(guest_running_config(qemu), AUDIT_GUEST),
+        example!(guest_firewall_options(qemu), AUDIT_GUEST),
     ];
     for guest in [qemu, lxc] {
         all.extend([

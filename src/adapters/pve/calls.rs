@@ -65,6 +65,9 @@ pub(crate) fn qdevice_status() -> PveCall<QdeviceResponse> {
 pub fn cluster_options() -> PveCall<ClusterOptionsResponse> {
     PveCall::get(&["cluster", "options"])
 }
+pub(crate) fn cluster_firewall_options() -> PveCall<FirewallOptionsResponse> {
+    PveCall::get(&["cluster", "firewall", "options"])
+}
 pub fn backup_jobs() -> PveCall<Vec<BackupJobRow>> {
     PveCall::get(&["cluster", "backup"])
 }
@@ -243,6 +246,9 @@ pub(crate) fn guest_running_config(at: GuestOnNode<'_>) -> PveCall<RawGuestConfi
 /// Reads the configuration including pending changes, which the guest's next start applies.
 pub fn guest_config(at: GuestOnNode<'_>) -> PveCall<RawGuestConfig> {
     at.guest_call(Method::GET, &["config"])
+}
+pub(crate) fn guest_firewall_options(at: GuestOnNode<'_>) -> PveCall<FirewallOptionsResponse> {
+    at.guest_call(Method::GET, &["firewall", "options"])
 }
 pub fn guest_status(at: GuestOnNode<'_>) -> PveCall<GuestRow> {
     at.guest_call(Method::GET, &["status", "current"])

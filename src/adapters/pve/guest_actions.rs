@@ -18,6 +18,7 @@ use super::{
     error::PveError,
     proxmox::ProxmoxAdapter,
     request::PveCall,
+    requirements::has_filtered_card,
     upid,
     views::is_flag_set,
     wire::{PerlString, PreconditionsResponse},
@@ -76,8 +77,8 @@ impl ProxmoxAdapter {
     }
 
     /// Returns `Some(true)` if the firewall's connection tracking state should be migrated. That needs a live
-    /// migration, a source that supports it, and a target that runs 9.x. Otherwise the parameter is omitted, because an
-    /// older node would refuse the whole request.
+    /// migration, a source that supports it, a firewall, and a target that runs 9.x. Otherwise the parameter is
+    /// omitted, because an older node would refuse the whole request.
     async fn decide_with_conntrack_state_parameter(
         &self,
         request: &MigrationRequest,
@@ -87,8 +88,27 @@ impl ProxmoxAdapter {
         if request.how == MoveMethod::Offline || !is_flag_set(preconditions?.has_dbus_vmstate) {
             return None;
         }
+        let guest = GuestOnNode { node: request.from.as_str(), kind: request.kind, vmid: request.guest.0 };
+        if self.is_firewall_known_to_be_off(guest, route).await {
+            return None;
+        }
+
         let target = self.client.send_call(&calls::node_version(request.to.as_str()), route).await.ok()?;
         (target.value.major_minor()?.0 >= 9).then_some(true)
+    }
+
+    /// Proxmox moves only the connections that its firewall has marked with the VM's ID, but takes seconds to find none.
+    /// Both firewalls, with iptables and with nftables, mark them only if the datacenter, the VM and a card all have
+    /// theirs on. The host's own switch has no part in it.
+    async fn is_firewall_known_to_be_off(&self, guest: GuestOnNode<'_>, route: &MemberRoute) -> bool {
+        for call in [calls::cluster_firewall_options(), calls::guest_firewall_options(guest)] {
+            if self.client.send_call(&call, route).await.is_ok_and(|options| options.value.is_off()) {
+                return true;
+            }
+        }
+
+        let config = self.client.send_call(&calls::guest_running_config(guest), route).await;
+        config.is_ok_and(|config| !has_filtered_card(&config.value))
     }
 
     /// Finds the task that an unanswered migration request may have started. The task must belong to pitlane's token

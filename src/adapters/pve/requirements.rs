@@ -11,13 +11,17 @@ use pitlane_model::observed::{
 use super::bindings::is_cloudinit_drive;
 use super::wire::{PreconditionsResponse, RawGuestConfig};
 
+pub(super) fn has_filtered_card(config: &RawGuestConfig) -> bool {
+    let is_on = |value| matches!(value, "1" | "on" | "yes" | "true");
+    config.numbered_keys_and_values("net").any(|(_, card)| property_value(card, "firewall").is_some_and(is_on))
+}
+
 pub(crate) fn parse_requirements(kind: GuestKind, config: &RawGuestConfig) -> GuestRequirements {
     let settings = ClassifiedSettings::new(kind, &config.all_settings()).needs;
     let files = required_files(config);
     let network_cards = network_cards(kind, config);
     let disconnected_bridges = disconnected_bridges(config);
-    let uses_firewall =
-        config.numbered_keys_and_values("net").any(|(_, card)| property_value(card, "firewall") == Some("1"));
+    let uses_firewall = has_filtered_card(config);
     if kind == GuestKind::Lxc {
         return GuestRequirements {
             settings,

@@ -167,6 +167,7 @@ pub(super) static ROUTES: &[SimRoute] = &[
     route_for_get("/cluster/config/nodes", &[], SYS_AUDIT, |call| call.get_config_nodes()),
     route_for_get("/cluster/config/qdevice", &[], SYS_AUDIT, |call| call.get_qdevice()),
     route_for_get("/cluster/options", &[], AnyToken, |call| call.get_cluster_options()),
+    route_for_get("/cluster/firewall/options", &[], SYS_AUDIT, |call| call.get_firewall_options()),
     route_for_get("/cluster/tasks", &[], AnyToken, |call| call.get_cluster_tasks()),
     route_for_get("/storage", &[optional_param("type", STORAGE_TYPES)], AnyToken, |call| call.get_storage_config()),
     route_for_get("/nodes", &[], AnyToken, |call| call.get_nodes()),
@@ -290,6 +291,7 @@ pub(super) static ROUTES: &[SimRoute] = &[
     route_for_get("/nodes/{node}/lxc", &[], AnyToken, |call| call.get_guest_list(Lxc)),
     route_for_get("/nodes/{node}/qemu/{vmid}/config", SNAPSHOT, VM_AUDIT, |call| call.get_guest_config(Qemu)),
     route_for_get("/nodes/{node}/lxc/{vmid}/config", SNAPSHOT, VM_AUDIT, |call| call.get_guest_config(Lxc)),
+    route_for_get("/nodes/{node}/qemu/{vmid}/firewall/options", &[], VM_AUDIT, |call| call.get_firewall_options()),
     route_for_get("/nodes/{node}/qemu/{vmid}/status/current", &[], VM_AUDIT, |call| call.get_guest_status(Qemu)),
     route_for_get("/nodes/{node}/lxc/{vmid}/status/current", &[], VM_AUDIT, |call| call.get_guest_status(Lxc)),
     route_for_get("/nodes/{node}/qemu/{vmid}/migrate", TARGET, VM_MIGRATE, |call| {

@@ -25,14 +25,25 @@ class LocalApi:
         self.headers = {"Cookie": f"PVEAuthCookie={urllib.parse.quote(ticket)}", "CSRFPreventionToken": csrf_token,
                         "Content-Type": "application/json"}
 
-    def call_migrate(self, method: str, guest: int, parameters: dict | None = None) -> dict:
+    def call(self, method: str, path: str, parameters: dict | None = None) -> dict:
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", PVEDAEMON_PORT, timeout=60)) as connection:
             body = json.dumps(parameters) if parameters else None
-            connection.request(method, f"/api2/json/nodes/{NODE}/qemu/{guest}/migrate", body, self.headers)
+            connection.request(method, f"/api2/json{path}", body, self.headers)
             response = connection.getresponse()
             if response.status != http.client.OK:
-                sys.exit(f"the migration of {guest} is refused: {response.reason}")
+                sys.exit(f"{method} {path} is refused: {response.reason}")
             return json.load(response)
+
+    def choose_migration_options(self, guest: int) -> dict:
+        """As pitlane, it moves connection tracking only if the firewalls of the datacenter, the VM and a card are on."""
+        vm = f"/nodes/{NODE}/qemu/{guest}"
+        switches = [self.call("GET", f"{owner}/firewall/options")["data"].get("enable", 0) for owner in ("/cluster", vm)]
+        cards = [value for key, value in self.call("GET", f"{vm}/config")["data"].items() if key.startswith("net")]
+        has_firewall = all(map(int, switches)) and any("firewall=1" in card for card in cards)
+
+        if has_firewall and self.call("GET", f"{vm}/migrate")["data"].get("has-dbus-vmstate"):
+            return {"online": 1, "with-conntrack-state": 1}
+        return {"online": 1}
 
 
 def migrate_without_pauses(moves: list[tuple[int, str]], ha_guests: list[int], workers: int) -> tuple[float, float]:
@@ -41,9 +52,7 @@ def migrate_without_pauses(moves: list[tuple[int, str]], ha_guests: list[int], w
     Returns the seconds until the last has ended and HA has recorded it, and the processor seconds of this script itself.
     """
     api = LocalApi()
-    options = {"online": 1}
-    if moves and api.call_migrate("GET", moves[0][0])["data"].get("has-dbus-vmstate"):
-        options["with-conntrack-state"] = 1
+    options = {guest: api.choose_migration_options(guest) for guest, _ in moves}
     preparation = os.times()
 
     def read_ha_status() -> dict:
@@ -59,7 +68,7 @@ def migrate_without_pauses(moves: list[tuple[int, str]], ha_guests: list[int], w
         wait_for(f"{NODE} is in maintenance", lambda: read_ha_status()["node_status"][NODE] == "maintenance", poll_seconds=0.1)
     for guest, target in moves:
         wait_for("a worker is free", lambda: count_running_migrations() < workers, poll_seconds=0.1)
-        api.call_migrate("POST", guest, options | {"target": target})
+        api.call("POST", f"/nodes/{NODE}/qemu/{guest}/migrate", options[guest] | {"target": target})
     wait_for("all migrations have ended", is_empty, poll_seconds=0.1)
     return time.monotonic() - began, time.process_time() + preparation.children_user + preparation.children_system
 

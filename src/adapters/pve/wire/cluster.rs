@@ -135,6 +135,19 @@ impl QdeviceResponse {
     }
 }
 
+/// The firewall options of the datacenter or of a guest.
+#[derive(Debug, Clone, Deserialize)]
+pub struct FirewallOptionsResponse {
+    /// The datacenter's may be the time at which it was switched on.
+    pub enable: Option<PerlInt>,
+}
+
+impl FirewallOptionsResponse {
+    pub(crate) fn is_off(&self) -> bool {
+        self.enable.is_none_or(|enable| enable.0 == 0)
+    }
+}
+
 /// The response of `/cluster/options`: the settings of `datacenter.cfg` that pitlane uses.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ClusterOptionsResponse {

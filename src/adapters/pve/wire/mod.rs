@@ -26,7 +26,9 @@ pub use backup_job::BackupJobRow;
 pub(crate) use ceph::CephHealthResponse;
 pub use ceph::{CephMetadataResponse, PveCephStatusResponse};
 pub(crate) use cluster::QdeviceResponse;
-pub use cluster::{ClusterMemberRow, ClusterOptionsResponse, ClusterStatusResponse, ResourceRow};
+pub use cluster::{
+    ClusterMemberRow, ClusterOptionsResponse, ClusterStatusResponse, FirewallOptionsResponse, ResourceRow,
+};
 pub(crate) use disk_health::{SmartAttributeRow, SmartResponse, ZfsDeviceRow, ZfsPoolRow, ZfsPoolStatusResponse};
 pub use guest::{GuestRow, RawConfigValue, RawGuestConfig};
 pub(crate) use ha::HaStatusRow;

@@ -96,6 +96,11 @@ impl SimApiCall<'_> {
         }
     }
 
+    /// The simulation has no firewall. Proxmox then answers with the digest of no options.
+    pub(crate) fn get_firewall_options(&self) -> CallResult {
+        Ok(SimResponse::from_data(json!({ "digest": "da39a3ee5e6b4b0d3255bfef95601890afd80709" })))
+    }
+
     pub(crate) fn get_guest_config(&self, kind: GuestKind) -> CallResult {
         let id = self.guest_id();
         let guest = self.guest_named_in_path(kind)?;
