@@ -125,6 +125,7 @@ pub(crate) async fn is_host_key_proven(
         members: vec![HelperMember { node: member.node.clone(), address: member.address.clone(), port: member.port }],
         call_timeout: HELPER_CALL_TIMEOUT,
         total_timeout: HELPER_CALL_TIMEOUT,
+        connections: None,
     };
     SshHelper::new(config, clock).probe_node_ssh(&member.node).await.is_some()
 }

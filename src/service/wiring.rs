@@ -106,23 +106,24 @@ pub(crate) fn build_adapters(
     let pve = Arc::new(pve);
     // Only the service monitors. A command would leave alerts behind that nothing ends.
     let is_service = context.is_long_running();
-    // A shared connection is a daemon, which nothing would reap if pitlane is the first process of a container.
-    let shares_connections = is_service && std::process::id() != 1;
-    let connections = shares_connections.then(|| shared_ssh_connections(config));
-    let bmcs = build_bmc_adapter(config, &clock, connections.clone(), previous_bmcs)?;
-    let connections_to_all = connections.clone().filter(|_| config.monitor.bmc_in_band);
-    let helper = build_ssh_helper(config, &clock).map(|helper| helper.with_shared_connections(connections_to_all));
+    let helper_config = build_helper_config(config)
+        .map(|helper| HelperConfig { connections: choose_shared_connections(config, context), ..helper });
+    let bmcs = build_bmc_adapter(config, &clock, helper_config.clone(), previous_bmcs)?;
+    let helper = helper_config.clone().map(|helper| SshHelper::new(helper, clock.clone()));
+    let helper = helper.map(|helper| helper.with_shared_access_tests(config.monitor.bmc_in_band));
+    let ceph = connect_to_ceph(config, &clock, helper_config.clone());
+    let restore = helper_config.and_then(|helper| connect_to_restore_script(config, helper));
     let ports = Ports {
         pve: pve.clone(),
         helper: helper.map(|helper| Arc::new(helper) as Arc<dyn HelperPort>),
         backup_server: backup_servers.map(|servers| Arc::new(servers) as Arc<dyn BackupServerPort>),
-        ceph: build_ceph_client(config, &clock, connections).map(|ceph| Arc::new(ceph) as Arc<dyn CephPort>),
+        ceph: ceph.map(|ceph| Arc::new(ceph) as Arc<dyn CephPort>),
         sensors: build_sensor_port(config, context)?,
         alarms: build_alarm_port(config, clock.clone())?.map(|all| filter_alarms_by_cluster(all, context)),
         alerts_missed: context.alerts_missed.clone(),
         lease: stored.lease.clone(),
         bmc: bmcs.clone().map(|bmcs| bmcs as Arc<dyn BmcPort>),
-        restore: build_restore_script(config).map(|script| Arc::new(script) as Arc<dyn RestorePort>),
+        restore: restore.map(|script| Arc::new(script) as Arc<dyn RestorePort>),
         disk_monitor: is_service.then_some(pve as Arc<dyn DiskMonitorPort>),
         bmc_monitor: bmcs.clone().filter(|_| is_service).map(|bmcs| bmcs as Arc<dyn BmcMonitorPort>),
         tickets: tickets.build_ticket_port(board),
@@ -151,8 +152,12 @@ pub(super) fn build_ssh_helper(config: &ClusterConfig, clock: &Arc<dyn Clock>) -
 }
 
 pub(super) fn build_restore_script(config: &ClusterConfig) -> Option<SshRestoreScript> {
+    connect_to_restore_script(config, build_helper_config(config)?)
+}
+
+fn connect_to_restore_script(config: &ClusterConfig, helper: HelperConfig) -> Option<SshRestoreScript> {
     let key = config.helper.as_ref()?.restore_key.clone()?;
-    Some(SshRestoreScript::new(HelperConfig { key, ..build_helper_config(config)? }, pve::parse_backup_description))
+    Some(SshRestoreScript::new(HelperConfig { key, ..helper }, pve::parse_backup_description))
 }
 
 fn build_helper_config(config: &ClusterConfig) -> Option<HelperConfig> {
@@ -171,14 +176,15 @@ fn build_helper_config(config: &ClusterConfig) -> Option<HelperConfig> {
         members: settings.members.iter().map(member).collect(),
         call_timeout: HELPER_CALL_TIMEOUT,
         total_timeout: HELPER_REQUEST_TIMEOUT,
+        connections: None,
     })
 }
 
-pub(super) fn build_ceph_client(
-    config: &ClusterConfig,
-    clock: &Arc<dyn Clock>,
-    connections: Option<SharedConnections>,
-) -> Option<CephClient> {
+pub(super) fn build_ceph_client(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Option<CephClient> {
+    connect_to_ceph(config, clock, build_helper_config(config))
+}
+
+fn connect_to_ceph(config: &ClusterConfig, clock: &Arc<dyn Clock>, helper: Option<HelperConfig>) -> Option<CephClient> {
     let runner: Arc<dyn CephRunner> = match &config.ceph.client {
         Some(client) => Arc::new(CephProgram {
             program: client.program.clone(),
@@ -186,24 +192,30 @@ pub(super) fn build_ceph_client(
             keyring: client.keyring.clone(),
             name: client.name.clone(),
         }),
-        None if config.rules.ceph_through_helper => {
-            Arc::new(CephThroughHelper::new(build_helper_config(config)?, connections))
-        }
+        None if config.rules.ceph_through_helper => Arc::new(CephThroughHelper::new(helper?)),
         None => return None,
     };
     Some(CephClient::new(runner, clock.clone(), ceph::CephTimeouts::default()))
 }
 
-/// A connection outlasts the pause between two quiet turns, and that between two polls of a BMC behind it.
-fn shared_ssh_connections(config: &ClusterConfig) -> SharedConnections {
+/// `None` if each read has to log in.
+fn choose_shared_connections(config: &ClusterConfig, context: &ClusterContext) -> Option<SharedConnections> {
+    // A command must not create the service's directory, which it may do as another user.
+    let has_directory = context.is_long_running() || (context.command.is_some() && config.state.is_dir());
+    // A shared connection is a daemon, which nothing would reap if pitlane is the first process of a container.
+    if !has_directory || std::process::id() == 1 {
+        return None;
+    }
+
+    // A connection outlasts the pause between two quiet turns, and that between two polls of a BMC behind it.
     let mut pause = config.rules.limits.turn_quiet.0;
     if config.monitor.bmc_in_band {
         pause = pause.max(config.monitor.poll_every.0);
     }
-    SharedConnections {
+    Some(SharedConnections {
         directory: pitlane_adapters::store::private_subdirectory(&config.state, "ssh"),
         idle_time: pause.saturating_mul(2),
-    }
+    })
 }
 
 fn build_sensor_port(
@@ -246,13 +258,13 @@ pub(super) fn build_prometheus_client(
 
 /// Returns `None` if the root helper is not configured.
 pub(super) fn build_in_band_access(config: &ClusterConfig, read_timeout: Duration) -> Option<InBandAccess> {
-    Some(InBandAccess { helper: build_helper_config(config)?, connections: None, read_timeout })
+    Some(InBandAccess { helper: build_helper_config(config)?, read_timeout })
 }
 
 fn build_bmc_adapter(
     config: &ClusterConfig,
     clock: &Arc<dyn Clock>,
-    connections: Option<SharedConnections>,
+    helper: Option<HelperConfig>,
     previous: Option<&BmcAdapter>,
 ) -> Result<Option<Arc<BmcAdapter>>, CliError> {
     let nodes = bmc_configs(&config.bmc.nodes)?;
@@ -268,8 +280,8 @@ fn build_bmc_adapter(
                 serials_dir: Some(private_dir),
             });
     if config.monitor.bmc_in_band {
-        let access = build_in_band_access(config, InBandAccess::FULL_READ_TIMEOUT);
-        bmcs = bmcs.with_in_band_reads(access.map(|access| InBandAccess { connections, ..access }));
+        let read_timeout = InBandAccess::FULL_READ_TIMEOUT;
+        bmcs = bmcs.with_in_band_reads(helper.map(|helper| InBandAccess { helper, read_timeout }));
     }
     if let Some(previous) = previous {
         bmcs.keep_readings_of(previous);

@@ -5,7 +5,7 @@ use std::fs;
 use std::sync::Arc;
 
 use pitlane::adapters::bmc::{BmcAdapter, BmcConfig, IdentitySettings, InBandAccess, IpmiConfig};
-use pitlane::adapters::helper::SharedConnections;
+use pitlane::adapters::helper::{HelperConfig, SharedConnections};
 use pitlane::model::in_band::InBandObstacle;
 use pitlane::model::machines::{MachineDetails, MachineDirectory};
 use pitlane::model::monitor::event_log::LogPosition;
@@ -49,8 +49,7 @@ impl ScriptedNodes {
         let script = format!("[ ! -e {instead} ] || . {instead}\ncd '{RECORDINGS}'\n{REPLAY_SCRIPT}");
         let connections = SharedConnections { directory: dir.path().join("sockets"), idle_time: EVENT_TIMEOUT };
         let access = InBandAccess {
-            helper: scripted_config(dir.path(), &script),
-            connections: Some(connections),
+            helper: HelperConfig { connections: Some(connections), ..scripted_config(dir.path(), &script) },
             read_timeout: InBandAccess::FULL_READ_TIMEOUT,
         };
 
@@ -150,6 +149,26 @@ async fn only_an_answer_of_freeipmi_or_its_time_limit_is_a_failure_of_the_bmc() 
     }
 
     assert_eq!(nodes.adapter.read_summary(&"pve4".into()).await, Err(NoHelper.into()));
+}
+
+/// The monitor would give the waiting read up, and count that as silence of the BMC.
+#[tokio::test]
+async fn a_call_that_hangs_holds_up_no_other_read_of_the_node() {
+    let nodes = ScriptedNodes::new();
+    let node = "pve2".into();
+    let began = nodes.dir.path().join("began");
+    nodes.run_instead(&format!("case $verb in *device) touch {}; exec sleep 1000 ;; esac", began.display()));
+
+    let later_read = async {
+        while !began.exists() {
+            tokio::task::yield_now().await;
+        }
+        nodes.adapter.read_summary(&node).await
+    };
+    tokio::select! {
+        ended = nodes.adapter.read_firmware(&node) => panic!("the call that hangs has ended first: {ended:?}"),
+        readings = later_read => assert!(readings.is_ok(), "{readings:?}"),
+    }
 }
 
 #[tokio::test]

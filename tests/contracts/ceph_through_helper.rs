@@ -15,7 +15,7 @@ use crate::contracts::ceph_replay::{CephReplay, FrozenClock};
 use crate::contracts::helper_ssh::{logged_calls, scripted_config};
 
 pub fn ceph_through_helper(config: HelperConfig) -> CephClient {
-    CephClient::new(Arc::new(CephThroughHelper::new(config, None)), Arc::new(FrozenClock), CephTimeouts::default())
+    CephClient::new(Arc::new(CephThroughHelper::new(config)), Arc::new(FrozenClock), CephTimeouts::default())
 }
 
 struct Members {
@@ -50,54 +50,73 @@ impl Members {
     }
 }
 
-/// A member that takes three seconds counts as slow, and then the next one is asked too.
+const POLL: &str = "ceph-read quorum_status osd-tree osd-dump mgr-dump fs-dump status";
+
+#[tokio::test]
+async fn a_poll_is_one_call_to_the_member_that_answered_last() {
+    let expected = Arc::new(CephReplay::new_healthy()).new_client().observe_ceph(&[].into()).await;
+    for failure in ["exit 255", "exit 127", "exit 4", "exit 2", "exit 1", "exit 0"] {
+        let members = Members::new(&format!("1*) {failure};;"));
+        assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected, "{failure}");
+        let calls = members.take_calls("");
+        assert!(calls.len() == 2 && calls[0].contains("192.0.2.1"), "{failure}: {calls:?}");
+
+        assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected, "{failure}");
+        assert_eq!(members.take_calls(""), [format!("192.0.2.2: {POLL}")], "{failure}");
+    }
+}
+
+/// A read has ten seconds.
 mod timed {
     use super::*;
 
-    const POLL: &str = "ceph-read quorum_status osd-tree osd-dump mgr-dump fs-dump status";
-
     #[tokio::test]
     #[ignore = "needs an idle machine: tests/run timed"]
-    async fn a_poll_is_one_login_on_the_member_that_answered_last() {
-        let expected = Arc::new(CephReplay::new_healthy()).new_client().observe_ceph(&[].into()).await;
-        for failure in ["exit 255", "exit 127", "exit 4", "exit 2", "exit 1", "exit 0", "sleep 100"] {
-            let members = Members::new(&format!("1*) {failure};;"));
-            assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected, "{failure}");
-            let calls = members.take_calls("");
-            assert!(calls.len() == 2 && calls[0].contains("192.0.2.1"), "{failure}: {calls:?}");
+    async fn a_slow_member_is_awaited_and_a_silent_one_is_left_out_next_time() {
+        let members = Members::new("1*) sleep 5; cat ${verb#* };;");
+        assert!(members.ceph.observe_ceph(&[].into()).await.last_value().is_some());
+        assert_eq!(members.take_calls("").len(), 1);
 
-            assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected, "{failure}");
-            assert_eq!(members.take_calls(""), [format!("192.0.2.2: {POLL}")], "{failure}");
-        }
-    }
-
-    #[tokio::test]
-    #[ignore = "needs an idle machine: tests/run timed"]
-    async fn the_leaving_node_is_read_only_as_a_last_resort_and_never_written_through() {
-        let members = Members::new("");
-        assert_eq!(members.set_noout_avoiding_pve1().await, Ok(()));
+        let members = Members::new("1*) sleep 100;;");
+        let seen = members.ceph.observe_ceph(&[].into()).await;
+        assert!(matches!(&seen, Seen::Unknown { why: PortError::TooSlow(text) } if text.contains("pve1")), "{seen:?}");
+        assert_eq!(members.take_calls("").len(), 1);
+        assert!(members.ceph.observe_ceph(&[].into()).await.last_value().is_some());
         assert!(members.take_calls("192.0.2.1").is_empty());
-
-        let members = Members::new("[23]*) exit 255;;");
-        assert!(members.ceph.observe_ceph(&["pve1".into()].into()).await.last_value().is_some());
-        assert!(members.set_noout_avoiding_pve1().await.is_err());
-        assert!(members.take_calls("192.0.2.1: noout").is_empty());
     }
+}
 
-    #[tokio::test]
-    #[ignore = "needs an idle machine: tests/run timed"]
-    async fn a_change_goes_to_a_member_that_reaches_ceph() {
-        let members = Members::new("2*) echo timed out >&2; exit 1;;");
+#[tokio::test]
+async fn the_leaving_node_is_read_only_as_a_last_resort_and_never_written_through() {
+    let members = Members::new("");
+    assert_eq!(members.set_noout_avoiding_pve1().await, Ok(()));
+    assert_eq!(members.take_calls(""), ["192.0.2.2: noout on node2"], "the helper checks the maps itself");
 
-        assert_eq!(members.set_noout_avoiding_pve1().await, Ok(()));
-        assert_eq!(members.take_calls("noout"), ["192.0.2.3: noout on node2"]);
-    }
+    let members = Members::new("[23]*) exit 255;;");
+    assert!(members.ceph.observe_ceph(&["pve1".into()].into()).await.last_value().is_some());
+    assert!(members.set_noout_avoiding_pve1().await.is_err());
+    assert!(members.take_calls("192.0.2.1: noout").is_empty());
+}
+
+#[tokio::test]
+async fn a_change_goes_to_a_member_that_reaches_ceph() {
+    let members = Members::new("2*) echo timed out >&2; exit 1;;");
+    members.ceph.observe_ceph(&["pve1".into()].into()).await;
+
+    assert_eq!(members.set_noout_avoiding_pve1().await, Ok(()));
+    assert_eq!(members.take_calls("noout"), ["192.0.2.3: noout on node2"]);
+}
+
+#[tokio::test]
+async fn a_flag_that_stays_set_was_not_cleared() {
+    let members = Members::new("");
+    assert!(members.ceph.set_noout(&"node2".into(), OnOff::Off, &[].into()).await.is_err());
 }
 
 #[tokio::test]
 async fn a_change_is_sent_once_and_is_without_effect_only_if_it_was_refused() {
     for (answer, is_without_effect) in
-        [("exit 3", true), ("exit 4", false), ("exit 255", false), ("exit 0", false), ("rm osd-dump", false)]
+        [("exit 3", true), ("exit 4", false), ("exit 255", false), ("rm osd-dump; exit 4", false)]
     {
         let members = Members::new(&format!("*noout*) {answer};;"));
 

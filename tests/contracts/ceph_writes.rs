@@ -139,14 +139,14 @@ async fn query_node2(replay: &Arc<CephReplay>, answers: impl IntoIterator<Item =
 }
 
 #[tokio::test(start_paused = true)]
-async fn all_osds_of_the_host_are_asked_about_at_once_quorum_first() {
+async fn all_osds_of_the_host_are_asked_about_at_once() {
     let replay = Arc::new(CephReplay::new_healthy());
     let seen = query_node2(&replay, [ok_to_stop_output(16, false, &json!([2, 3]), 13, 10)]).await;
     let got = seen.last_value().expect("EBUSY is an answer");
     assert_eq!((got.ok, got.ok_pgs, got.bad_pgs), (false, 13, 10));
     assert_eq!(got.asked.iter().map(|id| id.0).collect::<Vec<_>>(), [2, 3]);
     let asked = replay.commands_run();
-    assert_eq!(asked[asked.len() - 2..], ["quorum_status", OK_TO_STOP]);
+    assert_eq!(asked[asked.len() - 2..], ["status", OK_TO_STOP]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -186,7 +186,7 @@ async fn single_osds_are_asked_about_as_one_set_and_only_those_that_are_there() 
     let got = seen.last_value().expect("an answer");
     assert_eq!((got.ok, got.ok_pgs, &got.asked), (true, 17, &[OsdId(3)].into()));
     let asked = replay.commands_run();
-    assert_eq!(asked[asked.len() - 2..], ["quorum_status", OK_TO_STOP_ONE]);
+    assert_eq!(asked[asked.len() - 2..], ["status", OK_TO_STOP_ONE]);
     // Ceph approves nonexistent OSDs and the empty set, so the client must refuse them itself.
     for odd in [[OsdId(3), OsdId(99)].into(), BTreeSet::new()] {
         let seen = replay.new_client().check_osds_ok_to_stop(&odd, &known, &[].into()).await;
@@ -196,7 +196,7 @@ async fn single_osds_are_asked_about_as_one_set_and_only_those_that_are_there() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_host_that_is_not_there_or_a_lost_quorum_is_not_asked_about() {
+async fn a_host_that_is_not_there_is_not_asked_about_and_a_minority_gives_no_view() {
     let replay = Arc::new(CephReplay::new_healthy());
     let known = healthy_view(&replay).await;
     let seen = replay.new_client().check_host_ok_to_stop(&"nosuch".into(), &known, &[].into()).await;
@@ -204,13 +204,6 @@ async fn a_host_that_is_not_there_or_a_lost_quorum_is_not_asked_about() {
     let mut alone = replay.next_json("quorum_status");
     alone["quorum_names"] = json!(["node1"]);
     replay.set_outputs("quorum_status", [scripted_output(0, &alone, "")]);
-    // Ceph would approve, but without quorum the query must not be made.
-    let seen = {
-        replay.set_outputs(OK_TO_STOP, [ok_to_stop_output(0, true, &json!([2, 3]), 33, 0)]);
-        replay.new_client().check_host_ok_to_stop(&node2_host(), &known, &[].into()).await
-    };
-    assert!(matches!(&seen, Seen::Unknown { why } if why.metric_label() == "unreachable"), "{seen:?}");
-    assert!(!replay.commands_run().contains(&OK_TO_STOP.to_owned()));
     let Seen::Unknown { why } = replay.new_client().observe_ceph(&[].into()).await else {
         panic!("a minority knows nothing")
     };

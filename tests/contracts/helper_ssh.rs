@@ -48,6 +48,7 @@ pub fn scripted_config(dir: &Path, body: &str) -> HelperConfig {
         members: (1..=3).map(member).collect(),
         call_timeout: Duration::from_secs(20),
         total_timeout: Duration::from_secs(30),
+        connections: None,
     }
 }
 

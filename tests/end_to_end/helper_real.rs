@@ -35,7 +35,7 @@ impl StubTools {
             "ceph",
             &format!(
                 r#"case "$*" in
-"--connect-timeout 5 --format json") while read -r command; do "$0" $command --format json; done ;;
+"--connect-timeout 5 --format json") while read -r command; do "$0" $command --format json; echo; done ;;
 "osd tree --format json") echo '{{"nodes":[{{"id":-3,"name":"node2","type":"host"}},{{"id":2,"name":"osd.2","type":"osd"}}],"stray":[]}}' ;;
 "osd dump --format json") printf '{{"crush_node_flags":%s}}' "$(cat {at}/flags)" ;;
 "osd set-group noout node2") echo '{{"node2":["noout"]}}' >{at}/flags ;;
@@ -122,6 +122,7 @@ fn grant_access(members: &[(&str, &LabEnvironment)], known_hosts: &Path) -> Help
         members: members.iter().map(to).collect(),
         call_timeout: Duration::from_secs(60),
         total_timeout: Duration::from_secs(90),
+        connections: None,
     }
 }
 
@@ -226,7 +227,7 @@ async fn a_node_whose_login_hangs_is_alive_and_another_host_is_not_that_node() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
-async fn reads_of_ceph_share_a_login_where_a_socket_can_be_made() {
+async fn reads_share_a_login_where_a_socket_can_be_made() {
     let tools = StubTools::new();
     let member = tools.start_member_sshd("pve1");
     let config = grant_access(&[("pve1", &member)], &tools.dir.path().join("known_hosts"));
@@ -237,7 +238,9 @@ async fn reads_of_ceph_share_a_login_where_a_socket_can_be_made() {
     for (name, expected_logins) in [("50% off".to_owned(), 1..=2), ("long".repeat(30), 5..=5)] {
         let connections =
             SharedConnections { directory: tools.dir.path().join(&name), idle_time: Duration::from_secs(5) };
-        let runner = CephThroughHelper::new(config.clone(), Some(connections));
+        let config = HelperConfig { connections: Some(connections), ..config.clone() };
+        let runner = CephThroughHelper::new(config.clone());
+        let helper = SshHelper::new(config.clone(), Arc::new(RealClock));
         let run = async |command| {
             runner.run_command(&command, config.call_timeout, &node_set(&[])).await.expect("it works").stdout
         };
@@ -246,9 +249,9 @@ async fn reads_of_ceph_share_a_login_where_a_socket_can_be_made() {
         run(CephCommand::FailMgr("node1".to_owned())).await;
         run(CephCommand::Noout("node2".into(), OnOff::On)).await;
         let logins_before = count_logins();
-        for _ in 0..5 {
-            assert!(run(CephCommand::OsdDump).await.contains("noout"));
-        }
+        let reads = futures::future::join_all([(); 4].map(|()| run(CephCommand::OsdDump))).await;
+        assert!(reads.iter().all(|dump| dump.contains("noout")));
+        assert!(helper.read_helper_status(&node_set(&[])).await.last_value().is_some());
         assert!(expected_logins.contains(&(count_logins() - logins_before)), "{name}");
 
         run(CephCommand::Noout("node2".into(), OnOff::Off)).await;

@@ -11,8 +11,13 @@ CHANGES = ("ha-manager crm-command", "ceph osd set-group", "ceph osd unset-group
 USAGE, REFUSED, FAILED, LATE = 2, 3, 1, 4
 
 # Answers from NAME.VERB (a file per tool and third word), its exit code from NAME.VERB.rc, a hang when NAME.VERB.hang is there.
+# Like Ceph's client, it reads commands from its input if it is given none, and then prints only the answers of those that work.
 FAKE = """#!/bin/sh
 echo "${0##*/} $*" >>"$FAKES/calls"
+if [ "$*" = '--connect-timeout 5 --format json' ]; then
+    while read -r command; do answer=$("$0" $command IN-BATCH) && echo "$answer"; done
+    exit 0
+fi
 key="$FAKES/${0##*/}.$1${2:+-$2}"
 [ ! -e "$key.hang" ] || exec sleep 60
 [ ! -e "$key.err" ] || cat "$key.err" >&2
@@ -85,6 +90,7 @@ class Member:
         done = subprocess.run([SHELL, str(HAND), *argv], env=env, cwd=cwd, input=stdin, capture_output=True, text=True, timeout=30)
         calls = self.fakes / "calls"
         self.calls = calls.read_text().splitlines() if calls.exists() else []
+        self.ceph_clients = [c for c in self.calls if c.startswith("ceph ") and not c.endswith("IN-BATCH")]
         self.changes = [c for c in self.calls if c.startswith(CHANGES)]
         return done
 

@@ -1,7 +1,7 @@
 //! Allows one request at a time per BMC, because a BMC has a small processor and few sessions.
 //!
 //! Several nodes may share a BMC, and just after a configuration reload the old and the new adapter both use it. The
-//! locks are therefore process-wide, keyed by address, or by node for a BMC that is read in-band.
+//! locks are therefore process-wide, keyed by address.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};

@@ -359,10 +359,9 @@ impl CephClient {
         self.run_ok_to_stop(osds.clone(), avoid).await
     }
 
+    /// Ceph approves even without quorum, so the answer counts only together with a view from the same observation.
     async fn run_ok_to_stop(&self, osds: BTreeSet<OsdId>, avoid: &BTreeSet<NodeName>) -> Result<OkToStop, CephError> {
         let scope = CallScope::new(self.timeouts.ok_to_stop, avoid);
-        // Check the quorum first, because Ceph approves `ok-to-stop` even without quorum.
-        self.read_quorum_or_fail(&mut PrefetchedAnswers::new(), scope).await?;
         let command = CephCommand::OkToStop(osds.clone());
         let answer = loop {
             let answer = self.run_command(&command, scope).await?;

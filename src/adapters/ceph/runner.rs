@@ -1,6 +1,6 @@
 //! Runs Ceph's command-line client as a child process. It is behind a trait, so that tests can replay recordings.
 //!
-//! Each call costs 0.3 s, because the client is written in Python. It is still preferred to linking librados: a hanging
+//! Each call costs 0.3 to 1.4 processor seconds, because the client is written in Python. It is still preferred to linking librados: a hanging
 //! process can be killed, whereas `--connect-timeout` covers only connecting. The capabilities of the Ceph key limit
 //! what it may do.
 
@@ -50,6 +50,11 @@ pub trait CephRunner: Send + Sync {
         _avoid: &BTreeSet<NodeName>,
     ) -> Result<Vec<CephOutput>, CephError> {
         Ok(Vec::new())
+    }
+
+    /// Whether the runner reads Ceph's maps before a change, and refuses or skips it as [`super::CephClient`] would.
+    fn checks_changes_itself(&self) -> bool {
+        false
     }
 }
 

@@ -5,19 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use futures::stream::{FuturesUnordered, StreamExt as _};
 use pitlane_model::ids::{NodeName, OsdId};
 use pitlane_model::seen::PortError;
 use pitlane_model::text::words::format_list;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use super::runner::split_batch_output;
 use super::{CephCommand, CephError, CephOutput, CephRunner};
-use crate::helper_calls::{HelperConfig, HelperError, HelperMember, HelperVerb, MemberOrder, SharedConnections};
+use crate::helper_calls::{HelperConfig, HelperError, HelperMember, HelperVerb, MemberOrder};
 
-/// A healthy member answers within a second. One that is off or cut off from Ceph takes five or more to fail, which
-/// would leave too little of a turn's eleven.
-const NEXT_MEMBER_ASKED_AFTER: Duration = Duration::from_secs(3);
 /// It ends before a turn stops waiting, so that the error can say what each member answered.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// If Ceph itself is down, a large cluster must not get a login on every node. The next read tries other members.
@@ -27,7 +23,6 @@ const MEMBERS_PER_READ_MAX: usize = 5;
 pub struct CephThroughHelper {
     config: HelperConfig,
     order: MemberOrder,
-    connections: Option<SharedConnections>,
 }
 
 #[async_trait]
@@ -59,11 +54,15 @@ impl CephRunner for CephThroughHelper {
         let output = self.read_from_any_member(HelperVerb::CephRead(&names), limit, avoid).await?;
         Ok(split_batch_output(&output, commands.len()))
     }
+
+    fn checks_changes_itself(&self) -> bool {
+        true
+    }
 }
 
 impl CephThroughHelper {
-    pub fn new(config: HelperConfig, connections: Option<SharedConnections>) -> Self {
-        Self { order: MemberOrder::new(&config.members), config, connections }
+    pub fn new(config: HelperConfig) -> Self {
+        Self { order: MemberOrder::new(&config.members), config }
     }
 
     /// Asks only the member that answered the read before it. After a broken connection the change may still be under
@@ -79,10 +78,9 @@ impl CephThroughHelper {
             return Err(CephError::Helper(PortError::NotConfigured(why)));
         };
 
-        let words = verb.to_args();
-        let error = match self.config.run_over_ssh(&member, &words, limit).await {
+        let error = match self.config.run_verb(&member, verb, limit).await {
             Ok(output) if output.rc == 0 => return Ok(output),
-            Ok(output) => HelperError::from_output(&member.node, &words.join(" "), &output),
+            Ok(output) => HelperError::from_output(&member.node, &verb.to_args().join(" "), &output),
             Err(error) => error,
         };
 
@@ -91,7 +89,8 @@ impl CephThroughHelper {
         Err(CephError::Helper(error.into()))
     }
 
-    /// Asks one more member whenever one fails or is slow, and takes the first answer.
+    /// Asks the next member only when one has failed, because a second client would slow a busy cluster down further.
+    /// A member that stays silent uses up this read, and is the last to be asked in the next one.
     async fn read_from_any_member(
         &self,
         verb: HelperVerb<'_>,
@@ -99,29 +98,25 @@ impl CephThroughHelper {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<CephOutput, CephError> {
         let deadline = Instant::now() + limit.min(READ_TIMEOUT);
-        let mut members = self.order.list_with_avoided_last(avoid).into_iter().take(MEMBERS_PER_READ_MAX);
-        let mut pending = FuturesUnordered::new();
         let mut failures = BTreeMap::new();
-
-        loop {
+        for member in self.order.list_with_avoided_last(avoid).into_iter().take(MEMBERS_PER_READ_MAX) {
             let time_left = deadline.saturating_duration_since(Instant::now());
-            if let Some(member) = members.next().filter(|_| !time_left.is_zero()) {
-                self.order.move_to_back(&member.node);
-                pending.push(async move { (self.read_from_member(&member, verb, time_left).await, member.node) });
+            if time_left.is_zero() {
+                break;
             }
 
-            let Ok(finished) = timeout(NEXT_MEMBER_ASKED_AFTER, pending.next()).await else { continue };
-            match finished {
-                Some((Ok(output), node)) => {
-                    self.order.move_to_front(&node);
+            match self.read_from_member(&member, verb, time_left).await {
+                Ok(output) => {
+                    self.order.move_to_front(&member.node);
                     return Ok(output);
                 }
-                Some((Err(error), node)) => {
-                    failures.insert(node, error);
+                Err(error) => {
+                    self.order.move_to_back(&member.node);
+                    failures.insert(member.node, error);
                 }
-                None => return Err(CephError::Helper(combine_failures(failures))),
             }
         }
+        Err(CephError::Helper(combine_failures(failures)))
     }
 
     async fn read_from_member(
@@ -130,8 +125,7 @@ impl CephThroughHelper {
         verb: HelperVerb<'_>,
         limit: Duration,
     ) -> Result<CephOutput, HelperError> {
-        let words = verb.to_args();
-        let output = self.config.run_over_shared_connection(member, &words, limit, self.connections.as_ref()).await?;
+        let output = self.config.run_verb(member, verb, limit).await?;
 
         match (verb, output.rc) {
             // Ceph's own exit codes for yes, "ask again" and no.
@@ -141,7 +135,7 @@ impl CephThroughHelper {
                 let text = format!("ceph failed: {}", crate::child::last_error_line(&output.stderr));
                 Err(HelperError::Refused { member: member.node.clone(), text })
             }
-            _ => Err(HelperError::from_output(&member.node, words[0], &output)),
+            _ => Err(HelperError::from_output(&member.node, verb.to_args()[0], &output)),
         }
     }
 }
@@ -162,11 +156,14 @@ fn combine_failures(failures: BTreeMap<NodeName, HelperError>) -> PortError {
     }
 
     let is_login_refused = failures.values().any(|error| matches!(error, HelperError::KeyRefused { .. }));
+    let is_late = failures.values().any(|error| matches!(error, HelperError::TooSlow { .. }));
     let mut reasons: Vec<String> =
         failures.into_values().map(|error| PortError::from(error).message().to_owned()).collect();
     reasons.dedup();
     if is_login_refused {
         reasons.push("root must be able to log in, for which PermitRootLogin forced-commands-only is enough".into());
     }
-    PortError::Unreachable(reasons.join("; "))
+
+    let text = reasons.join("; ");
+    if is_late { PortError::TooSlow(text) } else { PortError::Unreachable(text) }
 }

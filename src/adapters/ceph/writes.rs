@@ -1,4 +1,5 @@
-//! The two changes that pitlane makes in Ceph. Each is checked beforehand and read back afterwards.
+//! The two changes that pitlane makes in Ceph. Each is checked beforehand, here or by the runner, and read back
+//! afterwards.
 
 use std::collections::BTreeSet;
 
@@ -24,20 +25,18 @@ impl CephClient {
         // Earlier changes have earlier deadlines, so this wait ends in time.
         let _mine = self.noout_permit.acquire().await.expect("the semaphore is never closed");
 
-        // Every write creates a new OSD map, even if it changes nothing, so skip needless ones.
-        if self.has_noout(host, scope).await? == (state == OnOff::On) {
+        let is_checked_by_runner = self.runner.checks_changes_itself();
+        if !is_checked_by_runner && !self.needs_noout_change(host, state, scope).await? {
             return Ok(());
         }
-        // Before setting the flag, check that the name is a host bucket. Ceph itself would also accept names such as
-        // `default`, `hdd` or `osd.4`. Clearing the flag needs no such check.
-        if state == OnOff::On {
-            let tree: OsdTreeResponse = self.query_json(&CephCommand::OsdTree, scope).await?;
-            if !hosts::is_host_bucket(&tree, host) {
-                return Err(CephError::InvalidRequest(format!("the tree shows no host named {host}")));
-            }
-        }
+
         let command = CephCommand::Noout(host.clone(), state);
         let unclear_error = self.run_write_returning_inconclusive_error(&command, scope).await?;
+        // The next turn reads the flag anyway. Only a flag that was cleared in vain would then pass for somebody else's.
+        if is_checked_by_runner && state == OnOff::On && unclear_error.is_none() {
+            return Ok(());
+        }
+
         match (self.has_noout(host, scope).await, unclear_error) {
             (Ok(now), _) if now == (state == OnOff::On) => Ok(()),
             (_, Some(unclear_error)) => Err(unclear_error),
@@ -47,6 +46,24 @@ impl CephClient {
             }
             (Err(read_error), None) => Err(read_error),
         }
+    }
+
+    /// Every write creates a new OSD map, even if it changes nothing.
+    ///
+    /// # Errors
+    /// The flag would be set on something other than a host. Ceph also accepts names such as `default` or `osd.4`.
+    async fn needs_noout_change(&self, host: &HostName, state: OnOff, scope: CallScope<'_>) -> Result<bool, CephError> {
+        if self.has_noout(host, scope).await? == (state == OnOff::On) {
+            return Ok(false);
+        }
+
+        if state == OnOff::On {
+            let tree: OsdTreeResponse = self.query_json(&CephCommand::OsdTree, scope).await?;
+            if !hosts::is_host_bucket(&tree, host) {
+                return Err(CephError::InvalidRequest(format!("the tree shows no host named {host}")));
+            }
+        }
+        Ok(true)
     }
 
     async fn has_noout(&self, host: &HostName, scope: CallScope<'_>) -> Result<bool, CephError> {
@@ -59,15 +76,10 @@ impl CephClient {
         if !command::is_safe_as_argument(mgr) {
             return Err(CephError::InvalidRequest(format!("{mgr:?} is not the name of a manager")));
         }
-        let before: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, scope).await?;
-        match (before.active_name == mgr, before.has_standby(mgr)) {
-            (false, true) => return Ok(()),
-            (false, false) => return Err(CephError::InvalidRequest(format!("there is no manager named {mgr}"))),
-            (true, _) if before.standbys.is_empty() => {
-                return Err(CephError::InvalidRequest(format!("there is no standby manager to take over from {mgr}")));
-            }
-            (true, _) => {}
+        if !self.runner.checks_changes_itself() && !self.needs_failover(mgr, scope).await? {
+            return Ok(());
         }
+
         let command = CephCommand::FailMgr(mgr.to_owned());
         let unclear_error = self.run_write_returning_inconclusive_error(&command, scope).await?;
         loop {
@@ -80,6 +92,20 @@ impl CephClient {
                 return Err(unclear_error.unwrap_or(CephError::NotDone { command: command.command_line(), why }));
             }
             sleep(self.timeouts.pause).await;
+        }
+    }
+
+    /// # Errors
+    /// There is no such manager, or no other could take over.
+    async fn needs_failover(&self, mgr: &str, scope: CallScope<'_>) -> Result<bool, CephError> {
+        let managers: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, scope).await?;
+        match (managers.active_name == mgr, managers.has_standby(mgr)) {
+            (false, true) => Ok(false),
+            (false, false) => Err(CephError::InvalidRequest(format!("there is no manager named {mgr}"))),
+            (true, _) if managers.standbys.is_empty() => {
+                Err(CephError::InvalidRequest(format!("there is no standby manager to take over from {mgr}")))
+            }
+            (true, _) => Ok(true),
         }
     }
 

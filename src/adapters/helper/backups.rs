@@ -53,10 +53,10 @@ async fn list_backups_on_member(
     member: &HelperMember,
     until: Instant,
 ) -> Result<Vec<GuestBackup>, HelperError> {
-    let command = HelperVerb::ListBackups(storage).to_args();
-    let output = config.run_over_ssh(member, &command, until.saturating_duration_since(Instant::now())).await?;
+    let verb = HelperVerb::ListBackups(storage);
+    let output = config.run_verb(member, verb, until.saturating_duration_since(Instant::now())).await?;
     if output.rc != 0 {
-        return Err(HelperError::from_output(&member.node, &command.join(" "), &output));
+        return Err(HelperError::from_output(&member.node, &verb.to_args().join(" "), &output));
     }
     parse_helper_backup_list(&member.node, &output.stdout)
         .map_err(|why| HelperError::BadResponse { member: member.node.clone(), why })

@@ -42,7 +42,7 @@ const MAX_PARALLEL_CALLS: usize = 8;
 pub struct SshHelper {
     config: HelperConfig,
     order: MemberOrder,
-    connections: Option<SharedConnections>,
+    shares_access_tests: bool,
     clock: Arc<dyn Clock>,
 }
 
@@ -86,14 +86,14 @@ impl HelperShowResponse {
 
 impl SshHelper {
     pub fn new(config: HelperConfig, clock: Arc<dyn Clock>) -> Self {
-        Self { order: MemberOrder::new(&config.members), config, connections: None, clock }
+        Self { order: MemberOrder::new(&config.members), config, shares_access_tests: false, clock }
     }
 
-    /// Tests each member over these connections. Give them only if other reads keep one to every member: its regular
-    /// logins then test the key.
+    /// Tests each member over its shared connection. Choose this only if other reads keep one to every member: its
+    /// regular logins then test the key.
     #[must_use]
-    pub fn with_shared_connections(self, connections: Option<SharedConnections>) -> Self {
-        Self { connections, ..self }
+    pub fn with_shared_access_tests(self, shares_access_tests: bool) -> Self {
+        Self { shares_access_tests, ..self }
     }
 
     /// Runs the verb on the first reachable member, and returns that member and its stdout.
@@ -102,7 +102,6 @@ impl SshHelper {
         verb: HelperVerb<'_>,
         avoided_nodes: &BTreeSet<NodeName>,
     ) -> Result<(HelperMember, String), HelperError> {
-        let words = verb.to_args();
         let until = Instant::now() + self.config.total_timeout;
         let mut tried = Vec::new();
         for member in self.order.list_except(avoided_nodes) {
@@ -113,7 +112,7 @@ impl SshHelper {
 
             // This comes first, because the caller may stop waiting for a member that hangs.
             self.order.move_to_back(&member.node);
-            match self.run_on_member_capturing_stdout(&member, &words, left.min(self.config.call_timeout)).await {
+            match self.run_on_member_capturing_stdout(&member, verb, left.min(self.config.call_timeout)).await {
                 Ok(stdout) => {
                     self.order.move_to_front(&member.node);
                     return Ok((member, stdout));
@@ -141,13 +140,13 @@ impl SshHelper {
     async fn run_on_member_capturing_stdout(
         &self,
         member: &HelperMember,
-        args: &[&str],
+        verb: HelperVerb<'_>,
         timeout: std::time::Duration,
     ) -> Result<String, HelperError> {
-        let output = self.config.run_over_ssh(member, args, timeout).await?;
+        let output = self.config.run_verb(member, verb, timeout).await?;
         match output.rc {
             0 => Ok(output.stdout),
-            _ => Err(HelperError::from_output(&member.node, &args.join(" "), &output)),
+            _ => Err(HelperError::from_output(&member.node, &verb.to_args().join(" "), &output)),
         }
     }
 
@@ -159,7 +158,11 @@ impl SshHelper {
     async fn read_version(&self, member: &HelperMember, reads_ceph: bool) -> Result<HelperVersion, PortError> {
         let words = HelperVerb::Show.to_args();
         let limit = self.config.call_timeout;
-        let output = self.config.run_over_shared_connection(member, &words, limit, self.connections.as_ref()).await?;
+        let output = if self.shares_access_tests {
+            self.config.run_over_shared_connection(member, &words, "", limit).await?
+        } else {
+            self.config.run_with_own_login(member, &words, "", limit).await?
+        };
         if output.rc != 0 {
             return Err(HelperError::from_output(&member.node, words[0], &output).into());
         }
@@ -223,9 +226,9 @@ impl HelperPort for SshHelper {
         let Some(member) = self.config.members.iter().find(|member| &member.node == node) else {
             return Err(PortError::NotConfigured(format!("pitlane-hand is not configured for {node}")));
         };
-        let words = HelperVerb::EndBackup(validate_name_as_argument(node.as_str())?).to_args();
+        let verb = HelperVerb::EndBackup(validate_name_as_argument(node.as_str())?);
 
-        match self.run_on_member_capturing_stdout(member, &words, self.config.call_timeout).await {
+        match self.run_on_member_capturing_stdout(member, verb, self.config.call_timeout).await {
             Ok(_) => Ok(()),
             Err(error @ HelperError::Usage { .. }) => Err(PortError::NotConfigured(error.to_string())),
             Err(error) => Err(error.into()),

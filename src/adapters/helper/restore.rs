@@ -72,7 +72,12 @@ impl SshRestoreScript {
         let not_configured = PortError::NotConfigured;
         let member = self.config.members.iter().find(|member| &member.node == node);
         let member = member.ok_or_else(|| not_configured(format!("hand.members lacks {node}")))?;
-        let output = self.config.run_over_ssh_with_input(member, request, input, self.config.call_timeout).await?;
+        let limit = self.config.call_timeout;
+        let output = if matches!(request, [LOOK_VERB | FEATURES_VERB | DESCRIBE_VERB]) {
+            self.config.run_over_shared_connection(member, request, input, limit).await?
+        } else {
+            self.config.run_with_own_login(member, request, input, limit).await?
+        };
         if output.rc == 0 {
             return Ok(output.stdout);
         }

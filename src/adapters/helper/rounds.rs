@@ -64,12 +64,11 @@ async fn run_work_verb_capturing_stdout(
     let key = config.work_key.clone().ok_or_else(|| not_configured(no_key.to_owned()))?;
     let member = config.members.iter().find(|member| &member.node == node);
     let member = member.ok_or_else(|| not_configured(format!("hand.members lacks {node}")))?;
-    let command = verb.to_args();
-    let output = HelperConfig { key, ..config.clone() }.run_over_ssh(member, &command, config.call_timeout).await?;
+    let output = HelperConfig { key, ..config.clone() }.run_verb(member, verb, config.call_timeout).await?;
     if output.rc == 0 {
         return Ok(output.stdout);
     }
-    Err(match HelperError::from_output(node, &command.join(" "), &output) {
+    Err(match HelperError::from_output(node, &verb.to_args().join(" "), &output) {
         HelperError::NotInstalled { .. } => not_configured(format!("pitlane-work is not installed on {node}")),
         HelperError::Usage { .. } => {
             not_configured(format!("on {node} the forced command of hand.work_key is not this version's pitlane-work"))

@@ -60,6 +60,10 @@ impl HelperError {
             126 | 127 => Self::NotInstalled { member },
             255 if output.stderr.contains("Host key verification failed") => Self::WrongHostKey { member },
             255 if output.stderr.contains("Permission denied") => Self::KeyRefused { member },
+            // The end of a shared connection comes without a message.
+            255 if output.stderr.trim().is_empty() => {
+                Self::Connection { member, text: "the SSH connection was lost".into() }
+            }
             255 => Self::Connection { member, text },
             rc => Self::BadResponse { member, why: format!("an unknown exit code {rc}: {text}") },
         }

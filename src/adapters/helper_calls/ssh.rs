@@ -5,9 +5,11 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use pitlane_model::api::call_catalog::CallEffect;
 use pitlane_model::ids::NodeName;
+use tokio::time::Instant;
 
-use super::{HelperError, SharedConnections};
+use super::{HelperError, HelperVerb, SharedConnections};
 use crate::child::{ChildError, ChildInvocation, ChildOutput, run_child};
 
 /// The size limit for the output. The largest is a list of backups, with about 450 bytes for each.
@@ -30,6 +32,8 @@ pub struct HelperConfig {
     pub call_timeout: Duration,
     /// The deadline for one request, across all members that are tried.
     pub total_timeout: Duration,
+    /// Without them, each read logs in. A change always does.
+    pub connections: Option<SharedConnections>,
 }
 
 /// A member on which the helper is installed.
@@ -60,18 +64,8 @@ const SSH_OPTIONS: [&str; 15] = [
 ];
 
 impl HelperConfig {
-    /// Runs a command on one member. Any exit code is returned as output.
-    pub(crate) async fn run_over_ssh(
-        &self,
-        member: &HelperMember,
-        command: &[&str],
-        limit: Duration,
-    ) -> Result<ChildOutput, HelperError> {
-        self.run_over_ssh_with_input(member, command, "", limit).await
-    }
-
-    /// Like [`Self::run_over_ssh`], with a text for the command's standard input.
-    pub(crate) async fn run_over_ssh_with_input(
+    /// Logs in to one member and runs a command. Any exit code is returned as output.
+    pub(crate) async fn run_with_own_login(
         &self,
         member: &HelperMember,
         command: &[&str],
@@ -81,17 +75,23 @@ impl HelperConfig {
         self.run_ssh(member, &[], command, input, limit).await
     }
 
-    /// Like [`Self::run_over_ssh`], for a command that only reads. It may be sent twice.
+    /// Like [`Self::run_with_own_login`], for a command that only reads. It may be sent twice.
     pub(crate) async fn run_over_shared_connection(
         &self,
         member: &HelperMember,
         command: &[&str],
+        input: &str,
         limit: Duration,
-        connections: Option<&SharedConnections>,
     ) -> Result<ChildOutput, HelperError> {
         let socket_name = SharedConnections::socket_name(self, member);
-        if let Some(options) = connections.and_then(|connections| connections.prepare_options(&socket_name)) {
-            let output = self.run_ssh(member, &options, command, "", limit).await?;
+        if let Some(connections) = &self.connections
+            && let Some(options) = connections.prepare_options(&socket_name)
+        {
+            let began = Instant::now();
+            let _login = connections.claim_or_await_login(&socket_name).await;
+            let time_left = limit.saturating_sub(began.elapsed());
+
+            let output = self.run_ssh(member, &options, command, input, time_left).await?;
             // ssh gives up if it cannot create the socket, as with a long path or a full disk.
             let is_socket_unusable = output.rc == 255 && output.stderr.contains(&socket_name);
             if !is_socket_unusable {
@@ -99,7 +99,21 @@ impl HelperConfig {
             }
         }
 
-        self.run_over_ssh(member, command, limit).await
+        self.run_with_own_login(member, command, input, limit).await
+    }
+
+    /// Sends a read over the shared connection, and a change with a login of its own.
+    pub(crate) async fn run_verb(
+        &self,
+        member: &HelperMember,
+        verb: HelperVerb<'_>,
+        limit: Duration,
+    ) -> Result<ChildOutput, HelperError> {
+        let words = verb.to_args();
+        match verb.call_effect() {
+            CallEffect::Read => self.run_over_shared_connection(member, &words, "", limit).await,
+            _ => self.run_with_own_login(member, &words, "", limit).await,
+        }
     }
 
     /// Whether the member's sshd proves its host key. No key is offered, because checking one hangs together with

@@ -105,7 +105,7 @@ impl<'a> HelperVerb<'a> {
         }
     }
 
-    fn call_effect(self) -> CallEffect {
+    pub(super) fn call_effect(self) -> CallEffect {
         match self {
             Self::Show
             | Self::CephRead(_)

@@ -27,5 +27,5 @@ async fn read_ceph(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Option<Cep
     if config.rules.ceph != CephSetup::Hyperconverged {
         return None;
     }
-    wiring::build_ceph_client(config, clock, None)?.observe_ceph(&BTreeSet::new()).await.last_value().cloned()
+    wiring::build_ceph_client(config, clock)?.observe_ceph(&BTreeSet::new()).await.last_value().cloned()
 }

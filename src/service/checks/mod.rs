@@ -131,7 +131,7 @@ async fn fetch_proxmox_token_rights(
 /// Tests the key of `ceph.client` without changing anything. Returns `None` if pitlane uses none in this cluster.
 async fn probe_ceph_key(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<CephRights, PortError>> {
     let client = config.ceph.client.as_ref().filter(|_| config.rules.ceph == CephSetup::Hyperconverged)?;
-    let ceph = wiring::build_ceph_client(config, &clock, None)?;
+    let ceph = wiring::build_ceph_client(config, &clock)?;
     Some(ceph.probe_capabilities().await.map(|found| CephRights { key: client.name.clone(), ..found }))
 }
 
@@ -142,7 +142,7 @@ async fn probe_ceph_through_helper(
     if !config.rules.ceph_through_helper {
         return None;
     }
-    Some(match wiring::build_ceph_client(config, &clock, None)?.observe_ceph(&BTreeSet::new()).await {
+    Some(match wiring::build_ceph_client(config, &clock)?.observe_ceph(&BTreeSet::new()).await {
         Seen::Unknown { why } => Err(why),
         _ => Ok(CephRights { key: "client.admin".to_owned(), through_helper: true, ..CephRights::default() }),
     })

@@ -34,6 +34,7 @@ fn adapter_with_ssh(dir: &Path, body: &str) -> SshRestoreScript {
             members: vec![member("pve1"), member("pve2")],
             call_timeout: Duration::from_secs(60),
             total_timeout: Duration::from_secs(60),
+            connections: None,
         },
         parse_backup_description,
     )

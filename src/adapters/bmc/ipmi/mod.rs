@@ -270,11 +270,13 @@ impl IpmiClient {
     }
 
     async fn run_program(&self, invocation: IpmiInvocation<'_>) -> Result<ChildOutput, BmcError> {
-        let _alone = if invocation.is_urgent { None } else { Some(self.bmc_lock.lock().await) };
-        match &self.helper {
-            Some(helper) => helper.run_read(&invocation).await,
-            None => self.run_over_network(invocation).await,
+        // The helper queues the reads itself. If they waited here, one SSH call that hangs would look like a silent BMC.
+        if let Some(helper) = &self.helper {
+            return helper.run_read(&invocation).await;
         }
+
+        let _alone = if invocation.is_urgent { None } else { Some(self.bmc_lock.lock().await) };
+        self.run_over_network(invocation).await
     }
 
     async fn run_over_network(&self, invocation: IpmiInvocation<'_>) -> Result<ChildOutput, BmcError> {

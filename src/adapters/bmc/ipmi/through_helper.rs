@@ -10,11 +10,8 @@ use pitlane_model::seen::PortError;
 use super::capture::CaptureMode;
 use super::{IpmiClient, IpmiCommand, IpmiConfig, IpmiInvocation, SENSORS, SERIALS, firmware, monitor, power};
 use crate::bmc::error::BmcError;
-use crate::bmc::exclusive;
 use crate::child::{ChildError, ChildOutput};
-use crate::helper_calls::{
-    HelperConfig, HelperError, HelperMember, HelperVerb, SharedConnections, is_safe_as_argument,
-};
+use crate::helper_calls::{HelperConfig, HelperError, HelperMember, HelperVerb, is_safe_as_argument};
 
 /// How long the helper lets a read take, which includes the wait for an earlier one.
 const HELPER_READ_LIMIT: Duration = Duration::from_secs(400);
@@ -41,7 +38,6 @@ const NAMED_READS: [(&str, IpmiCommand); 9] = [
 #[derive(Clone, Debug)]
 pub struct InBandAccess {
     pub helper: HelperConfig,
-    pub connections: Option<SharedConnections>,
     /// The deadline for one command. The helper goes on without its caller, so a slow first list is not lost.
     pub read_timeout: Duration,
 }
@@ -59,14 +55,12 @@ pub(super) struct NodeHelper {
 
 impl IpmiClient {
     pub(in crate::bmc) fn through_helper(access: Arc<InBandAccess>, member: HelperMember) -> Self {
-        // The clusters of a fleet may have nodes of the same name.
-        let bmc_lock = exclusive::lock_for_address(&format!("{} at {}:{}", member.node, member.address, member.port));
         Self {
             config: IpmiConfig::default(),
             account_file: Default::default(),
             cache_dir: Default::default(),
             helper: Some(NodeHelper { access, member }),
-            bmc_lock,
+            bmc_lock: Arc::default(),
             monitor_cache: Mutex::default(),
             capture: CaptureMode::Off,
         }
@@ -86,17 +80,15 @@ impl NodeHelper {
         }
 
         let id = invocation.record_id.map(|id| id.to_string());
-        let words = HelperVerb::IpmiRead { node, name, id: id.as_deref() }.to_args();
-        let InBandAccess { helper, connections, read_timeout } = &*self.access;
-        let output =
-            helper.run_over_shared_connection(&self.member, &words, *read_timeout, connections.as_ref()).await?;
+        let verb = HelperVerb::IpmiRead { node, name, id: id.as_deref() };
+        let output = self.access.helper.run_verb(&self.member, verb, self.access.read_timeout).await?;
 
         match output.rc {
             EXIT_TOO_SLOW => Err(BmcError::TooSlow(HELPER_READ_LIMIT)),
             EXIT_NO_DEVICE => Err(BmcError::InBand(InBandObstacle::NoDevice.into())),
             EXIT_NO_PACKAGE => Err(BmcError::InBand(InBandObstacle::NoPackage.into())),
             rc if EXITS_BEFORE_THE_READ.contains(&rc) => {
-                Err(HelperError::from_output(&self.member.node, words[0], &output).into())
+                Err(HelperError::from_output(&self.member.node, verb.to_args()[0], &output).into())
             }
             _ if output.stdout.len() > invocation.output_max => {
                 Err(BmcError::Program { program, source: ChildError::TooLarge { max: invocation.output_max } })
