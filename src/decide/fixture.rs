@@ -140,7 +140,13 @@ pub(crate) fn observed_cluster() -> Observed {
 pub(crate) fn add_surveys(seen: &mut Observed) {
     let alike = Seen::known(NodeCapabilities::default(), seen.at);
     let machines = seen.pve.nodes.keys().map(|node| (node.clone(), alike.clone())).collect();
-    let survey = NodeSurvey { asked_at: seen.at, replicas: Seen::NotAsked, stores: Seen::NotAsked, machines };
+    let survey = NodeSurvey {
+        lacks_hidden_backups: false,
+        asked_at: seen.at,
+        replicas: Seen::NotAsked,
+        stores: Seen::NotAsked,
+        machines,
+    };
     seen.surveys = seen.pve.nodes.keys().map(|node| (node.clone(), survey.clone())).collect();
 }
 

@@ -42,7 +42,7 @@ use turn::{ClusterTurn, StopTurnScope, decide_stop_turn};
 pub use turn::{CommandScope, DecidedTurn, ReadShortcuts, Rereading, assess_cluster, decide_for_command};
 use view::DecisionView;
 pub use view::{
-    REUSED_GUEST_MAX_AGE, ResolveStep, ResolverCluster, fault_confirmation, map_alert_to_fault,
+    CEPH_REUSED_FOR, REUSED_GUEST_MAX_AGE, ResolveStep, ResolverCluster, fault_confirmation, map_alert_to_fault,
     resolve_node_with_explanation,
 };
 

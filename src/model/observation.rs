@@ -52,6 +52,9 @@ pub struct Observed {
     #[serde(default)]
     pub memory_use: BTreeMap<NodeName, MemoryUse>,
     pub ceph: Seen<CephView>,
+    /// `ceph` comes from an earlier observation.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_ceph_reused: bool,
     /// Whether Ceph needs each node that is being judged. It is read only if the configuration declares that no node
     /// runs Ceph.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -63,6 +66,9 @@ pub struct Observed {
     pub may_stop: BTreeMap<NodeName, Seen<OkToStop>>,
     #[serde(rename = "hand")]
     pub helper: Seen<HelperView>,
+    /// `helper` comes from an earlier observation, and counts only for the cluster's votes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_helper_reused: bool,
     #[serde(with = "pairs")]
     pub sensors: BTreeMap<FaultKey, Seen<SensorReading>>,
     pub work_orders: BTreeMap<CaseId, Seen<WorkOrderView>>,
@@ -194,10 +200,12 @@ impl Observed {
             reused_guests: BTreeSet::new(),
             memory_use: BTreeMap::new(),
             ceph: Seen::NotAsked,
+            is_ceph_reused: false,
             runs_ceph: BTreeMap::new(),
             ok_to_stop: BTreeMap::new(),
             may_stop: BTreeMap::new(),
             helper: Seen::NotAsked,
+            is_helper_reused: false,
             sensors: BTreeMap::new(),
             work_orders: BTreeMap::new(),
             inventory: BTreeMap::new(),

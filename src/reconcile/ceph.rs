@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use pitlane_decide::ReadShortcuts;
+use futures::future::join_all;
+use pitlane_decide::{CEPH_REUSED_FOR, ReadShortcuts};
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::{CephView, OkToStop};
@@ -12,14 +13,13 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Time;
 use pitlane_ports::CephPort;
+use tokio::time::timeout;
 
 use super::Ports;
 use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
 
 /// Nodes rarely gain OSDs, and the remains of a removed Ceph take five seconds to fail.
 const DETECTION_REUSED_FOR: Duration = Duration::from_secs(60);
-/// How old a reading of Ceph may be in a turn that only continues migrations.
-const VIEW_REUSED_FOR: Duration = Duration::from_secs(7);
 
 pub(super) fn require_ceph(ports: &Ports) -> Result<&dyn CephPort, PortError> {
     ports.ceph.as_deref().ok_or_else(no_access_error)
@@ -31,14 +31,33 @@ fn no_access_error() -> PortError {
 }
 
 /// The state of Ceph, and its answers on which OSDs may stop.
+#[derive(Default)]
 pub(super) struct CephReadings {
     pub ceph: Seen<CephView>,
+    pub is_reused: bool,
     pub ok_to_stop: BTreeMap<HostName, Seen<OkToStop>>,
     pub may_stop: BTreeMap<NodeName, Seen<OkToStop>>,
 }
 
-pub(super) fn find_recent_view(previous: &Observed, needed_at: Time) -> Option<&Seen<CephView>> {
-    Some(&previous.ceph).filter(|view| view.fresh_value(needed_at, VIEW_REUSED_FOR).is_ok())
+/// Whether these OSDs may stop together.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct StopQuestion {
+    subject: StopSubject,
+    osds: BTreeSet<OsdId>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum StopSubject {
+    Host(HostName),
+    DisksOfNode(NodeName),
+}
+
+pub(super) fn may_reuse_view(previous: &Observed, shortcuts: &ReadShortcuts, needed_at: Time) -> bool {
+    shortcuts.may_reuse_ceph && previous.ceph.fresh_value(needed_at, CEPH_REUSED_FOR).is_ok()
+}
+
+pub(super) async fn read_view(ceph: &dyn CephPort, avoid: &BTreeSet<NodeName>) -> Seen<CephView> {
+    timeout(SOURCE_TIMEOUT, ceph.observe_ceph(avoid)).await.unwrap_or_else(|_| timed_out_reading("Ceph"))
 }
 
 pub(super) async fn observe_ceph(
@@ -46,54 +65,78 @@ pub(super) async fn observe_ceph(
     rules: &Rules,
     read_plan: &ReadPlan,
     state: &StoredState,
+    previous: &Observed,
     shortcuts: &ReadShortcuts,
-    recent_view: Option<&Seen<CephView>>,
 ) -> CephReadings {
-    let (Some(ceph), CephSetup::Hyperconverged) = (&ports.ceph, rules.ceph) else {
-        let ceph = no_access_error().into();
-        return CephReadings { ceph, ok_to_stop: BTreeMap::new(), may_stop: BTreeMap::new() };
+    let (Some(ceph), CephSetup::Hyperconverged) = (ports.ceph.as_deref(), rules.ceph) else {
+        return CephReadings { ceph: no_access_error().into(), ..CephReadings::default() };
     };
-
     let avoid = &read_plan.avoided_members;
-    let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
-    let view = match recent_view.filter(|_| shortcuts.may_reuse_ceph) {
-        Some(view) => view.clone(),
-        None => tokio::time::timeout_at(deadline, ceph.observe_ceph(avoid))
-            .await
-            .unwrap_or_else(|_| timed_out_reading("Ceph")),
-    };
+    let questions_about = |view: &Seen<CephView>| list_stop_questions(view, read_plan, state, shortcuts);
 
-    let mut ok_to_stop = BTreeMap::new();
-    let mut may_stop = BTreeMap::new();
-    if let Some(seen) = view.last_value() {
-        let judged = &read_plan.nodes - &shortcuts.unjudged_nodes;
-        for (node, host) in judged.iter().filter_map(|node| Some((node, seen.hosts.get(node)?))) {
-            let mut osds = osds_of_other_cases(state, node, seen);
-            let check = async {
-                if osds.is_empty() {
-                    return ceph.check_host_ok_to_stop(host, seen, avoid).await;
-                }
-                osds.extend(seen.osds_on_host(host).map(|(id, _)| *id));
-                ceph.check_osds_ok_to_stop(&osds, seen, avoid).await
-            };
-            // `ok-to-stop` hangs if Ceph has no manager. Give it a separate timeout, so that the state already read
-            // from the monitors is kept.
-            let answer = match tokio::time::timeout_at(deadline, check).await {
-                Ok(answer) => answer,
-                Err(_) => timed_out_reading("Ceph's manager"),
-            };
-            ok_to_stop.insert(host.clone(), answer);
-        }
-        for (node, osds) in &read_plan.osds {
-            let osds = osds.union(&osds_of_other_cases(state, node, seen)).copied().collect();
-            let answer = match tokio::time::timeout_at(deadline, ceph.check_osds_ok_to_stop(&osds, seen, avoid)).await {
-                Ok(answer) => answer,
-                Err(_) => timed_out_reading("Ceph's manager"),
-            };
-            may_stop.insert(node.clone(), answer);
-        }
+    // One after the other, two slow answers would make the first too old. So the questions are taken from the last view.
+    let expected_questions = questions_about(&previous.ceph);
+    if expected_questions.is_empty() && may_reuse_view(previous, shortcuts, ports.clock.now()) {
+        return CephReadings { ceph: previous.ceph.clone(), is_reused: true, ..CephReadings::default() };
     }
-    CephReadings { ceph: view, ok_to_stop, may_stop }
+    let (view, mut answers) = tokio::join!(biased; read_view(ceph, avoid), ask_stop_questions(ceph, expected_questions, &previous.ceph, avoid));
+
+    let mut questions = questions_about(&view);
+    answers.retain(|question, _| questions.remove(question));
+    answers.extend(ask_stop_questions(ceph, questions, &view, avoid).await);
+
+    let mut readings = CephReadings { ceph: view, ..CephReadings::default() };
+    for (question, answer) in answers {
+        match question.subject {
+            StopSubject::Host(host) => readings.ok_to_stop.insert(host, answer),
+            StopSubject::DisksOfNode(node) => readings.may_stop.insert(node, answer),
+        };
+    }
+    readings
+}
+
+/// There are none without a view, which also shows that the monitors have quorum. Ceph would say yes without it.
+fn list_stop_questions(
+    view: &Seen<CephView>,
+    read_plan: &ReadPlan,
+    state: &StoredState,
+    shortcuts: &ReadShortcuts,
+) -> BTreeSet<StopQuestion> {
+    let mut questions = BTreeSet::new();
+    let Some(view) = view.last_value() else { return questions };
+
+    for node in read_plan.nodes.difference(&shortcuts.unjudged_nodes) {
+        let Some(host) = view.hosts.get(node) else { continue };
+        let mut osds = osds_of_other_cases(state, node, view);
+        osds.extend(view.osds_on_host(host).map(|(id, _)| *id));
+        questions.insert(StopQuestion { subject: StopSubject::Host(host.clone()), osds });
+    }
+    for (node, osds) in &read_plan.osds {
+        let osds = osds | &osds_of_other_cases(state, node, view);
+        questions.insert(StopQuestion { subject: StopSubject::DisksOfNode(node.clone()), osds });
+    }
+    questions
+}
+
+/// Each question has its own time, because `ok-to-stop` hangs if Ceph has no manager.
+async fn ask_stop_questions(
+    ceph: &dyn CephPort,
+    questions: BTreeSet<StopQuestion>,
+    view: &Seen<CephView>,
+    avoid: &BTreeSet<NodeName>,
+) -> BTreeMap<StopQuestion, Seen<OkToStop>> {
+    let Some(view) = view.last_value() else { return BTreeMap::new() };
+    let answers = questions.into_iter().map(|question| async move {
+        let answer = match &question.subject {
+            StopSubject::Host(host) if view.osds_on_host(host).count() == question.osds.len() => {
+                ceph.check_host_ok_to_stop(host, view, avoid)
+            }
+            _ => ceph.check_osds_ok_to_stop(&question.osds, view, avoid),
+        };
+        let answer = timeout(SOURCE_TIMEOUT, answer).await.unwrap_or_else(|_| timed_out_reading("Ceph's client"));
+        (question, answer)
+    });
+    join_all(answers).await.into_iter().collect()
 }
 
 /// Returns the OSDs on nodes that other cases have handed over or are about to hand over. These OSDs are still up, but
@@ -133,7 +176,7 @@ pub(super) async fn detect_undeclared_ceph(
     }
 
     let detection = ports.pve.detect_ceph_on_nodes(&nodes, &read_plan.avoided_members);
-    let Ok(mut answers) = tokio::time::timeout(SOURCE_TIMEOUT, detection).await else {
+    let Ok(mut answers) = timeout(SOURCE_TIMEOUT, detection).await else {
         readings.extend(nodes.into_iter().map(|node| (node, timed_out_reading("Proxmox"))));
         return readings;
     };

@@ -97,6 +97,7 @@ pub use stored_catalog::load_recovery_catalog;
 use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, error, info, info_span};
+pub use turn::ShortcutAudit;
 use turn_gap::TurnGap;
 
 /// The pause between turns that would otherwise follow each other without end.

@@ -14,16 +14,16 @@ use pitlane_model::customers::CustomerList;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::{Observed, ReadPlan};
-use pitlane_model::observed::{ClusterSnapshot, MemoryUse, PveView};
+use pitlane_model::observed::{ClusterSnapshot, HelperView, MemoryUse, PveView};
 use pitlane_model::rules::{HelperSetup, Rules};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::{StepId, StepOutcome};
 use pitlane_model::step_key::StepKey;
-use pitlane_model::time::{Period, Time, age_at, time_before};
+use pitlane_model::time::{Period, Time, age_at, time_after, time_before};
 use pitlane_model::wait::ReadingSource;
 
-use super::ceph::{CephReadings, detect_undeclared_ceph, find_recent_view, observe_ceph};
+use super::ceph::{CephReadings, detect_undeclared_ceph, observe_ceph};
 use super::reused_guests::{add_skipped_guests, list_reusable_guests, were_guests_cut_short};
 use super::{Ports, alarms, budget_slots, clock_check, machines, recovery, rounds, silences, storage_readings, survey};
 
@@ -35,6 +35,8 @@ const LAST_PASS_BEGINS_WITHIN: Duration = Duration::from_secs(48);
 const MEMBER_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 /// If two observations are further apart than this, the period of uninterrupted observation starts again.
 const UNWATCHED_MAX: Duration = Duration::from_secs(120);
+/// Outside a verdict, the helper's status only gives the votes that corosync expects, which "safe to power off" counts.
+const HELPER_REUSED_FOR: Duration = Duration::from_secs(300);
 const JUMP_SECS_MIN: u64 = STEP_MIN.as_secs();
 /// The alert history is loaded this far back, or as far as the longest confirmation window of any policy if that is
 /// longer.
@@ -86,6 +88,13 @@ pub(crate) fn with_clock_changes_of(replaced: &Observed, mut observed: Observed)
     observed
 }
 
+/// For readings that were added afterwards. The monotonic clock is used, because no jump of the other would be noticed.
+pub(crate) fn advance_observation_to_now(observed: &mut Observed, ports: &Ports) {
+    let ran = ports.clock.monotonic_elapsed();
+    observed.at = time_after(observed.at, ran.saturating_sub(observed.ran.0));
+    observed.ran = Period(ran);
+}
+
 async fn observe_once(
     ports: &Ports,
     rules: &Rules,
@@ -108,6 +117,7 @@ async fn observe_once(
     let read_plan = &with_huge_page_guests(read_plan, previous, rules);
 
     let now = ports.clock.now();
+    let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
     let mut reused_guests = BTreeSet::new();
     let read_proxmox = async {
         let mut view = observe_proxmox(ports, read_plan, state).await;
@@ -121,7 +131,7 @@ async fn observe_once(
         maintenance,
         ceph,
         runs_ceph,
-        helper,
+        (helper, is_helper_reused),
         sensors,
         work_orders,
         descriptions,
@@ -143,9 +153,9 @@ async fn observe_once(
         silences::read_silences(ports, rules, read_plan, previous),
         storage_readings::read_pve_and_storages(read_proxmox, ports, rules, read_plan, &previous.storage),
         super::maintenance::read_maintenance_api(ports, rules, read_plan, &previous.pve),
-        observe_ceph(ports, rules, read_plan, state, shortcuts, find_recent_view(previous, now)),
+        observe_ceph(ports, rules, read_plan, state, previous, shortcuts),
         detect_undeclared_ceph(ports, rules, read_plan, previous),
-        observe_helper(ports, rules, read_plan, shortcuts),
+        observe_helper(ports, rules, read_plan, previous, shortcuts),
         read_sensors(ports, rules, read_plan, state),
         read_work_orders(ports, read_plan, state),
         super::descriptions::read_descriptions(ports, read_plan, state, previous, now),
@@ -177,7 +187,7 @@ async fn observe_once(
         // Reload if the store was written meanwhile: an alert may have ended while the slowest source was answering.
         episodes = ports.store.load_alert_episodes(since).await?;
     }
-    let CephReadings { ceph, ok_to_stop, may_stop } = ceph;
+    let CephReadings { ceph, is_reused: is_ceph_reused, ok_to_stop, may_stop } = ceph;
     clock_check::correct_clock_if_jumped(ports).await;
     let at = ports.clock.now();
     let clock = ports.clock.as_corrected_clock().map(|clock| clock.status()).unwrap_or_default();
@@ -192,10 +202,12 @@ async fn observe_once(
         reused_guests,
         memory_use: memory_use.unwrap_or_default(),
         ceph,
+        is_ceph_reused,
         runs_ceph,
         ok_to_stop,
         may_stop,
         helper,
+        is_helper_reused,
         sensors,
         work_orders,
         inventory,
@@ -243,6 +255,7 @@ async fn observe_once(
     }
     pitlane_decide::recovery::hide_test_copies(state, &mut observed);
     recovery::add_recovery_catalog(ports, rules, state, previous, &mut observed).await;
+    survey::add_hidden_backups(&mut observed, ports, rules, state, &read_plan.avoided_members, deadline).await;
     record_read_metrics(ports, &observed);
     Ok(observed)
 }
@@ -355,23 +368,26 @@ async fn read_customers(ports: &Ports, state: &StoredState) -> Seen<Arc<Customer
     }
 }
 
+/// Returns the helper's status, and whether it is the one of `previous`.
 async fn observe_helper(
     ports: &Ports,
     rules: &Rules,
     read_plan: &ReadPlan,
+    previous: &Observed,
     shortcuts: &ReadShortcuts,
-) -> Seen<pitlane_model::observed::HelperView> {
-    let is_needed = !read_plan.nodes.is_empty() || read_plan.whole_cluster.is_some_and(|reads| reads.for_plan);
-    match (&ports.helper, rules.helper) {
-        (Some(_), HelperSetup::Installed) if !is_needed || shortcuts.may_skip_helper() => Seen::NotAsked,
-        (Some(helper), HelperSetup::Installed) => {
-            match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_helper_status(&read_plan.avoided_members)).await {
-                Ok(seen) => seen,
-                Err(_) => timed_out_reading("the root helper"),
-            }
-        }
-        _ => PortError::NotConfigured("no root helper is configured".to_owned()).into(),
+) -> (Seen<HelperView>, bool) {
+    let (Some(helper), HelperSetup::Installed) = (&ports.helper, rules.helper) else {
+        return (PortError::NotConfigured("no root helper is configured".to_owned()).into(), false);
+    };
+    if read_plan.nodes.is_empty() && !read_plan.whole_cluster.is_some_and(|reads| reads.for_plan) {
+        return (Seen::NotAsked, false);
     }
+    if shortcuts.may_reuse_helper && previous.helper.fresh_value(ports.clock.now(), HELPER_REUSED_FOR).is_ok() {
+        return (previous.helper.clone(), true);
+    }
+
+    let status = tokio::time::timeout(SOURCE_TIMEOUT, helper.read_helper_status(&read_plan.avoided_members)).await;
+    (status.unwrap_or_else(|_| timed_out_reading("the root helper")), false)
 }
 
 async fn read_sensors(
@@ -448,8 +464,8 @@ fn record_read_metrics(ports: &Ports, observed: &Observed) {
     let reads: [(ReadingSource, Option<Result<(), &PortError>>); 5] = [
         (ReadingSource::Cluster, outcome_of_attempted_read(&observed.pve.first)),
         (ReadingSource::Ha, outcome_of_attempted_read(&observed.pve.ha)),
-        (ReadingSource::Ceph, outcome_of_attempted_read(&observed.ceph)),
-        (ReadingSource::Helper, outcome_of_attempted_read(&observed.helper)),
+        (ReadingSource::Ceph, outcome_of_attempted_read(&observed.ceph).filter(|_| !observed.is_ceph_reused)),
+        (ReadingSource::Helper, outcome_of_attempted_read(&observed.helper).filter(|_| !observed.is_helper_reused)),
         (ReadingSource::Alarms, outcome_of_attempted_read(&observed.alarms)),
     ];
     for (source, seen) in reads {

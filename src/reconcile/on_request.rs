@@ -8,10 +8,11 @@ use futures::stream::{self, StreamExt as _};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observation::Observed;
-use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
+use pitlane_model::wait::Wait;
 
-use super::{BackupLister, Reconciler, TurnInputs, observe};
+use super::{BackupLister, Reconciler, TurnInputs, observe, survey};
 
 /// Most calls for a verdict concern its own node, and the adapter limits the calls in flight for each node.
 const NODES_AT_ONCE: usize = 8;
@@ -33,19 +34,25 @@ impl Reconciler {
             for node in nodes {
                 checks.push(async move {
                     self.prepare_verdict_of_command(node, lister).await;
-                    let result = self.observe_and_assess_node(node, no_guests, state).await;
-                    result.map(|(observed, assessed)| (assessed, is_ceph_late(&observed)))
+                    let last_turn = Arc::clone(&self.snapshot.borrow());
+                    let (observed, assessed) =
+                        self.assess_node_once(node, no_guests, state, &last_turn.observed).await?;
+                    Ok::<_, PortError>((is_refused_for_late_source(&assessed).then_some(observed), assessed))
                 });
             }
             let results: Vec<_> = stream::iter(checks).buffered(NODES_AT_ONCE).collect().await;
 
+            // The other nodes may have used up a node's time, so the second readings are made one by one. If one of them is
+            // late even so, the cause is another.
             let mut verdicts = Vec::new();
+            let mut is_source_silent = false;
             for result in results {
-                let (mut assessed, was_ceph_late) = result?;
-                // Ceph's client runs few commands at a time, so the other nodes may have used up this one's time.
-                if was_ceph_late && nodes.len() > 1 {
+                let (late_reading, mut assessed) = result?;
+                if let Some(observed) = late_reading.filter(|_| !is_source_silent) {
                     let node = assessed.verdict.node.clone();
-                    (_, assessed) = self.observe_and_assess_node(&node, no_guests, state).await?;
+                    (_, assessed) =
+                        self.assess_node_once(&node, no_guests, state, &self.prepare_second_reading(observed)).await?;
+                    is_source_silent = is_refused_for_late_source(&assessed);
                 }
                 verdicts.push(assessed);
             }
@@ -53,7 +60,7 @@ impl Reconciler {
         })
     }
 
-    /// Returns the verdict with the readings on which it rests.
+    /// Returns the verdict with the readings on which it rests. A late source is read once more.
     ///
     /// # Errors
     /// As for [`Self::assess_nodes_with_state`].
@@ -62,6 +69,32 @@ impl Reconciler {
         node: &'a NodeName,
         shut_down: &'a BTreeSet<GuestId>,
         state: &'a StoredState,
+    ) -> BoxFuture<'a, Result<(Observed, VerdictWithPlan), PortError>> {
+        Box::pin(async move {
+            let last_turn = Arc::clone(&self.snapshot.borrow());
+            let (observed, assessed) = self.assess_node_once(node, shut_down, state, &last_turn.observed).await?;
+            if is_refused_for_late_source(&assessed) {
+                return self.assess_node_once(node, shut_down, state, &self.prepare_second_reading(observed)).await;
+            }
+            Ok((observed, assessed))
+        })
+    }
+
+    /// A late survey would be used again for a minute. And Ceph is asked sooner if an earlier view names the OSDs.
+    fn prepare_second_reading(&self, mut first: Observed) -> Observed {
+        first.surveys.retain(|_, survey| survey::is_survey_complete(survey));
+        if first.ceph.last_value().is_none() {
+            first.ceph = self.snapshot.borrow().observed.ceph.clone();
+        }
+        first
+    }
+
+    fn assess_node_once<'a>(
+        &'a self,
+        node: &'a NodeName,
+        shut_down: &'a BTreeSet<GuestId>,
+        state: &'a StoredState,
+        previous: &'a Observed,
     ) -> BoxFuture<'a, Result<(Observed, VerdictWithPlan), PortError>> {
         Box::pin(async move {
             let inputs = self.current_inputs();
@@ -75,12 +108,11 @@ impl Reconciler {
             if !state.cases.iter().any(|case| case.is_holding_node()) {
                 read_plan.avoided_members = [node.clone()].into();
             }
-            let before = Arc::clone(&self.snapshot.borrow());
-            let mut observed = observe::observe_all(ports, rules, &read_plan, state, &before.observed).await?;
+            let mut observed = observe::observe_all(ports, rules, &read_plan, state, previous).await?;
             let mut more = pitlane_decide::guests_that_might_make_room(node, shut_down, state, &observed, rules);
             more.extend(pitlane_decide::guests_to_read_for_huge_pages(&observed, rules));
             // A new process learns only from its first observation that no other member can be asked.
-            let has_found_no_other_member = before.observed.pve.first.last_value().is_none()
+            let has_found_no_other_member = previous.pve.first.last_value().is_none()
                 && observed
                     .pve
                     .first
@@ -100,10 +132,6 @@ impl Reconciler {
     }
 }
 
-fn is_ceph_late(observed: &Observed) -> bool {
-    is_late(&observed.ceph) || observed.ok_to_stop.values().chain(observed.may_stop.values()).any(is_late)
-}
-
-fn is_late<T>(reading: &Seen<T>) -> bool {
-    matches!(reading, Seen::Unknown { why: PortError::TooSlow(_) })
+fn is_refused_for_late_source(assessed: &VerdictWithPlan) -> bool {
+    assessed.verdict.blocking_reasons().iter().any(Wait::is_about_late_reading)
 }

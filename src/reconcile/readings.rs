@@ -18,7 +18,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::{age_at, time_after};
 
 use crate::survey::Surveys;
-use crate::{Reconciler, TurnInputs, ceph, descriptions, survey};
+use crate::{Reconciler, ceph, descriptions, survey};
 
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(1);
 /// A reading is renewed this long before a turn would have to wait for it.
@@ -122,26 +122,27 @@ impl Reconciler {
 
     async fn renew_due_readings(&self) {
         let inputs = self.current_inputs();
-        let TurnInputs { ports, rules } = &*inputs;
+        let ports = &inputs.ports;
         let snapshot = Arc::clone(&self.snapshot.borrow());
         let state = &snapshot.state;
         let read_plan = &pitlane_decide::plan_reads(state);
-        let shortcuts = &ReadShortcuts::for_turn(state, read_plan, true);
+        let previous = &*self.readings.add_to(&snapshot.observed, state);
+        let shortcuts = &ReadShortcuts::for_turn(state, read_plan, previous, true);
         // A reading that the turns have yet to make would be made twice.
         let is_surveyed = read_plan.surveys.iter().all(|node| snapshot.observed.surveys.contains_key(node));
         if !shortcuts.may_reuse_guests() || !is_surveyed {
             return;
         }
 
-        let previous = &*self.readings.add_to(&snapshot.observed, state);
         let needed_at = time_after(ports.clock.now(), RENEWAL_LEAD);
         let read_ceph = async {
-            if !shortcuts.may_reuse_ceph || previous.ceph.last_value().is_none() {
-                return Seen::NotAsked;
+            let is_due = shortcuts.may_reuse_ceph
+                && previous.ceph.last_value().is_some()
+                && !ceph::may_reuse_view(previous, shortcuts, needed_at);
+            match ports.ceph.as_deref() {
+                Some(ceph) if is_due => ceph::read_view(ceph, &read_plan.avoided_members).await,
+                _ => previous.ceph.clone(),
             }
-            ceph::observe_ceph(ports, rules, read_plan, state, shortcuts, ceph::find_recent_view(previous, needed_at))
-                .await
-                .ceph
         };
         let (ceph, surveys, descriptions) = tokio::join!(
             read_ceph,

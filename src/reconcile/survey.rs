@@ -10,15 +10,19 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::join_all;
 use pitlane_decide::ReadShortcuts;
+use pitlane_decide::recovery::has_current_backup_lists;
+use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::{BackupSource, NodeSurvey, StorageDefinition, TokenPrivileges};
+use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
 
 use super::backup_lists::{BackupListLimit, BackupLister, LONG_LIST_TIMEOUT};
 use super::member_conditions::{CONDITION_REREAD_AFTER, update_member_conditions};
-use super::observe::SOURCE_TIMEOUT;
+use super::observe::{SOURCE_TIMEOUT, advance_observation_to_now};
 use super::{Ports, Reconciler};
 
 /// How often backups are listed again, so a backup that has just ended is seen after this time at the latest.
@@ -68,7 +72,6 @@ pub(super) async fn read_surveys(
     needed_at: Time,
 ) -> Surveys {
     let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
-    let lister = &BackupLister::from_ports(ports);
     let avoid = &read_plan.avoided_members;
 
     let mut by_node = BTreeMap::new();
@@ -83,7 +86,7 @@ pub(super) async fn read_surveys(
             without_backups.extend(previous.surveys_without_backups.get(node).cloned());
             continue;
         } else if needs_backups {
-            read_survey_within_turn(ports, lister, node, avoid, previous, SOURCE_TIMEOUT).left_future()
+            read_survey_within_turn(ports, node, avoid).left_future()
         } else {
             without_backups.insert(node.clone());
             read_survey_for_return(ports, node, avoid).right_future()
@@ -101,41 +104,44 @@ pub(super) async fn read_surveys(
 async fn read_survey_for_return(ports: &Ports, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
     let now = ports.clock.now();
     let survey = tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.survey_node_without_backups(node, avoid)).await;
-    survey.unwrap_or_else(|_| timed_out_survey(now, SOURCE_TIMEOUT))
+    survey.unwrap_or_else(|_| timed_out_survey(now))
 }
 
-async fn read_survey_within_turn(
-    ports: &Ports,
-    lister: &BackupLister,
-    node: &NodeName,
-    avoid: &BTreeSet<NodeName>,
-    previous: &Observed,
-    timeout: Duration,
-) -> NodeSurvey {
+async fn read_survey_within_turn(ports: &Ports, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
     let now = ports.clock.now();
-    let until = tokio::time::Instant::now() + timeout;
-    let read_privileges = async {
-        match previous.pve.privileges.last_value() {
-            _ if !lister.has_sources() => None,
-            Some(privileges) => Some(privileges.clone()),
-            // The first turn has none yet, and its survey is used for minutes.
-            None => {
-                let view = ports.pve.observe_cluster(&BTreeSet::new(), &BTreeSet::new(), avoid).await;
-                view.privileges.last_value().cloned()
-            }
-        }
-    };
-    let both = futures::future::join(ports.pve.survey_node(node, avoid), read_privileges);
-    let Ok((mut survey, privileges)) = tokio::time::timeout_at(until, both).await else {
-        return timed_out_survey(now, timeout);
-    };
-    if let Some(privileges) = privileges {
-        let is_avoided = |member: &NodeName| member == node || avoid.contains(member);
-        // Ending early leaves the turn's other readings time to be used while they are fresh.
-        let limit = BackupListLimit::AllUntil(until - timeout / 5);
-        lister.complete_survey(&mut survey, node, &privileges, is_avoided, limit).await;
+    match tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.survey_node(node, avoid)).await {
+        Ok(survey) => NodeSurvey { lacks_hidden_backups: BackupLister::from_ports(ports).has_sources(), ..survey },
+        Err(_) => timed_out_survey(now),
     }
-    survey
+}
+
+/// Lists the backups that Proxmox's API hides, unless the recovery catalog has them. Call it after the other readings,
+/// which the lists would slow down on busy nodes.
+pub(super) async fn add_hidden_backups(
+    observed: &mut Observed,
+    ports: &Ports,
+    rules: &Rules,
+    state: &StoredState,
+    avoid: &BTreeSet<NodeName>,
+    deadline: tokio::time::Instant,
+) {
+    let is_draining = |node: &NodeName| {
+        state.cases.iter().any(|case| case.node == *node && matches!(case.phase, Phase::Draining { .. }))
+    };
+    let needs_lists = |node: &NodeName| !is_draining(node) && !has_current_backup_lists(node, observed, rules);
+    let lacking = observed.surveys.iter().filter(|(node, survey)| survey.lacks_hidden_backups && needs_lists(node));
+    let nodes: BTreeSet<NodeName> = lacking.map(|(node, _)| node.clone()).collect();
+    let Some(privileges) = observed.pve.privileges.last_value().filter(|_| !nodes.is_empty()) else { return };
+
+    let lister = &BackupLister::from_ports(ports);
+    let surveys = observed.surveys.iter_mut().filter(|(node, _)| nodes.contains(*node));
+    join_all(surveys.map(|(node, survey)| async move {
+        let is_avoided = |member: &NodeName| member == node || avoid.contains(member);
+        lister.complete_survey(survey, node, privileges, is_avoided, BackupListLimit::AllUntil(deadline)).await;
+        survey.lacks_hidden_backups = false;
+    }))
+    .await;
+    advance_observation_to_now(observed, ports);
 }
 
 fn may_reuse_survey(survey: &NodeSurvey, previous: &Observed, now: Time) -> bool {
@@ -150,7 +156,7 @@ fn lacks_member_that_came_online(survey: &NodeSurvey, previous: &Observed) -> bo
     lacks_member && !survey.machines.is_empty() && age_at(*at, survey.asked_at) >= CONDITION_REREAD_AFTER
 }
 
-fn is_survey_complete(survey: &NodeSurvey) -> bool {
+pub(super) fn is_survey_complete(survey: &NodeSurvey) -> bool {
     let known = |store: &StorageDefinition| match &store.backups {
         // A Backup Server goes on reading its manifests after the time-out, so asking sooner would only slow it down.
         Seen::Unknown { why: PortError::TooSlow(_) } => store.origin.source == BackupSource::BackupServer,
@@ -162,7 +168,8 @@ fn is_survey_complete(survey: &NodeSurvey) -> bool {
         && survey.machines.values().all(|machine| machine.last_value().is_some())
 }
 
-fn timed_out_survey(at: Time, timeout: Duration) -> NodeSurvey {
-    let why = PortError::TooSlow(format!("Proxmox did not answer within {} s", timeout.as_secs()));
-    NodeSurvey { asked_at: at, replicas: why.clone().into(), stores: why.into(), machines: BTreeMap::new() }
+fn timed_out_survey(asked_at: Time) -> NodeSurvey {
+    let why = PortError::TooSlow(format!("Proxmox did not answer within {} s", SOURCE_TIMEOUT.as_secs()));
+    let replicas = why.clone().into();
+    NodeSurvey { asked_at, replicas, stores: why.into(), lacks_hidden_backups: false, machines: BTreeMap::new() }
 }

@@ -14,7 +14,7 @@ use pitlane_model::locks::MutexExt;
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::Step;
-use pitlane_model::time::{Period, Time, is_within_last, time_after};
+use pitlane_model::time::{Period, Time, is_within_last};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::RepairWait;
 use pitlane_ports::CommitError;
@@ -29,12 +29,33 @@ use crate::{
 const UNMAPPED_LOGGED_MAX: usize = 20;
 const REPEATED_WITHIN: Duration = Duration::from_secs(60);
 
+/// Lets a test compare a decision on a shortened reading with that on a full one, before the turn acts.
+pub trait ShortcutAudit: Sync {
+    fn is_judged(&self, state: &StoredState, decided: &DecidedTurn) -> bool;
+
+    /// Ports that show the same cluster, and whose use the turn cannot notice.
+    fn copy_ports(&self, ports: &Ports) -> Ports;
+
+    fn judge_decision(&self, state: &StoredState, shortened: &Observed, decided: &DecidedTurn, full: Observed);
+}
+
 impl Reconciler {
     /// Runs one turn and returns the maximum time until the next.
     ///
     /// # Errors
     /// Fails without acting if the store could not be read or written, or if another process committed first.
     pub fn run_turn(&self) -> BoxFuture<'_, Result<Period, TurnError>> {
+        self.run_turn_with_audit(None)
+    }
+
+    /// Like [`Self::run_turn`].
+    ///
+    /// # Errors
+    /// As there.
+    pub fn run_turn_with_audit<'a>(
+        &'a self,
+        audit: Option<&'a dyn ShortcutAudit>,
+    ) -> BoxFuture<'a, Result<Period, TurnError>> {
         Box::pin(async move {
             let began = Instant::now();
             let inputs = self.current_inputs();
@@ -45,7 +66,7 @@ impl Reconciler {
             let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
             let previous = Arc::clone(&self.snapshot.borrow());
             let (observed, DecidedTurn { mut decision, actions }) = tokio::select! {
-                decided = self.observe_and_decide(&inputs, &state, &previous) => decided?,
+                decided = self.observe_and_decide(&inputs, &state, &previous, audit) => decided?,
                 // Nothing is stored yet, so a command that has ended need not wait for this turn.
                 () = self.wait_until_command_ends(), if may_abandon_turn(&state) => {
                     return Ok(inputs.rules.limits.turn_busy);
@@ -79,6 +100,7 @@ impl Reconciler {
         inputs: &TurnInputs,
         state: &StoredState,
         last_turn: &TurnSnapshot,
+        audit: Option<&dyn ShortcutAudit>,
     ) -> Result<(Observed, DecidedTurn), TurnError> {
         let TurnInputs { ports, rules } = inputs;
         // The scope is read first, so that a turn that may act has the alerts that came with that permission.
@@ -86,32 +108,40 @@ impl Reconciler {
         let mut read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(state), &state.requests);
         let has_just_advanced = last_turn.turn_interval.0.is_zero() && last_turn.turn_at != Time::MIN;
         let is_work_advancing = has_just_advanced || self.has_something_to_watch().await;
-        let mut shortcuts = ReadShortcuts::for_turn(state, &read_plan, is_work_advancing);
-
         let previous = self.readings.add_to(&last_turn.observed, state);
+        let mut shortcuts = ReadShortcuts::for_turn(state, &read_plan, &previous, is_work_advancing);
+
         let just_read = reused_guests::list_guests_just_read_for_drain(&previous, state, ports.clock.now());
         read_plan.skipped_guests = &just_read - &read_plan.guests;
         let mut observed = self.observe_cluster(inputs, state, &read_plan, &previous, &shortcuts).await?;
         // The loop ends, because each pass leaves fewer shortcuts or fewer reused guests.
-        loop {
+        let decided = loop {
             let draft =
                 budget_slots::decide_and_claim_slots(ports, rules, state, &mut observed, scope.as_ref()).await?;
-            match shortcuts.find_rereading(state, &observed, &draft) {
-                Rereading::Nothing => return Ok((observed, draft)),
+            match shortcuts.find_rereading(state, &observed, rules, &draft) {
+                Rereading::Nothing => break draft,
                 Rereading::Guests(guests) => {
                     reused_guests::read_guests_into(&mut observed.pve, ports, &guests, &read_plan).await;
                     observed.reused_guests.retain(|id| !guests.contains(id));
-                    let ran = ports.clock.monotonic_elapsed();
-                    observed.at = time_after(observed.at, ran.saturating_sub(observed.ran.0));
-                    observed.ran = Period(ran);
+                    observe::advance_observation_to_now(&mut observed, ports);
                 }
                 Rereading::Everything => {
-                    shortcuts = shortcuts.reduced(state, &read_plan);
+                    shortcuts = shortcuts.reduced(state, &read_plan, &observed);
                     let full = self.observe_cluster(inputs, state, &read_plan, &observed, &shortcuts).await?;
                     observed = observe::with_clock_changes_of(&observed, full);
                 }
             }
+        };
+
+        if let Some(audit) =
+            audit.filter(|audit| shortcuts.has_shortened(&observed) && audit.is_judged(state, &decided))
+        {
+            let copy = TurnInputs { ports: audit.copy_ports(ports), rules: rules.clone() };
+            read_plan.skipped_guests.clear();
+            let full = self.observe_cluster(&copy, state, &read_plan, &observed, &ReadShortcuts::default()).await?;
+            audit.judge_decision(state, &observed, &decided, observe::with_clock_changes_of(&observed, full));
         }
+        Ok((observed, decided))
     }
 
     /// Reads everything that the decision about `state` needs. Slow lists are taken from `previous` while they are

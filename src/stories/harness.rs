@@ -26,6 +26,7 @@ use crate::cluster_stop::StopProgress;
 use crate::crash_injection::{CrashInjector, CrashingPorts};
 use crate::script::{EventTime, ScriptEvent, StoryEnd, StoryScript};
 use crate::setup::build_cluster_and_rules;
+use crate::shortcut_judge::ShortcutJudge;
 use crate::store_snapshot::{StoreSnapshot, has_store_snapshot};
 use crate::story_store::{StoryStore, story_runtime};
 use crate::{customers, restore_script, unreported_guests};
@@ -234,10 +235,11 @@ impl StoryRunner {
         self.turns += 1;
         self.report_safety_facts().await?;
         let crashes = Arc::clone(&self.crashes);
+        let judge = ShortcutJudge::new(&self.ports, &self.store, &self.rules);
         let turned = tokio::select! {
             biased;
             turned = async {
-                let turned = self.reconciler.run_turn().await;
+                let turned = self.reconciler.run_turn_with_audit(Some(&judge)).await;
                 // The service runs these tasks in the background. Here they follow each turn, so that the history is
                 // deterministic.
                 self.reconciler.measure_migrations().await;
@@ -256,6 +258,7 @@ impl StoryRunner {
             } => Some(turned),
             () = crashes.wait_for_crash() => None,
         };
+        judge.into_verdict()?;
         let pace = match turned {
             Some(Ok(pace)) => {
                 self.record_stop_phase();

@@ -41,6 +41,7 @@ mod rounds;
 mod safety_facts;
 pub mod script;
 pub mod setup;
+pub mod shortcut_judge;
 mod stop_trouble_commands;
 mod store_snapshot;
 pub mod story_store;

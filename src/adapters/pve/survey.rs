@@ -58,6 +58,7 @@ pub(super) async fn read_node_survey(
         asked_at: at,
         replicas: observation_from_result(replicas, at),
         stores: observation_from_result(stores, at),
+        lacks_hidden_backups: false,
         machines,
     }
 }

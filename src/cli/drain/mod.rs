@@ -120,6 +120,9 @@ impl<'a> Drain<'a> {
         let scheduled = open.as_ref().filter(|case| case.schedule.pending_date().is_some());
         let consent = self.obtain_consent(judged, open.as_ref()).await?;
         let begins_early = scheduled.filter(|_| args.now || matches!(consent, Consent::ToPlan(_)));
+        if matches!(consent, Consent::ToPlan(_)) {
+            printer.print_hint("Reading the cluster once more, to see that the plan still holds.");
+        }
         let accepted = self.request_drain(begins_early.map(|case| case.id), &consent).await.map_err(|error| {
             // The service refused because it could not see whether the node is a member.
             let is_unknown = error.exit == CliExit::Refused && exit_for_verdict(&judged.verdict) == CliExit::Unseen;

@@ -46,7 +46,7 @@ pub(crate) fn check_api_can_switch(view: &DecisionView, node: &NodeName, to: OnO
 
 fn is_within_helper_limit(view: &DecisionView, node: &NodeName) -> bool {
     // If unknown, the limit counts as reached.
-    let Ok(helper) = view.fresh_value_or_wait(ReadingSource::Helper, &view.seen.helper) else { return false };
+    let Ok(helper) = view.helper_status() else { return false };
     // If unknown, the limit counts as reached.
     let Ok(mut others) = other_nodes_in_maintenance(view, node) else { return false };
     let Some(requests) = view.seen.pve.maintenance.requests.last_known("the limit counts as reached") else {

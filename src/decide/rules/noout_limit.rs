@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::{HostName, NodeName};
 use pitlane_model::observed::CephView;
-use pitlane_model::wait::{FlagWait, MaintenanceWait, ReadingSource, StopWait, Wait};
+use pitlane_model::wait::{FlagWait, MaintenanceWait, StopWait, Wait};
 
 use crate::view::DecisionView;
 
@@ -51,7 +51,7 @@ fn read_limit(view: &DecisionView) -> Result<Option<u32>, Wait> {
     if !view.rules.ceph_through_helper {
         return Ok(None);
     }
-    let helper = view.fresh_value_or_wait(ReadingSource::Helper, &view.seen.helper)?;
+    let helper = view.helper_status()?;
     Ok((!helper.may_disarm_ha).then_some(helper.nodes_max.max(1)))
 }
 

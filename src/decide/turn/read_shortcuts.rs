@@ -1,7 +1,8 @@
-//! What a turn may leave unread while guests migrate, so that a free slot is refilled at once.
+//! What a turn may leave unread, so that a free slot is refilled at once and the nodes are asked little.
 //!
 //! A decision on such an observation is a draft. The loop reads what the draft acts on, and decides again. If the draft
-//! does more than continue the migrations, the loop reads everything.
+//! does more than continue the migrations or the soak, the loop reads everything. The architecture page lists the
+//! shortcuts, and `src/stories/shortcut_judge.rs` compares their decisions with those on a full reading.
 
 use std::collections::BTreeSet;
 
@@ -9,12 +10,16 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::GuestKind;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::rules::Rules;
 use pitlane_model::state::StoredState;
-use pitlane_model::step::StepAction;
-use pitlane_model::wait::{DrainWait, FlagWait, MaintenanceWait, Wait};
+use pitlane_model::step::{StepAction, StepId};
+use pitlane_model::step_key::StepKey;
+use pitlane_model::wait::{DrainWait, FlagWait, MaintenanceWait, RepairWait, Wait};
 
 use super::DecidedTurn;
+use crate::gate::ClearedActions;
 use crate::view::LastReading;
 
 /// The default takes no shortcut.
@@ -24,6 +29,9 @@ pub struct ReadShortcuts {
     migrating_nodes: BTreeSet<NodeName>,
     /// The guests of those cases that have yet to arrive. On the way home, only HA's guests count.
     guests_to_place: BTreeSet<GuestId>,
+    soaking_nodes: BTreeSet<NodeName>,
+    /// The nodes that are out of service, and were offline at the last reading.
+    offline_nodes: BTreeSet<NodeName>,
     /// The nodes that are verified or get their guests back. Their backups are not listed.
     pub returning_nodes: BTreeSet<NodeName>,
     /// The nodes of which nobody asks in this turn whether they may stop.
@@ -32,8 +40,10 @@ pub struct ReadShortcuts {
     pub fully_read_nodes: BTreeSet<NodeName>,
     /// The guests that such work owes.
     pub fully_read_guests: BTreeSet<GuestId>,
-    /// A reading of Ceph that is a few seconds old will do.
+    /// The last reading of Ceph will do, up to [`crate::CEPH_REUSED_FOR`].
     pub may_reuse_ceph: bool,
+    /// No verdict is due, so the helper's last status will do.
+    pub may_reuse_helper: bool,
 }
 
 /// What has to be read before a decision may be stored.
@@ -47,48 +57,66 @@ pub enum Rereading {
 impl ReadShortcuts {
     /// `is_work_advancing` says that a task runs or a step has just succeeded. Work that stands still is read in full,
     /// because it may wait for any fact.
-    pub fn for_turn(state: &StoredState, read_plan: &ReadPlan, is_work_advancing: bool) -> Self {
-        if !state.requests.is_empty() {
+    pub fn for_turn(state: &StoredState, read_plan: &ReadPlan, previous: &Observed, is_work_advancing: bool) -> Self {
+        let cases: Vec<&Case> = state.cases.iter().filter(|case| read_plan.nodes.contains(&case.node)).collect();
+        if !state.requests.is_empty() || cases.is_empty() {
             return Self::default();
         }
 
         let mut shortcuts = Self::default();
-        let mut judged_nodes: BTreeSet<_> =
-            read_plan.surveys.iter().chain(read_plan.software.keys()).cloned().collect();
-        let mut awaits_ceph = false;
-        for case in state.cases.iter().filter(|case| read_plan.nodes.contains(&case.node)) {
-            judged_nodes.insert(case.node.clone());
-            awaits_ceph |= matches!(case.wait, Some(Wait::Flag(_)));
-            if is_returning(case) {
-                shortcuts.returning_nodes.insert(case.node.clone());
-            }
-            if is_work_advancing && is_only_migrating(case) && !is_last_guest_leaving(case) {
-                shortcuts.migrating_nodes.insert(case.node.clone());
-                shortcuts.guests_to_place.extend(list_guests_to_place(case));
-            } else {
-                shortcuts.fully_read_guests.extend(case.owed.guests.keys());
-            }
+        for case in &cases {
+            shortcuts.classify_case(case, previous, is_work_advancing);
         }
 
+        let nodes_of_cases: BTreeSet<NodeName> = cases.iter().map(|case| case.node.clone()).collect();
+        let other_nodes = read_plan.surveys.iter().chain(read_plan.software.keys());
+        let judged_nodes: BTreeSet<NodeName> = other_nodes.chain(&nodes_of_cases).cloned().collect();
         shortcuts.fully_read_nodes = &judged_nodes - &shortcuts.migrating_nodes;
-        shortcuts.unjudged_nodes = &read_plan.nodes - &(&shortcuts.fully_read_nodes - &shortcuts.returning_nodes);
-        shortcuts.may_reuse_ceph = shortcuts.may_skip_helper() && !awaits_ceph;
+        let stopping_nodes = &(&shortcuts.fully_read_nodes - &shortcuts.returning_nodes) - &shortcuts.offline_nodes;
+        shortcuts.unjudged_nodes = &read_plan.nodes - &stopping_nodes;
+
+        shortcuts.may_reuse_ceph = shortcuts.fully_read_nodes.is_subset(&shortcuts.soaking_nodes)
+            && !cases.iter().any(|case| awaits_change_in_ceph(case, state, previous));
+        shortcuts.may_reuse_helper =
+            read_plan.surveys.is_subset(&nodes_of_cases) && !cases.iter().any(|case| needs_verdict(case));
         shortcuts
     }
 
-    /// The shortcuts that remain after these have proved too many. Those of a return go last.
+    fn classify_case(&mut self, case: &Case, previous: &Observed, is_work_advancing: bool) {
+        if is_returning(case) {
+            self.returning_nodes.insert(case.node.clone());
+        }
+        if is_soaking(case) {
+            self.soaking_nodes.insert(case.node.clone());
+        }
+        if matches!(case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. }) && is_offline(&case.node, previous) {
+            self.offline_nodes.insert(case.node.clone());
+        }
+
+        if is_work_advancing && is_only_migrating(case) {
+            self.migrating_nodes.insert(case.node.clone());
+            self.guests_to_place.extend(list_guests_to_place(case));
+        } else {
+            self.fully_read_guests.extend(case.owed.guests.keys());
+        }
+    }
+
+    /// The shortcuts that remain after these have proved too many. Those for migrations go first.
     #[must_use]
-    pub fn reduced(&self, state: &StoredState, read_plan: &ReadPlan) -> Self {
-        if self.may_reuse_guests() { Self::for_turn(state, read_plan, false) } else { Self::default() }
+    pub fn reduced(&self, state: &StoredState, read_plan: &ReadPlan, previous: &Observed) -> Self {
+        if self.may_reuse_guests() { Self::for_turn(state, read_plan, previous, false) } else { Self::default() }
     }
 
     pub fn may_reuse_guests(&self) -> bool {
         !self.migrating_nodes.is_empty()
     }
 
-    /// Only a verdict, a flag and a hand-over need the helper's status.
-    pub fn may_skip_helper(&self) -> bool {
-        self.may_reuse_guests() && self.fully_read_nodes.is_empty()
+    /// Whether `observed`, which was read with these shortcuts, may lack something that a full reading has.
+    pub fn has_shortened(&self, observed: &Observed) -> bool {
+        observed.is_ceph_reused
+            || observed.is_helper_reused
+            || !observed.reused_guests.is_empty()
+            || !self.unjudged_nodes.is_empty()
     }
 
     /// Whether the members' services may decide anything. A VM without HA and firewall relies on none of them.
@@ -99,12 +127,21 @@ impl ReadShortcuts {
             guest.is_none_or(|guest| guest.ha || guest.kind == GuestKind::Lxc)
                 || detail.is_none_or(|detail| detail.requirements.uses_firewall)
         };
-        !self.may_skip_helper() || self.guests_to_place.iter().any(relies_on_services)
+        let has_only_migrations = self.may_reuse_guests() && self.fully_read_nodes.is_empty();
+        !has_only_migrations || self.guests_to_place.iter().any(relies_on_services)
     }
 
     /// `observed` was read with these shortcuts, and `draft` was decided on it.
-    pub fn find_rereading(&self, state: &StoredState, observed: &Observed, draft: &DecidedTurn) -> Rereading {
-        if !self.is_enough_for(draft) {
+    pub fn find_rereading(
+        &self,
+        state: &StoredState,
+        observed: &Observed,
+        rules: &Rules,
+        draft: &DecidedTurn,
+    ) -> Rereading {
+        let is_node_back = self.offline_nodes.iter().any(|node| !is_offline(node, observed));
+        let lacks_helper = observed.is_helper_reused && needs_helper_status(draft, rules);
+        if is_node_back || lacks_helper || !self.is_enough_for(observed, draft) {
             return Rereading::Everything;
         }
 
@@ -120,23 +157,57 @@ impl ReadShortcuts {
         if guests.is_empty() { Rereading::Nothing } else { Rereading::Guests(guests) }
     }
 
-    fn is_enough_for(&self, DecidedTurn { decision, actions }: &DecidedTurn) -> bool {
+    fn is_enough_for(&self, observed: &Observed, DecidedTurn { decision, actions }: &DecidedTurn) -> bool {
         let continues = |case: &Case| {
             if self.migrating_nodes.contains(&case.node) && !is_only_migrating(case) {
                 return false;
             }
+            if observed.is_ceph_reused && self.soaking_nodes.contains(&case.node) && !is_soaking(case) {
+                return false;
+            }
             !self.returning_nodes.contains(&case.node) || is_returning(case) || !case.is_open()
         };
-        let only_migrates = decision
-            .steps
-            .iter()
-            .all(|step| matches!(step.action, StepAction::Migrate { .. } | StepAction::Silence { .. }))
-            && actions.power_calls.is_empty()
-            && actions.restore_calls.is_empty()
-            && actions.work_calls.is_empty();
 
-        decision.cases.iter().all(continues) && (only_migrates || self.migrating_nodes.is_empty())
+        // The list of silences, which alone shows a leaked one, has no shortcut.
+        let ClearedActions { steps, power_calls, restore_calls, work_calls, stop_calls, leaked_silences: _ } = actions;
+        let only_migrates =
+            steps.iter().all(|step| matches!(step.action, StepAction::Migrate { .. } | StepAction::Silence { .. }))
+                && power_calls.is_empty()
+                && restore_calls.is_empty()
+                && work_calls.is_empty()
+                && stop_calls.is_empty();
+
+        let rests_on_old_readings = self.may_reuse_guests() || observed.is_ceph_reused;
+        decision.cases.iter().all(continues) && (only_migrates || !rests_on_old_readings)
     }
+}
+
+/// Whether the case waits for a flag, or has asked Ceph for a change since the last observation.
+fn awaits_change_in_ceph(case: &Case, state: &StoredState, previous: &Observed) -> bool {
+    let changes = [StepKey::Noout(OnOff::On), StepKey::Noout(OnOff::Off), StepKey::FailMgr];
+    let mut attempts = changes.iter().filter_map(|key| state.ledger.get(&StepId::new(case.id, key)));
+    matches!(case.wait, Some(Wait::Flag(_))) || attempts.any(|attempt| attempt.at >= previous.at)
+}
+
+fn needs_verdict(case: &Case) -> bool {
+    matches!(case.phase, Phase::Preparing { .. }) || case.wait.as_ref().is_some_and(Wait::needs_detailed_read)
+}
+
+/// Without the helper's limit, HA maintenance goes through the helper although the API might do.
+fn needs_helper_status(draft: &DecidedTurn, rules: &Rules) -> bool {
+    let avoids_api = |action: &StepAction| {
+        rules.maintenance_api && matches!(action, StepAction::Maintenance { to: OnOff::On, via_api: false, .. })
+    };
+    draft.decision.cases.iter().any(|case| matches!(case.phase, Phase::Preparing { .. }))
+        || draft.decision.steps.iter().any(|step| avoids_api(&step.action))
+}
+
+fn is_offline(node: &NodeName, observed: &Observed) -> bool {
+    observed.pve.first.last_known("Ceph is asked about the node").is_some_and(|cluster| !cluster.is_online(node))
+}
+
+fn is_soaking(case: &Case) -> bool {
+    matches!((&case.phase, &case.wait), (Phase::Proving { .. }, Some(Wait::Repair(RepairWait::Soaking { .. }))))
 }
 
 fn is_returning(case: &Case) -> bool {
@@ -166,16 +237,6 @@ fn is_only_migrating(case: &Case) -> bool {
     is_ordinary_wait
         && case.in_place.is_none()
         && matches!(case.phase, Phase::Draining { .. } | Phase::GivingBack { .. })
-}
-
-/// The next turn may hand the node over, which needs every reading anyway.
-fn is_last_guest_leaving(case: &Case) -> bool {
-    let remaining = case
-        .owed
-        .guests
-        .values()
-        .filter(|debt| matches!(debt.at, GuestLocation::OnNode | GuestLocation::Leaving { .. }));
-    matches!(case.phase, Phase::Draining { .. }) && remaining.count() <= 1
 }
 
 fn has_record_changed(guest: GuestId, stored: &Case, changed: &Case) -> bool {

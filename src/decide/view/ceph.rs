@@ -14,7 +14,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{AccessWait, CephWait, ReadingSource, Wait};
 
-use super::{DecisionView, unread_source_wait};
+use super::{CEPH_REUSED_FOR, DecisionView, unread_source_wait};
 
 /// Operators who set noout by hand switch the machine off soon after. If nothing has happened after this long, the flag
 /// counts as forgotten.
@@ -38,7 +38,13 @@ impl<'a> DecisionView<'a> {
 
     /// Returns Ceph's status, but only if its monitors have quorum; without it, everything may be out of date.
     pub(crate) fn ceph_status(&self) -> Result<&'a CephView, Wait> {
-        let ceph = self.fresh_value_or_wait(ReadingSource::Ceph, &self.seen.ceph)?;
+        let mut max_age = self.rules.limits.fresh_for.0;
+        if self.seen.is_ceph_reused {
+            max_age += CEPH_REUSED_FOR;
+        }
+
+        let ceph = self.seen.ceph.fresh_value(self.now, max_age);
+        let ceph = ceph.map_err(|why| AccessWait::CannotSee { source: ReadingSource::Ceph, why })?;
         if ceph.has_quorum() {
             Ok(ceph)
         } else {

@@ -43,8 +43,8 @@ use pitlane_model::observation::Observed;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::votes::CONFIRMING_MEMBERS;
 use pitlane_model::observed::{
-    AlarmsView, ClusterSnapshot, Guest, GuestDetail, HaRules, HaView, NodeActivity, NodeCapabilities, NodeDetail,
-    NodeSurvey,
+    AlarmsView, ClusterSnapshot, Guest, GuestDetail, HaRules, HaView, HelperView, NodeActivity, NodeCapabilities,
+    NodeDetail, NodeSurvey,
 };
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::rules::{AlarmsSetup, FaultResponse, Policy, Rules};
@@ -67,6 +67,9 @@ const SURVEY_MAX_AGE: Duration = Duration::from_secs(600);
 /// The maximum age of a guest's details that were taken from an earlier observation. A guest is read again before a step
 /// moves, stops or starts it.
 pub const REUSED_GUEST_MAX_AGE: Duration = Duration::from_secs(360);
+
+/// How long a reading of Ceph is used again while guests move or a node soaks.
+pub const CEPH_REUSED_FOR: Duration = Duration::from_secs(60);
 
 /// Everything that one decision may read.
 pub(crate) struct DecisionView<'a> {
@@ -161,6 +164,13 @@ impl<'a> DecisionView<'a> {
 
     pub(crate) fn ha_status(&self) -> Result<&'a HaView, Wait> {
         self.fresh_value_or_wait(ReadingSource::Ha, &self.seen.pve.ha)
+    }
+
+    pub(crate) fn helper_status(&self) -> Result<&'a HelperView, Wait> {
+        if self.seen.is_helper_reused {
+            return Err(unread_source_wait(ReadingSource::Helper));
+        }
+        self.fresh_value_or_wait(ReadingSource::Helper, &self.seen.helper)
     }
 
     pub(crate) fn ha_rules(&self) -> Result<&'a HaRules, Wait> {

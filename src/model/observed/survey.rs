@@ -21,6 +21,9 @@ pub struct NodeSurvey {
     pub replicas: Seen<Vec<ReplicationJob>>,
     /// The configured storages by name. Backup storages include their backups.
     pub stores: Seen<BTreeMap<String, StorageDefinition>>,
+    /// The helper and the Backup Servers have not been asked for the backups that Proxmox's API hides.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_hidden_backups: bool,
     /// The capabilities of every member that is online.
     pub machines: BTreeMap<NodeName, Seen<NodeCapabilities>>,
 }

@@ -80,6 +80,12 @@ impl Reason for AccessWait {
 }
 
 impl Wait {
+    /// Whether a source was too slow, so that another reading may succeed.
+    pub fn is_about_late_reading(&self) -> bool {
+        let Wait::Access(AccessWait::CannotSee { why, .. }) = self else { return false };
+        matches!(why, UnseenReason::Unknown(PortError::TooSlow(_)) | UnseenReason::Stale { .. })
+    }
+
     /// Whether a reading was too old when it was needed.
     pub fn is_about_stale_reading(&self) -> bool {
         matches!(self, Wait::Access(AccessWait::CannotSee { why: UnseenReason::Stale { .. }, .. }))

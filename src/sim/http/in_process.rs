@@ -29,6 +29,12 @@ impl InProcessApi {
         })
     }
 
+    /// Runs Ceph's client on the member, and returns its exit code, stdout and stderr.
+    pub fn run_ceph(world: &mut SimCluster, member: &NodeName, args: &[&str]) -> (i32, String, String) {
+        let output = super::shell::run_command(world, member, "ceph", args);
+        (output.exit_code, output.stdout, output.stderr)
+    }
+
     pub fn answer_request(&self, member: &NodeName, request: Request<Bytes>) -> Response<Full<Bytes>> {
         let answer = match parse_form_request(request) {
             Ok(parsed) => self.0.handle_request(member, &parsed),

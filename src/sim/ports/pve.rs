@@ -123,6 +123,7 @@ impl PvePort for SimulatedPorts {
             Ok(world.survey_node(node))
         });
         let mut survey = answer.unwrap_or_else(|why: PortError| NodeSurvey {
+            lacks_hidden_backups: false,
             asked_at: self.lock_cluster().now,
             replicas: why.clone().into(),
             stores: why.into(),

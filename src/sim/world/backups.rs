@@ -166,6 +166,7 @@ impl SimCluster {
         };
         let online = self.nodes.iter().filter(|(_, n)| n.is_joined());
         NodeSurvey {
+            lacks_hidden_backups: false,
             asked_at: at,
             replicas: Seen::known(self.replication_jobs_on(node), at),
             stores: Seen::known(self.visible_storages(node), at),

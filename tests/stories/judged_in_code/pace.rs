@@ -44,14 +44,14 @@ async fn a_node_whose_guests_take_longer_than_one_deadline_gets_its_verdict() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_guest_whose_call_hangs_causes_no_further_pass() {
+async fn a_guest_whose_call_hangs_causes_a_second_reading_and_no_further_pass() {
     let call = "GET /nodes/pve2/qemu/103/config";
     let setup = setup_with_guests(GUEST_COUNT);
     let (verdicts, check) = assess_nodes(&setup, CallBehaviour::Hangs(call), &[DRAINED_NODE.into()]).await;
 
     assert!(!verdicts[0].verdict.is_clear());
-    assert_eq!(check.count_calls(call), 1);
-    assert!(check.took < Duration::from_secs(12));
+    assert_eq!(check.count_calls(call), 2);
+    assert!(check.took < Duration::from_secs(24));
 }
 
 #[tokio::test(start_paused = true)]
@@ -102,7 +102,7 @@ async fn a_drain_lists_a_targets_services_again_only_for_guests_that_rely_on_the
 
 #[tokio::test(start_paused = true)]
 async fn a_step_that_always_fails_does_not_make_the_loop_spin() {
-    for call in ["POST /nodes/pve2/qemu/101/migrate", "ceph noout"] {
+    for (call, expected_migrations) in [("POST /nodes/pve2/qemu/101/migrate", 0), ("ceph osd set-group noout", 1)] {
         let cluster = TimedCluster::new(&(setup_with_guests(1) + "ceph 2"), CallBehaviour::Fails(call));
         let work = async {
             cluster.request_drain().await;
@@ -110,16 +110,16 @@ async fn a_step_that_always_fails_does_not_make_the_loop_spin() {
         };
         let (turns, drain) = cluster.run_with_loop(Box::pin(work)).await;
 
-        let tries = drain.count_calls(call);
+        let tries = drain.count_calls_beginning_with(call);
         println!("{call}: {tries} tries and {turns} turns in {:.0?}", drain.took);
-        assert!(drain.migrations.is_empty());
+        assert_eq!(drain.migrations.len(), expected_migrations);
         assert!((1..=30).contains(&tries));
         assert!(turns <= 40, "the timer accounts for 30 turns");
     }
 }
 
 /// Four nodes, of which one has unequal VMs.
-fn setup_with_guests(count: usize) -> String {
+pub(super) fn setup_with_guests(count: usize) -> String {
     let mut setup = "nodes 4 gib 4096\n".to_owned();
     for (index, gib) in GUEST_GIBS.iter().cycle().take(count).enumerate() {
         let _ = writeln!(setup, "vm {} on {DRAINED_NODE} gib {gib} cpus 1", 101 + index);
@@ -127,7 +127,7 @@ fn setup_with_guests(count: usize) -> String {
     setup
 }
 
-async fn assess_nodes(
+pub(super) async fn assess_nodes(
     setup: &str,
     behaviour: CallBehaviour,
     nodes: &[NodeName],
@@ -138,7 +138,7 @@ async fn assess_nodes(
     (verdicts, check)
 }
 
-fn assert_all_clear(verdicts: &[VerdictWithPlan]) {
+pub(super) fn assert_all_clear(verdicts: &[VerdictWithPlan]) {
     for VerdictWithPlan { verdict, .. } in verdicts {
         assert!(verdict.is_clear(), "{}: {:?}", verdict.node, verdict.blocking_reasons());
     }

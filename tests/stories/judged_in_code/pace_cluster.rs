@@ -7,13 +7,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
+use pitlane::adapters::ceph::{CephClient, CephTimeouts};
 use pitlane::adapters::pve::{ApiToken, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, TlsTrust};
 use pitlane::model::api::views::VerdictWithPlan;
 use pitlane::model::case::{Case, Phase};
 use pitlane::model::ids::{CaseId, NodeName, Person, RequestId};
+use pitlane::model::locks::MutexExt;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rules::Rules;
 use pitlane::model::time::{age_at, time_after};
+use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::ports::{CephPort, LiveQueries as _};
 use pitlane::reconcile::Reconciler;
 use pitlane::sim::SimulatedPorts;
@@ -36,7 +39,7 @@ const WORK_TIMEOUT: Duration = Duration::from_secs(900);
 
 pub(super) struct TimedCluster {
     pub rules: Rules,
-    simulation: SimulatedPorts,
+    pub simulation: SimulatedPorts,
     timed_ports: Arc<TimedPorts>,
     store: Arc<StoryStore>,
     reconciler: Reconciler,
@@ -48,18 +51,25 @@ pub(super) struct Measurement {
     pub calls: Vec<String>,
     /// How long each finished migration took, in the order in which they began.
     pub migrations: Vec<Duration>,
+    pub first_migration_after: Option<Duration>,
 }
 
 impl Measurement {
     pub(super) fn count_calls(&self, suffix: &str) -> usize {
         self.calls.iter().filter(|call| call.ends_with(suffix)).count()
     }
+
+    pub(super) fn count_calls_beginning_with(&self, prefix: &str) -> usize {
+        self.calls.iter().filter(|call| call.starts_with(prefix)).count()
+    }
 }
 
 impl TimedCluster {
     /// `setup` has the setup lines of a story.
     pub(super) fn new(setup: &str, behaviour: CallBehaviour) -> Self {
-        let script = parse_story_script(&format!("{setup}\nsoak {}s", SOAK.as_secs())).expect("a valid script");
+        let (nodes, other_lines) = setup.split_once('\n').expect("several lines");
+        let script = format!("{nodes}\nsoak {}s\n{other_lines}", SOAK.as_secs());
+        let script = parse_story_script(&script).expect("a valid script");
         let (world, rules) = build_cluster_and_rules(&script).expect("a valid setup");
         let members = world.nodes.keys().map(|node| ProxmoxMember {
             node: node.clone(),
@@ -75,7 +85,8 @@ impl TimedCluster {
         let mut ports = build_ports(&simulation, &store, &crashes, &rules, &Arc::default(), &Default::default());
         ports.pve = Arc::new(ProxmoxAdapter::with_transport(timed_ports.clone(), options, ports.clock.clone()));
         ports.helper = Some(timed_ports.clone());
-        ports.ceph = ports.ceph.is_some().then(|| timed_ports.clone() as Arc<dyn CephPort>);
+        let ceph = CephClient::new(timed_ports.clone(), ports.clock.clone(), CephTimeouts::default());
+        ports.ceph = ports.ceph.is_some().then(|| Arc::new(ceph) as Arc<dyn CephPort>);
 
         let wake = Arc::new(Notify::new());
         let reconciler = Reconciler::new(ports, rules.clone(), wake.clone());
@@ -139,12 +150,34 @@ impl TimedCluster {
         self.wait_for_cases(|cases| cases.iter().any(|case| matches!(case.phase, Phase::HandedOver { .. }))).await
     }
 
-    /// Reports the work as done after a while. Measures from then until the case is closed, without the soak.
-    pub(super) async fn return_node(&self) -> Measurement {
-        sleep(Duration::from_secs(30)).await;
+    pub(super) async fn wait_for_turn(&self, is_reached: impl Fn(&TurnSnapshot) -> bool) -> Measurement {
+        let mut snapshots = self.reconciler.subscribe_snapshots();
+        let wait = async { snapshots.wait_for(|snapshot| is_reached(snapshot)).await.is_ok() };
+        let (outcome, measurement) = self.measure(timeout(WORK_TIMEOUT, wait)).await;
+
+        let waits: Vec<_> = snapshots.borrow().state.cases.iter().map(|case| case.wait.clone()).collect();
+        assert_eq!(outcome, Ok(true), "the case still waits: {waits:?}");
+        measurement
+    }
+
+    pub(super) fn last_turn(&self) -> Arc<TurnSnapshot> {
+        Arc::clone(&self.reconciler.subscribe_snapshots().borrow())
+    }
+
+    pub(super) fn change_behaviour(&self, behaviour: CallBehaviour) {
+        *self.timed_ports.behaviour.lock_ignoring_poison() = behaviour;
+    }
+
+    pub(super) async fn report_done(&self) {
         let ask =
             RequestKind::Done { case: CaseId(1), note: "installed".into(), hands_off: false, leave_guests: false };
         self.submit_request("done", ask).await;
+    }
+
+    /// Reports the work as done after a while. Measures from then until the case is closed, without the soak.
+    pub(super) async fn return_node(&self) -> Measurement {
+        sleep(Duration::from_secs(30)).await;
+        self.report_done().await;
 
         let measurement = self.wait_for_cases(|cases| !cases.iter().any(Case::is_open)).await;
         Measurement { took: measurement.took - SOAK, ..measurement }
@@ -171,13 +204,7 @@ impl TimedCluster {
     }
 
     async fn wait_for_cases(&self, is_reached: fn(&[Case]) -> bool) -> Measurement {
-        let mut snapshots = self.reconciler.subscribe_snapshots();
-        let wait = async { snapshots.wait_for(|snapshot| is_reached(&snapshot.state.cases)).await.is_ok() };
-        let (outcome, measurement) = self.measure(timeout(WORK_TIMEOUT, wait)).await;
-
-        let waits: Vec<_> = snapshots.borrow().state.cases.iter().map(|case| case.wait.clone()).collect();
-        assert_eq!(outcome, Ok(true), "the case still waits: {waits:?}");
-        measurement
+        self.wait_for_turn(|snapshot| is_reached(&snapshot.state.cases)).await
     }
 
     async fn measure<T>(&self, work: impl Future<Output = T>) -> (T, Measurement) {
@@ -187,12 +214,16 @@ impl TimedCluster {
         let result = work.await;
 
         let world = self.simulation.lock_cluster();
+        let tasks = world.tasks.iter().filter(|task| task.started >= since && task.migration_target().is_some());
+        let first_migration_after = tasks.clone().map(|task| age_at(task.started, since)).min();
         let mut migrations = Vec::new();
-        for task in world.tasks.iter().filter(|task| task.started >= since && task.migration_target().is_some()) {
+        for task in tasks {
             if let SimTaskState::Ended { at, .. } = &task.state {
                 migrations.push(age_at(*at, task.started));
             }
         }
-        (result, Measurement { took: began.elapsed(), calls: self.timed_ports.take_calls(), migrations })
+
+        let calls = self.timed_ports.take_calls();
+        (result, Measurement { took: began.elapsed(), calls, migrations, first_migration_after })
     }
 }

@@ -1,6 +1,8 @@
 //! Proxmox's API, Ceph and the root helper of a simulated cluster, with calls that take time and are recorded.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{LazyLock, Mutex};
 use std::time::Duration;
 
@@ -8,15 +10,16 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use http::{Request, Response};
 use http_body_util::BodyExt as _;
+use pitlane::adapters::ceph::{CephCommand, CephError, CephOutput, CephRunner};
 use pitlane::adapters::pve::{HttpTransport, PveEndpoint, TransportError};
 use pitlane::model::helper_job::HelperJob;
-use pitlane::model::ids::{HostName, NodeName, OsdId};
+use pitlane::model::ids::NodeName;
 use pitlane::model::locks::MutexExt;
 use pitlane::model::observed::software::NodeSoftware;
-use pitlane::model::observed::{CephView, GuestBackup, HelperView, OkToStop};
+use pitlane::model::observed::{GuestBackup, HelperView};
 use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::ports::{CephPort, HelperPort};
+use pitlane::ports::HelperPort;
 use pitlane::sim::SimulatedPorts;
 use pitlane::sim::http::{InProcessApi, SimApiToken};
 use regex::RegexSet;
@@ -25,11 +28,10 @@ pub(super) const TOKEN_SECRET: &str = "simulated-secret";
 
 /// The first pattern that matches a call gives its milliseconds. They are near the medians of recorded calls; those of
 /// the services and the helper are estimates. A node's three workers need no queue, because the adapter uses only two.
-const LATENCIES: [(&str, u64); 15] = [
-    ("^helper show", 1000),
+const LATENCIES: [(&str, u64); 14] = [
+    ("^helper (show|quorum)", 1000),
     ("^helper", 1500),
-    ("^ceph (noout|fail)", 1400),
-    ("^ceph", 400),
+    ("^ceph", 1400),
     ("/services$", 1000),
     ("/apt/", 800),
     ("/disks/", 370),
@@ -45,27 +47,36 @@ const LATENCIES: [(&str, u64); 15] = [
 static PATTERNS: LazyLock<RegexSet> =
     LazyLock::new(|| RegexSet::new(LATENCIES.map(|(pattern, _)| pattern)).expect("valid patterns"));
 
-/// A call is named like `GET /cluster/status` or `ceph noout`.
+/// A call is named like `GET /cluster/status`. Each start of Ceph's client is one, named like `ceph osd dump`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CallBehaviour {
     Normal,
     SlowerBy(u32),
+    CephClientTakes(Duration),
+    /// Applies to every call that begins with this text, as do the following.
     Hangs(&'static str),
-    /// Applies to the calls of Proxmox's API and to `ceph noout`.
+    HangsOnce(&'static str),
     Fails(&'static str),
 }
 
 pub(super) struct TimedPorts {
     simulation: SimulatedPorts,
     api: InProcessApi,
-    behaviour: CallBehaviour,
+    pub behaviour: Mutex<CallBehaviour>,
     calls: Mutex<Vec<String>>,
+    has_hung: AtomicBool,
 }
 
 impl TimedPorts {
     pub(super) fn new(simulation: &SimulatedPorts, behaviour: CallBehaviour) -> Self {
         let api = InProcessApi::new(simulation.shared_cluster(), SimApiToken::for_pitlane(TOKEN_SECRET));
-        Self { simulation: simulation.clone(), api, behaviour, calls: Mutex::default() }
+        Self {
+            simulation: simulation.clone(),
+            api,
+            behaviour: behaviour.into(),
+            calls: Mutex::default(),
+            has_hung: AtomicBool::default(),
+        }
     }
 
     pub(super) fn take_calls(&self) -> Vec<String> {
@@ -77,15 +88,27 @@ impl TimedPorts {
 
         let row = PATTERNS.matches(call).into_iter().next().expect("the last pattern matches every call");
         let latency = Duration::from_millis(LATENCIES[row].1);
-        match self.behaviour {
+        let behaviour = *self.behaviour.lock_ignoring_poison();
+        match behaviour {
             CallBehaviour::SlowerBy(factor) => tokio::time::sleep(latency * factor).await,
-            CallBehaviour::Hangs(hanging) if hanging == call => std::future::pending::<()>().await,
+            CallBehaviour::CephClientTakes(time) if call.starts_with("ceph") => tokio::time::sleep(time).await,
+            CallBehaviour::Hangs(hanging) if call.starts_with(hanging) => std::future::pending::<()>().await,
+            CallBehaviour::HangsOnce(hanging) if call.starts_with(hanging) && !self.has_hung.swap(true, Relaxed) => {
+                std::future::pending::<()>().await;
+            }
             _ => tokio::time::sleep(latency).await,
         }
     }
 
     fn is_failing(&self, call: &str) -> bool {
-        matches!(self.behaviour, CallBehaviour::Fails(failing) if failing == call)
+        matches!(*self.behaviour.lock_ignoring_poison(), CallBehaviour::Fails(failing) if call.starts_with(failing))
+    }
+
+    fn answer_ceph_command(&self, command: &CephCommand) -> CephOutput {
+        let line = command.command_line();
+        let args: Vec<&str> = line.split(' ').collect();
+        let (rc, stdout, stderr) = InProcessApi::run_ceph(&mut self.simulation.lock_cluster(), &"pve1".into(), &args);
+        CephOutput { rc, stdout, stderr }
     }
 }
 
@@ -108,44 +131,40 @@ impl HttpTransport for TimedPorts {
     }
 }
 
+/// Starts as many clients as the root helper does, which `tests/lab/helper-test` counts.
 #[async_trait]
-impl CephPort for TimedPorts {
-    async fn observe_ceph(&self, avoid: &BTreeSet<NodeName>) -> Seen<CephView> {
-        self.record_and_delay("ceph status").await;
-        CephPort::observe_ceph(&self.simulation, avoid).await
-    }
-
-    async fn check_host_ok_to_stop(
+impl CephRunner for TimedPorts {
+    async fn run_command(
         &self,
-        host: &HostName,
-        view: &CephView,
-        avoid: &BTreeSet<NodeName>,
-    ) -> Seen<OkToStop> {
-        self.record_and_delay("ceph ok-to-stop").await;
-        CephPort::check_host_ok_to_stop(&self.simulation, host, view, avoid).await
-    }
-
-    async fn check_osds_ok_to_stop(
-        &self,
-        osds: &BTreeSet<OsdId>,
-        view: &CephView,
-        avoid: &BTreeSet<NodeName>,
-    ) -> Seen<OkToStop> {
-        self.record_and_delay("ceph ok-to-stop").await;
-        CephPort::check_osds_ok_to_stop(&self.simulation, osds, view, avoid).await
-    }
-
-    async fn set_noout(&self, host: &HostName, state: OnOff, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
-        self.record_and_delay("ceph noout").await;
-        if self.is_failing("ceph noout") {
-            return Err(PortError::Unreachable("no monitor answers".into()));
+        command: &CephCommand,
+        _: Duration,
+        _: &BTreeSet<NodeName>,
+    ) -> Result<CephOutput, CephError> {
+        if matches!(command, CephCommand::Noout(_, OnOff::On) | CephCommand::FailMgr(_)) {
+            self.record_and_delay("helper quorum").await;
+            self.record_and_delay("ceph checks of the helper").await;
         }
-        CephPort::set_noout(&self.simulation, host, state, avoid).await
+
+        let call = format!("ceph {}", command.command_line());
+        self.record_and_delay(&call).await;
+        if self.is_failing(&call) {
+            return Err(CephError::Helper(PortError::Unreachable("no monitor answers".into())));
+        }
+        Ok(self.answer_ceph_command(command))
     }
 
-    async fn fail_mgr(&self, mgr: &str, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {
-        self.record_and_delay("ceph fail").await;
-        CephPort::fail_mgr(&self.simulation, mgr, avoid).await
+    async fn run_batch(
+        &self,
+        commands: &[CephCommand],
+        _: Duration,
+        _: &BTreeSet<NodeName>,
+    ) -> Result<Vec<CephOutput>, CephError> {
+        self.record_and_delay("ceph view").await;
+        Ok(commands.iter().map(|command| self.answer_ceph_command(command)).collect())
+    }
+
+    fn checks_changes_itself(&self) -> bool {
+        true
     }
 }
 

@@ -12,7 +12,7 @@ use pitlane_model::rules::HelperSetup;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::age_at;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{ClusterWait, HaWait, MaintenanceWait, ReadingSource, Wait};
+use pitlane_model::wait::{ClusterWait, HaWait, MaintenanceWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::rules::ha::{DEAD_AFTER_SECS, is_failback_disabled, nodes_allowed_by_node_affinity};
@@ -64,7 +64,7 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
         }
         // The helper's limit applies even where the API would be used.
         HelperSetup::Installed => {
-            let helper = context.view.fresh_value_or_wait(ReadingSource::Helper, &context.view.seen.helper)?;
+            let helper = context.view.helper_status()?;
             if !helper.quorate {
                 result.add_blocker(ClusterWait::NoQuorum { member: helper.member.clone() });
             }

@@ -73,10 +73,8 @@ pub(crate) fn votes_left_without_node(node: &NodeName, view: &DecisionView) -> R
     }
     // If the quorum device's client is stopped on all queried members, the device's votes are not listed. They are still
     // part of the total that corosync expects, so add the difference as missing votes.
-    let counted = view
-        .fresh_value_or_wait(ReadingSource::Helper, &view.seen.helper)
-        .if_known("the helper is optional, and only corrects Proxmox's count")
-        .and_then(|helper| helper.votes_expected);
+    let helper = view.seen.helper.last_known("the helper is optional, and only corrects Proxmox's count");
+    let counted = helper.and_then(|helper| helper.votes_expected);
     let unlisted = counted.unwrap_or(0).saturating_sub(count.total);
     Ok(VoteCount { total: count.total + unlisted, qdevice_missing: count.qdevice_missing + unlisted, ..count })
 }

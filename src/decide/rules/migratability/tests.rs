@@ -54,6 +54,7 @@ fn observed_with_guest(guest: &Guest, detail: GuestDetail, storage_type: &str) -
         Seen::known(machine, secs_after_noon(NOW))
     };
     let survey = NodeSurvey {
+        lacks_hidden_backups: false,
         asked_at: secs_after_noon(NOW),
         replicas: Seen::NotAsked,
         stores: Seen::known([("tank".to_owned(), store)].into(), secs_after_noon(NOW)),

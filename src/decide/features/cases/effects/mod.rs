@@ -22,7 +22,8 @@ pub(super) use guest_health::restart::{
 };
 pub(crate) use guest_health::{observe_guests, plan_guest_reads};
 pub(super) use holds::flags::{
-    fail_over_mgr, hold_noout, release_maintenance, request_ha_maintenance, restart_time_box,
+    MaintenanceProgress, check_budget_for_noout, fail_over_mgr, hold_noout, release_maintenance,
+    request_ha_maintenance, restart_time_box,
 };
 pub(crate) use holds::flags::{keep_flags_set_after_handover, release_noout, release_noout_for_healing};
 pub(crate) use holds::locate_led::try_abandon_locate_leds;

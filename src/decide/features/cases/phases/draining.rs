@@ -1,5 +1,5 @@
-//! The phase in which the node is emptied: the Ceph manager fails over, HA maintenance and noout are set, and the
-//! guests leave. It ends when the node is proved to be empty.
+//! The phase in which the node is emptied: HA maintenance is set and the guests leave, while noout is set and
+//! the Ceph manager fails over. It ends when the node is proved to be empty.
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::journal::{DiskEvent, DrainEvent, JournalEvent, PlanEvent, RepairEvent, WorkEvent};
@@ -13,9 +13,10 @@ use super::handed_over::ensure_disks_are_not_needed;
 use super::presence::detect_node_death;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
-    check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout, hold_silence, migrate_canary_and_make_room,
-    record_guest_homes, request_ha_maintenance, restart_guests_on_home_node, shut_down_ha_guests, track_migrations,
-    wait_until_down_guests_reported, warn_on_work_order,
+    MaintenanceProgress, check_budget_for_noout, check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout,
+    hold_silence, migrate_canary_and_make_room, record_guest_homes, request_ha_maintenance,
+    restart_guests_on_home_node, shut_down_ha_guests, track_migrations, wait_until_down_guests_reported,
+    warn_on_work_order,
 };
 use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
@@ -93,17 +94,16 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     check_ha_guests_still_fit(context)?;
     shut_down_ha_guests(context)?;
 
-    fail_over_mgr(context)?;
     let maintenance = request_ha_maintenance(context)?;
-    hold_noout(context)?;
-    // HA chooses its targets by where the other guests run. Its forecast holds only if HA chooses before they move.
-    if has_running_ha_guest(context)? {
-        maintenance.ensure_in_effect()?;
-    }
-
-    start_drain_timer(context);
-    evacuate_guests(context)?;
+    check_budget_for_noout(context)?;
+    let evacuation = evacuate_after_ha_has_chosen(context, maintenance);
+    // Only the hand-over needs these two, so their steps follow the migrations, and their waits hold up no guest.
+    let noout = hold_noout(context);
+    let manager = fail_over_mgr(context);
+    evacuation?;
     maintenance.ensure_in_effect()?;
+    noout?;
+    manager?;
 
     if let Some(wait) = obstacle_to_power_off(&context.case.node, context.view)? {
         return Err(wait);
@@ -135,6 +135,16 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
         JournalEvent::Repair(RepairEvent::HandedOver { node })
     });
     Ok(context.case.phase.clone())
+}
+
+/// HA chooses its targets by where the other guests run. Its forecast holds only if HA chooses before they move.
+fn evacuate_after_ha_has_chosen(context: &mut CaseContext, maintenance: MaintenanceProgress) -> Result<(), Wait> {
+    if has_running_ha_guest(context)? {
+        maintenance.ensure_in_effect()?;
+    }
+
+    start_drain_timer(context);
+    evacuate_guests(context)
 }
 
 /// A guest in HA's state `error` keeps the node from counting as empty even if it is off, and only a person ends that

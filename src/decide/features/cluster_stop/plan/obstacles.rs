@@ -100,8 +100,7 @@ pub(super) fn decide_on_disarming(scope: &StopScope, view: &DecisionView) -> Res
         return Err(StopWait::DisarmingNotSupported { nodes, started, others }.into());
     }
 
-    let may_disarm = view.rules.helper == HelperSetup::Installed
-        && view.fresh_value_or_wait(ReadingSource::Helper, &view.seen.helper)?.may_disarm_ha;
+    let may_disarm = view.rules.helper == HelperSetup::Installed && view.helper_status()?.may_disarm_ha;
     if may_disarm { Ok(true) } else { Err(StopWait::DisarmingNotAllowed.into()) }
 }
 

@@ -7,6 +7,7 @@
 mod card_cache;
 mod cards;
 mod catalog;
+mod catalog_lists;
 mod data_loss;
 mod findings;
 mod node_loss_texts;
@@ -18,6 +19,7 @@ pub use card_cache::{CardCache, CardWork};
 pub(super) use cards::guest_cards;
 pub(super) use catalog::updated_catalog;
 pub use catalog::{CatalogReadPlan, CatalogReadings};
+pub use catalog_lists::has_current_backup_lists;
 pub(super) use node_loss_texts::node_loss_advice;
 pub(super) use red_cards::{alert_on_red_cards, record_card_counts};
 pub use script_versions::plan_script_version_reads;

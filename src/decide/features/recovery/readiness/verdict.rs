@@ -2,30 +2,25 @@
 //! lost now.
 //!
 //! The cards use the verdict's own readings, so they need no recovery catalog. If a catalog exists, it adds each
-//! guest's history, and the backup lists that are too slow to read for a verdict.
+//! guest's history, and the lists of backups that a verdict would otherwise wait for.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{Guest, GuestDetail, StorageDefinition};
 use pitlane_model::recovery::{BackupCopy, GuestHistory, KnownGuest, LastBackup, RecoverabilityCard, RestoreTime};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::text::sanitize::sanitize_name;
-use pitlane_model::time::is_within_last;
 use pitlane_model::wait::{ReadingSource, Wait};
 
+use super::catalog_lists::{CatalogBackupLists, has_current_backup_lists};
 use crate::features::recovery::guest_identity::fill_history_and_match_stored_guest;
 use crate::features::recovery::plan::{
     BackupOwner, BackupStores, LostResources, RestoreTestIndex, estimate_restore_time, find_backups_sharing_damage,
 };
 use crate::rules::cluster_needs::storage_names_served_by_node;
 use crate::rules::replication::summarize_replica;
-use crate::view::{DecisionView, LastReading};
-
-/// The maximum age of a backup list that a verdict takes from the recovery catalog. The catalog's lists are read every
-/// 15 minutes, and reading them may take several minutes more.
-const SLOW_LIST_MAX_AGE: Duration = Duration::from_secs(20 * 60);
+use crate::view::{DecisionView, LastReading, unread_source_wait};
 
 /// Returns the cards of a node's guests, without templates.
 ///
@@ -42,10 +37,10 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
         .last_known("the card says that it could not be listed")
         .map(|stores| storage_names_served_by_node(node, stores, cluster, view))
         .unwrap_or_default();
-    let slow = survey
-        .stores
-        .last_known("the card says that it could not be listed")
-        .and_then(|stores| SlowBackupLists::from_catalog(stores, view));
+    if survey.lacks_hidden_backups && !has_current_backup_lists(node, view.seen, view.rules) {
+        return Err(unread_source_wait(ReadingSource::Survey));
+    }
+    let stored_lists = CatalogBackupLists::for_survey(node, survey, view.seen);
     let tests = &RestoreTestIndex::new(&view.state.trials);
     let catalog = view.seen.recovery_catalog.last_known("no backup is known to be unreadable");
     let read_failures = catalog.map(|catalog| &catalog.cluster.description_failures);
@@ -54,10 +49,12 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
     for (id, guest) in cluster.guests_on(node).filter(|(_, guest)| !guest.template) {
         let detail = view.guest_detail(*id)?;
         let loss = LostResources { node: node.clone(), served: served.clone(), storages: detail.storages.clone() };
+        let stored = stored_lists.as_ref().and_then(|lists| Some((lists, lists.backups_of_guest(*id)?)));
+        let read_at = stored.as_ref().map_or(survey.stores.observed_at(), |(lists, _)| Some(lists.listed_at));
         let backup = match value_or_why_unknown(&survey.stores) {
             Ok(stores) => {
                 let (stores, mut copies) =
-                    slow.as_ref().and_then(|slow| slow.backups_of_guest(*id, view)).unwrap_or((stores, Vec::new()));
+                    stored.map_or((stores, Vec::new()), |(lists, copies)| (&lists.stores, copies));
                 copies.extend(listed_backups(*id, stores));
                 let stores = BackupStores { stores, privileges, limits, tests, read_failures, view };
                 let owner = backup_owner(*id, guest, detail, view);
@@ -81,7 +78,7 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
             name: guest.name.clone(),
             restore: guest_restore_time(&backup, detail, view),
             backup,
-            read_at: survey.stores.observed_at(),
+            read_at,
             replicas: jobs.map(|job| summarize_replica(job, node, survey.asked_at, view)).collect(),
             replicas_unseen: value_or_why_unknown(&survey.replicas).err(),
         });
@@ -135,48 +132,6 @@ fn backup_owner(id: GuestId, listed_guest: &Guest, detail: &GuestDetail, view: &
     match catalog.and_then(|catalog| catalog.guests.get(&id)) {
         Some(stored) => owner.with_descriptions(&stored.descriptions),
         None => owner,
-    }
-}
-
-/// The storages that were too slow for the node survey, but whose backups are listed in the recovery catalog.
-struct SlowBackupLists {
-    names: Vec<String>,
-    /// All storages of the survey, with the slow ones taken from the recovery catalog.
-    stores: BTreeMap<String, StorageDefinition>,
-}
-
-impl SlowBackupLists {
-    fn from_catalog(surveyed: &BTreeMap<String, StorageDefinition>, view: &DecisionView) -> Option<Self> {
-        let stored =
-            &view.seen.recovery_catalog.last_known("the card says that it could not be listed")?.cluster.stores;
-        let slow = surveyed
-            .iter()
-            .filter(|(_, store)| matches!(store.backups, Seen::Unknown { why: PortError::TooSlow(_) }))
-            .filter_map(|(name, _)| stored.get_key_value(name))
-            .filter(|(_, store)| {
-                store.backups.observed_at().is_some_and(|at| is_within_last(view.now, at, SLOW_LIST_MAX_AGE))
-            });
-        let slow: Vec<_> = slow.map(|(name, store)| (name.clone(), store.clone())).collect();
-        (!slow.is_empty()).then(|| Self {
-            names: slow.iter().map(|(name, _)| name.clone()).collect(),
-            stores: surveyed.clone().into_iter().chain(slow).collect(),
-        })
-    }
-
-    /// Returns all storages, and the guest's backups on the storages that were too slow for the survey. Returns `None`
-    /// if the guest was not in the recovery catalog when the backup lists were read.
-    fn backups_of_guest(
-        &self,
-        id: GuestId,
-        view: &DecisionView,
-    ) -> Option<(&BTreeMap<String, StorageDefinition>, Vec<BackupCopy>)> {
-        let catalog = view.seen.recovery_catalog.last_known("the card says that it could not be listed")?;
-        let recovery_info =
-            catalog.guests.get(&id).filter(|recovery_info| recovery_info.created_at <= catalog.cluster.read_at)?;
-        Some((
-            &self.stores,
-            recovery_info.backups.iter().filter(|copy| self.names.contains(&copy.store)).cloned().collect(),
-        ))
     }
 }
 

@@ -1,5 +1,5 @@
-//! The cluster settings that a case changes: the active Ceph manager, HA maintenance and noout. They are changed in
-//! that order and restored in reverse. A setting that was there before the case is left alone.
+//! The cluster settings that a case changes: HA maintenance, noout and the active Ceph manager. They are changed in
+//! that order, and the first two are restored in reverse. A setting that was there before the case is left alone.
 //!
 //! If a person clears one of these flags while the node is out, it is set again and journaled; otherwise HA would move
 //! guests onto a machine under repair. To clear it permanently, cancel the case (`pitlane cancel`) or let Ceph heal
@@ -75,6 +75,15 @@ fn check_budget_for_new_flag(context: &CaseContext) -> Result<(), Wait> {
         return check_nodes_out_budget(&context.case.node, context.view);
     }
     Ok(())
+}
+
+/// No guest leaves a node for which [`hold_noout`] would find the budget used up.
+pub(crate) fn check_budget_for_noout(context: &CaseContext) -> Result<(), Wait> {
+    let Some(host) = context.view.crush_host(&context.case.node)? else { return Ok(()) };
+    if context.case.owed.noout.is_some() || context.view.ceph_status()?.has_noout(host) {
+        return Ok(());
+    }
+    check_budget_for_new_flag(context)
 }
 
 /// How far a drain's HA maintenance has come.
