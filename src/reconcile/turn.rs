@@ -76,6 +76,9 @@ impl Reconciler {
             log_journal_entries(&decision.notes);
             log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
             self.log_clock_and_visibility_changes(&observed, &state);
+            if !actions.steps.is_empty() && opens_case(&decision, &state) {
+                self.show_stored_state(ports).await;
+            }
             let successful_steps = self.carry_out_decision(&inputs, &observed, &decision, &actions).await;
             // A further task shows with the end of one that runs already.
             let is_watching = self.has_something_to_watch().await;
@@ -198,6 +201,16 @@ impl Reconciler {
         successful_steps
     }
 
+    /// The first steps of a drain take seconds, in which guests move already, and `cancel` has to find their case.
+    async fn show_stored_state(&self, ports: &Ports) {
+        let Ok(state) = self.store_cache.load_state(ports).await else { return };
+        self.snapshot.send_if_modified(|snapshot| {
+            Arc::make_mut(snapshot).state = state;
+            // The subscribers wait for the end of the turn.
+            false
+        });
+    }
+
     /// Hands the turn's result to the metrics and the front ends.
     fn publish_snapshot(&self, ports: &Ports, snapshot: TurnSnapshot, turn_began: Instant) {
         ports.meter.record_turn(turn_began.elapsed(), &snapshot);
@@ -227,6 +240,10 @@ impl Reconciler {
 fn may_abandon_turn(state: &StoredState) -> bool {
     let awaits_work_order = |case: &Case| case.wait == Some(RepairWait::WorkOrderPending.into());
     state.requests.is_empty() && !state.cases.iter().any(awaits_work_order)
+}
+
+fn opens_case(decision: &TurnDecision, state: &StoredState) -> bool {
+    decision.cases.iter().any(|case| case.id.0 >= state.next_case)
 }
 
 /// A step that has to be repeated makes no progress, even if it succeeds.

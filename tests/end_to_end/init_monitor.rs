@@ -171,12 +171,12 @@ async fn with_two_times_yes_the_monitor_stays_off_and_doctor_warns() {
     let shown = new.run_init_at_terminal("", &[("Go on? [y/N] ", "y"), ("or node name] ", "y")]).await;
     assert!(!new.read_config().contains("\nmonitor:"), "{shown}");
     let (_, output) = new.run_pitlane(&["doctor"]).await;
-    assert!(output.contains("Not watched:\n  - no source of alerts"), "{output}");
+    assert!(output.contains("Not watched:\n  - the hardware is not watched"), "{output}");
 
     new.site.write_file(CONFIG, &format!("{}monitor: {{webhook: true}}\n", new.read_config()));
     new.run_pitlane(&["token", "add", "zabbix", "--role", "alerts"]).await;
     let (_, output) = new.run_pitlane(&["doctor"]).await;
-    for complaint in ["no source of alerts", "no prometheus", "no alertmanager"] {
+    for complaint in ["the hardware is not watched", "no source of alerts", "no prometheus", "no alertmanager"] {
         assert!(!output.contains(complaint), "{output}");
     }
 }

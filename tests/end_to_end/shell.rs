@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 use crate::end_to_end::helper_labs::set_up_simulated_ceph;
 use crate::end_to_end::site::{CliOutput, EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite};
 
-/// How soon a command must report that the cluster cannot be observed.
-const UNKNOWN_ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
+/// How soon a command must report that the cluster cannot be observed. It reads a late source twice, for 11 s each.
+const UNKNOWN_ANSWER_TIMEOUT: Duration = Duration::from_secs(26);
 const MIB: usize = 1 << 20;
 
 fn test_cluster() -> SimCluster {

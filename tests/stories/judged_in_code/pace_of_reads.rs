@@ -54,6 +54,20 @@ async fn a_drain_starts_few_ceph_clients_and_its_first_migration_waits_for_none_
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_new_case_is_shown_while_its_first_turn_still_waits_for_ceph() {
+    let cluster = TimedCluster::new(&six_vms_with_ceph(), CallBehaviour::Hangs("ceph osd set-group"));
+    let work = async {
+        cluster.request_drain().await;
+        let (_, first_seconds) = cluster.count_turns_within(Duration::from_secs(10)).await;
+        (first_seconds, cluster.last_turn())
+    };
+    let (first_seconds, shown) = cluster.run_with_loop(Box::pin(work)).await;
+
+    assert!(first_seconds.first_migration_after.is_some());
+    assert_eq!(shown.state.cases.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_long_drain_reads_ceph_once_a_minute() {
     let cluster = TimedCluster::new(&(setup_with_guests(48) + "ceph 2"), CallBehaviour::Normal);
     let drain = cluster.run_with_loop(Box::pin(drain_until_safe_to_power_off(&cluster))).await;

@@ -81,7 +81,11 @@ async fn one_node_out_and_back_takes_few_lines_which_the_manual_shows() {
 async fn the_manual_shows_a_no_and_the_status() {
     let mut lab = set_up_small_site(Equipment::Plain).await;
     lab.start_service().await;
-    assert_page_shows_screen("docs/start/put-into-service.md", "pitlane status", &read_screen(&lab, "status").await);
+    // The page's site has Prometheus. This one has only the webhook.
+    let unchecked = "The fans are not checked: their alerts would come from a system that pitlane cannot read.\n";
+    let status = read_screen(&lab, "status").await;
+    assert!(status.contains(unchecked), "{status}");
+    assert_page_shows_screen("docs/start/put-into-service.md", "pitlane status", &status.replace(unchecked, ""));
 
     lab.pin_guest();
     let refusal = read_screen(&lab, "check pve3").await;
