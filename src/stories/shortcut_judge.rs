@@ -44,8 +44,9 @@ impl<'a> ShortcutJudge<'a> {
 }
 
 impl ShortcutAudit for ShortcutJudge<'_> {
+    /// While calls fail at random, any two readings differ, with or without shortcuts.
     fn is_judged(&self, state: &StoredState, decided: &DecidedTurn) -> bool {
-        !list_effects(state, decided).is_empty()
+        !self.simulation.lock_cluster().has_random_failures() && !list_effects(state, decided).is_empty()
     }
 
     /// A reading of the cluster itself would use up injected failures, and so change the story.

@@ -243,6 +243,10 @@ impl SimCluster {
         self.injected_failures = FailureInjection::default();
     }
 
+    pub fn has_random_failures(&self) -> bool {
+        self.injected_failures.random_percent > 0
+    }
+
     /// Returns the failure to inject into this call, if any, and counts it as used. The ports call this once per call.
     pub(crate) fn take_injected_failure(&mut self, call: PortCall) -> Option<InjectedFailure> {
         if call.is_for_ceph_or_restore_script() && self.is_path_to_nodes_lost() {

@@ -316,7 +316,7 @@ impl CephVerdictFixture {
     /// must trust neither.
     async fn check_dead_host_with_muted_warnings(&self) {
         run_lab_checked(&self.ceph, "kill-host", &["3"]);
-        let dead = |v: &Value| v["checks"]["OSD_HOST_DOWN"].is_object();
+        let dead = |v: &Value| ["OSD_HOST_DOWN", "MON_DOWN"].iter().all(|code| v["checks"][code].is_object());
         self.wait_for_ceph_output("the dead host", &["health"], dead).await;
         self.wait_until_healthy_by_muting().await;
         let ceph = self.ceph_admin(&["osd", "ok-to-stop", "4", "5"]);
