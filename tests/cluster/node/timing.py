@@ -1,6 +1,7 @@
 """What drain-speed measures on a node."""
 import concurrent.futures
 import contextlib
+import datetime
 import http.client
 import json
 import os
@@ -10,11 +11,17 @@ import time
 import urllib.parse
 
 from .state import find_guest_processes, list_configs
-from .system import NODE, PVE, is_ours, read_file, read_json, run, wait_for
+from .system import NODE, PVE, has_ceph, is_ours, read_file, read_json, run, wait_for
 
 PVEDAEMON_PORT = 85
 PRINT_TICKET = """PVE::Cluster::cfs_update();
 print PVE::AccessControl::assemble_ticket('root@pam'), ' ', PVE::AccessControl::assemble_csrf_prevention_token('root@pam');"""
+
+# Ceph's command line, which is Python, writes a space after each colon. Proxmox's own calls of librados do not.
+CEPH_CLIENT_COMMAND = re.compile(r"""from='client\.\S+ (\S+/\d+)' entity='client\.admin' cmd=\[?{"prefix": "([^"]+)".*: dispatch""")
+AUDIT_LINES = 10000
+# The monitors commit their log about once a second.
+AUDIT_DELAY_SECONDS = 3
 
 
 class LocalApi:
@@ -112,3 +119,29 @@ def list_task_events(since: int) -> list[tuple[int, str]]:
         if is_ours(guest) and int(began, 16) >= since:
             events += [(int(began, 16), f"{kind} {guest} starts"), (int(ended, 16), f"{kind} {guest} ends: {status}")]
     return events
+
+
+def find_first_migration(since: int) -> float:
+    """When the first migration's process started. A task's ID holds that in clock ticks since the boot; its date has only whole seconds."""
+    lists = read_file("/var/log/pve/tasks/index") + read_file("/var/log/pve/tasks/active")
+    tasks = re.findall(r"^UPID:[^:]+:\w+:(\w+):(\w+):qmigrate:", lists, re.MULTILINE)
+    ticks = min(int(ticks, 16) for ticks, began in tasks if int(began, 16) >= since)
+
+    booted = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
+    return booted + ticks / os.sysconf("SC_CLK_TCK")
+
+
+def list_ceph_clients(since: float, until: float) -> list[tuple[float, str]] | None:
+    """Each run of the command `ceph` on any node: the time of its first command to a monitor, and all of those. None without Ceph."""
+    if not has_ceph():
+        return None
+
+    time.sleep(AUDIT_DELAY_SECONDS)
+    clients: dict[str, list[tuple[float, str]]] = {}
+    for entry in json.loads(run("ceph", "log", "last", AUDIT_LINES, "debug", "audit", "--format", "json")):
+        at = datetime.datetime.fromisoformat(entry["stamp"]).timestamp()
+        found = CEPH_CLIENT_COMMAND.match(entry["message"])
+        if found and since <= at <= until:
+            address, command = found.groups()
+            clients.setdefault(address, []).append((at, command))
+    return [(commands[0][0], ", ".join(command for _, command in commands)) for commands in clients.values()]
