@@ -72,6 +72,9 @@ impl Reconciler {
                     return Ok(inputs.rules.limits.turn_busy);
                 }
             };
+            if !actions.steps.is_empty() && self.has_request_overtaken(ports, &state).await {
+                return Ok(Period::secs(0));
+            }
             commit_decision(ports, &decision, observed.at).await?;
             log_journal_entries(&decision.notes);
             log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
@@ -95,6 +98,17 @@ impl Reconciler {
             self.publish_snapshot(ports, snapshot, began);
             Ok(turn_interval)
         })
+    }
+
+    /// Whether a request, such as a cancel, has arrived while the cluster was read. A turn that answers requests itself is
+    /// never overtaken, so that a stream of them cannot keep the loop from acting.
+    async fn has_request_overtaken(&self, ports: &Ports, state: &StoredState) -> bool {
+        if !state.requests.is_empty() {
+            return false;
+        }
+        // The commit reports a store that fails.
+        let Ok(current) = self.store_cache.load_state(ports).await else { return false };
+        !current.requests.is_empty()
     }
 
     /// Returns a decision for which nothing that it acts on was left unread.
@@ -141,7 +155,8 @@ impl Reconciler {
         {
             let copy = TurnInputs { ports: audit.copy_ports(ports), rules: rules.clone() };
             read_plan.skipped_guests.clear();
-            let full = self.observe_cluster(&copy, state, &read_plan, &observed, &ReadShortcuts::default()).await?;
+            let earlier = with_slow_lists_kept(&observed, &previous);
+            let full = self.observe_cluster(&copy, state, &read_plan, &earlier, &ReadShortcuts::default()).await?;
             audit.judge_decision(state, &observed, &decided, observe::with_clock_changes_of(&observed, full));
         }
         Ok((observed, decided))
@@ -234,6 +249,15 @@ impl Reconciler {
             _ => {}
         }
     }
+}
+
+/// What a full reading starts from, so that it renews the surveys in the same turns as a shortened one. Otherwise it would
+/// do so for a node that has just come online, and for the backups that a return does not list.
+fn with_slow_lists_kept(observed: &Observed, previous: &Observed) -> Observed {
+    let mut earlier = observed.clone();
+    earlier.pve.first = previous.pve.first.clone();
+    earlier.surveys_without_backups.clear();
+    earlier
 }
 
 /// A request needs its answer, and no later turn of a command would record that the work order is written.

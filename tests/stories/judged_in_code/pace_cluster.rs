@@ -15,6 +15,7 @@ use pitlane::model::ids::{CaseId, NodeName, Person, RequestId};
 use pitlane::model::locks::MutexExt;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rules::Rules;
+use pitlane::model::state::StoredState;
 use pitlane::model::time::{age_at, time_after};
 use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::ports::{CephPort, LiveQueries as _};
@@ -166,6 +167,12 @@ impl TimedCluster {
 
     pub(super) fn change_behaviour(&self, behaviour: CallBehaviour) {
         *self.timed_ports.behaviour.lock_ignoring_poison() = behaviour;
+    }
+
+    /// Returns the stored state of that moment.
+    pub(super) async fn cancel_case(&self) -> StoredState {
+        self.submit_request("cancel", RequestKind::Abort { case: CaseId(1), reason: String::new() }).await;
+        self.store.load_state().await.expect("the store is in memory")
     }
 
     pub(super) async fn report_done(&self) {

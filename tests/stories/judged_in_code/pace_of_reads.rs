@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use pitlane::model::case::Phase;
 use pitlane::model::ids::{GuestId, NodeName, OsdId};
 use pitlane::model::observed::CephView;
 use pitlane::model::recovery::LastBackup;
@@ -65,6 +66,42 @@ async fn a_new_case_is_shown_while_its_first_turn_still_waits_for_ceph() {
 
     assert!(first_seconds.first_migration_after.is_some());
     assert_eq!(shown.state.cases.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_step_of_the_drain_is_decided_after_its_cancel_is_stored() {
+    for half_seconds in 0..30 {
+        let cluster = TimedCluster::new(&six_vms_with_ceph(), CallBehaviour::SlowerBy(4));
+        let is_cancelled = |snapshot: &TurnSnapshot| matches!(snapshot.state.cases[0].phase, Phase::GivingBack { .. });
+        let work = async {
+            cluster.request_drain().await;
+            cluster.wait_for_turn(|snapshot| !snapshot.state.cases.is_empty()).await;
+            cluster.count_turns_within(Duration::from_millis(500) * half_seconds).await;
+            let at_cancel = cluster.cancel_case().await;
+            cluster.wait_for_turn(is_cancelled).await;
+            (at_cancel, cluster.last_turn())
+        };
+        let (at_cancel, turn) = cluster.run_with_loop(Box::pin(work)).await;
+
+        let mut later =
+            turn.state.ledger.keys().filter(|step| !at_cancel.ledger.contains_key(step)).map(ToString::to_string);
+        assert_eq!(later.find(|step| !step.contains("home") && !step.ends_with("off")), None, "{half_seconds}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_early_cancel_does_not_wait_for_a_noout_whose_call_has_ended() {
+    let cluster = TimedCluster::new("nodes 4 gib 64\nceph 2", CallBehaviour::Normal);
+    let work = async {
+        cluster.request_drain().await;
+        cluster.count_turns_within(Duration::from_secs(3)).await;
+        cluster.cancel_case().await;
+        cluster.wait_for_turn(|snapshot| snapshot.state.next_case > 1 && snapshot.state.cases.is_empty()).await
+    };
+    let cancel = cluster.run_with_loop(Box::pin(work)).await;
+
+    assert_eq!(cancel.count_calls_beginning_with("ceph osd unset-group"), 1);
+    assert!(cancel.took < Duration::from_secs(50), "{:?}", cancel.took);
 }
 
 #[tokio::test(start_paused = true)]

@@ -334,6 +334,12 @@ pub(crate) fn release_noout(context: &mut CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
 
+    // After an early cancel, this is the first reading that shows the effect of the call that set it.
+    let has_call_ended = context.completed_outcome(&SET_NOOUT).is_some();
+    if let Some((_, debt)) = context.case.owed.noout.as_mut().filter(|_| has_call_ended) {
+        debt.seen = true;
+    }
+
     let planned = context.plan_step_if_due(
         &CLEAR_NOOUT,
         StepAction::Noout { host: host.clone(), to: OnOff::Off },
