@@ -92,9 +92,9 @@ groups:
 
       - alert: PitlaneDrill
         # It has the labels of FanFailed, so that it takes the same routes. Keep its alertname, by which pitlane knows that it is
-        # no fault. Keep the label name too: version 1.1.0 takes that for a health check of Ceph, and assigns it to no node.
+        # no fault.
         expr: max without (instance, pod) (pitlane_drill) > 0
-        labels: {alarm_class: fan, severity: warning, node: "{{ $labels.drill_node }}", name: TELEMETRY_CHANGED}
+        labels: {alarm_class: fan, severity: warning, node: "{{ $labels.drill_node }}", name: TEST}
         annotations:
           summary: "TEST: a drill for {{ $labels.drill_node }}; nothing is wrong"
           manual: docs/start/put-into-service.md

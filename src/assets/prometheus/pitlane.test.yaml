@@ -139,7 +139,7 @@ tests:
     promql_expr_test:
       - expr: count by (node, name) (ALERTS{alertname="PitlaneDrill", alertstate="firing"})
         eval_time: 1m
-        exp_samples: [{labels: '{node="pve3", name="TELEMETRY_CHANGED"}', value: 1}]
+        exp_samples: [{labels: '{node="pve3", name="TEST"}', value: 1}]
       - expr: ALERTS{alertname=~"PitlaneDrill|PitlanePaused", alertstate="firing"}
         eval_time: 3h
         exp_samples: []

@@ -86,7 +86,7 @@ impl ProgressDisplay {
                 bar.set_length(progress.all as u64);
                 bar.set_position(progress.done as u64);
                 let draining = case.phase.name() == PhaseName::Draining;
-                bar.set_prefix(if draining { "leaving" } else { "moving back" });
+                bar.set_prefix(if draining { "draining" } else { "moving back" });
                 bar.set_style(bar_style(BAR_TEMPLATE));
             }
             // No guest is being moved, so a bar would mean nothing.

@@ -6,10 +6,10 @@ use crate::machines::MachineDetails;
 use crate::rules::{Policy, is_serial_number_step};
 use crate::text::words::to_sentence;
 
-pub const POWER_OFF_STEP: &str = "If the work needs it, switch the machine off while the job sheet is green";
+pub const POWER_OFF_STEP: &str = "If the work needs it, switch the machine off";
 /// A server that has failed may look dead and still have power.
 pub const FAILED_SERVER_POWER_OFF_STEP: &str =
-    "The server has failed and may still have power. Make sure that it is off while the job sheet is green";
+    "The server has failed and may still have power. Make sure that it is off";
 const POWER_ON_STEP: &str = "Put all cables back as they were, and switch the machine on";
 
 const STEP_CHARS_MAX: usize = 600;

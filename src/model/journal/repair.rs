@@ -135,6 +135,10 @@ impl ToMessage for RepairEvent {
         match self {
             Self::HandedOver { node } => message!("{node} is handed over for the work."),
             Self::WorkOrderAsked { title } => message!("A work order is written: {title:stored}."),
+            // A bare number would be taken for the case's.
+            Self::WorkOrderWritten { ticket } if ticket.0.parse::<u64>().is_ok() => {
+                message!("The work order is open, as ticket {ticket}.")
+            }
             Self::WorkOrderWritten { ticket } => message!("Work order {ticket} is open."),
             Self::WorkOrderReopened { round, why } => {
                 message!("The work order is reopened (attempt {round}): {why:stored}.")

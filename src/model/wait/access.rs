@@ -21,6 +21,9 @@ impl ToMessage for AccessWait {
         match self {
             Self::MissingPrivilege { privilege, path } => message!("the API token lacks {privilege} on {path}"),
             Self::CannotSee { source, .. } if self.needs_detailed_read() => message!("pitlane is reading {source}"),
+            Self::CannotSee { source, why: UnseenReason::Unknown(PortError::NotYet(why)) } => {
+                message!("pitlane is reading {source}: {why:stored}")
+            }
             Self::CannotSee { source, why } => message!("cannot read {source}: {why}"),
         }
     }
@@ -84,6 +87,11 @@ impl Wait {
     pub fn is_about_late_reading(&self) -> bool {
         let Wait::Access(AccessWait::CannotSee { why, .. }) = self else { return false };
         matches!(why, UnseenReason::Unknown(PortError::TooSlow(_)) | UnseenReason::Stale { .. })
+    }
+
+    /// Whether a reading is under way that has not failed.
+    pub fn is_about_pending_reading(&self) -> bool {
+        matches!(self, Wait::Access(AccessWait::CannotSee { why, .. }) if why.is_first_read_pending())
     }
 
     /// Whether a reading was too old when it was needed.

@@ -38,9 +38,17 @@ impl Drill {
             let smtp = build_smtp_config(mail, "tickets.smtp").map_err(configuration_error)?;
             let cluster = self.config.cluster.as_deref().unwrap_or_default();
             pitlane_adapters::tickets::mail_test_ticket(smtp, cluster, id, &order, at).await?;
+            let recipients = mail.to.join(", ");
+            let done = match &self.config.http.public_url {
+                Some(url) => format!("\"done\" will come from the job sheet at {url}"),
+                None => {
+                    "\"done\" must come from pitlane done, because nobody reads replies. To give tickets a job sheet, \
+                         run pitlane init again"
+                        .to_owned()
+                }
+            };
             return Ok(DrillResult::Passed(format!(
-                "a test ticket was opened and closed by mail to {}",
-                mail.to.join(", ")
+                "a test ticket was opened and closed by mail to {recipients}; {done}"
             )));
         }
         let Some(system) = self.leadership.ticket_system() else {
@@ -51,7 +59,12 @@ impl Drill {
         self.context.stored.records.write_records(vec![owed.to_write()]).await?;
         let name = system.open_and_close_test_ticket(id, &order).await?;
         self.context.stored.records.write_records(vec![owed.to_removal()]).await?;
-        Ok(DrillResult::Passed(format!("the test ticket {name} was opened and closed")))
+
+        let sheet = self.config.http.public_url.as_ref().map(|url| format!(", or from the job sheet at {url}"));
+        Ok(DrillResult::Passed(format!(
+            "the test ticket {name} was opened and closed; \"done\" will come from its status{}",
+            sheet.unwrap_or_default()
+        )))
     }
 }
 

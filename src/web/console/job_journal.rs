@@ -12,10 +12,10 @@ use pitlane_model::journal::{CaseEvent, DiskEvent, JournalEvent, PersonEvent, Re
 
 use crate::WebState;
 
-/// A tick is stored as the text of its step. These are the parts of built-in steps that version 0.1 worded differently,
-/// each with its current wording.
+/// A tick is stored as the text of its step. These are the parts of built-in steps that released versions worded
+/// differently, each with its current wording.
 const REWORDED_STEP_PARTS: [(&str, &str); 5] = [
-    (POWER_OFF_STEP, FAILED_SERVER_POWER_OFF_STEP),
+    (" while the job sheet is green", ""),
     ("switch the machine off, its guests", "power the server off, its guests"),
     ("aboard", "still running"),
     ("whoever looks after Ceph makes it", "the Ceph administrator creates it"),
@@ -78,10 +78,11 @@ pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<String> {
     done
 }
 
-/// Both count as ticked, because an operator's own copy of a policy keeps its wording.
-fn stored_and_current_wording(step: &str) -> [String; 2] {
+/// All count as ticked, because an operator's own copy of a policy keeps its wording, and a server may fail later.
+fn stored_and_current_wording(step: &str) -> [String; 3] {
     let current = REWORDED_STEP_PARTS.iter().fold(step.to_owned(), |text, (old, new)| text.replace(old, new));
-    [step.to_owned(), current]
+    let after_failure = current.replace(POWER_OFF_STEP, FAILED_SERVER_POWER_OFF_STEP);
+    [step.to_owned(), current, after_failure]
 }
 
 /// The index of the step that switches the machine on, while the work is held and that step must not be taken.
@@ -141,7 +142,10 @@ mod tests {
 
     #[test]
     fn a_tick_for_switching_off_still_counts_after_the_server_has_failed() {
-        assert_eq!(stored_and_current_wording(POWER_OFF_STEP)[1], FAILED_SERVER_POWER_OFF_STEP);
+        let released = "If the work needs it, switch the machine off while the job sheet is green";
+        for stored in [POWER_OFF_STEP, released] {
+            assert_eq!(stored_and_current_wording(stored)[1..], [POWER_OFF_STEP, FAILED_SERVER_POWER_OFF_STEP]);
+        }
     }
 
     /// pitlane recognises the serial number step only by its text. That text must not change, because operators keep

@@ -60,8 +60,8 @@ pub(crate) fn render_folded_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>)
 
 fn render_moves(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Markup {
     let effect = PlanEffect::from_plan(plan, cluster);
-    let of = |ids: &mut dyn Iterator<Item = &GuestId>| -> Vec<&AffectedGuest> {
-        ids.filter_map(|id| effect.guests.get(id)).collect()
+    let of = |ids: &mut dyn Iterator<Item = &GuestId>| -> Vec<(&GuestId, &AffectedGuest)> {
+        ids.filter_map(|id| effect.guests.get_key_value(id)).collect()
     };
     let mut targets: BTreeMap<&NodeName, Vec<&PlannedMigration>> = BTreeMap::new();
     plan.moves.iter().for_each(|step| targets.entry(&step.to).or_default().push(step));
@@ -125,10 +125,10 @@ fn render_target_node(
     }
 }
 
-fn render_guest_chips(guests: &[&AffectedGuest]) -> Markup {
-    let one = |guest: &AffectedGuest| {
+fn render_guest_chips(guests: &[(&GuestId, &AffectedGuest)]) -> Markup {
+    let one = |(id, guest): &(&GuestId, &AffectedGuest)| {
         let (mark, words) = guest_fate_mark_and_label(guest.fate);
-        html! { span class={ "guest " (mark.css_class()) } { b { (guest.name) } small { (words) } } }
+        html! { span class={ "guest " (mark.css_class()) } { b { (guest.name) } small { (id) ", " (words) } } }
     };
     html! {
         div.guests {

@@ -200,7 +200,7 @@ fn render_whether_node_may_leave(base_path: &str, node_summary: &NodeSummary, pa
         return html! { a href={ (base_path) "/nodes/" (node_summary.name) } { "Ask" } };
     };
     let (mark, word) = self::verdict_mark_and_label(*answer);
-    html! { (mark.render_inline(word)) " " small { @if *answer == VerdictOutcome::NotNow { (truncate_line(why, REASON_CHARS_MAX)) } @else { (formatting::format_time_ago(now, *at)) } } }
+    html! { (mark.render_inline(word)) " " small { @if matches!(answer, VerdictOutcome::No | VerdictOutcome::NotNow) { (truncate_line(why, REASON_CHARS_MAX)) } @else { (formatting::format_time_ago(now, *at)) } } }
 }
 
 pub(crate) fn verdict_mark_and_label(answer: VerdictOutcome) -> (StatusMark, &'static str) {

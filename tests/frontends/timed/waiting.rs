@@ -75,7 +75,7 @@ async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
     let (code, lines) = run_on_terminal(&site, "drain pve1 --wait --timeout 10s").await;
     let text = lines.join("\n");
     assert_eq!(code, Some(5), "{text}");
-    let bars: Vec<&String> = lines.iter().filter(|line| line.starts_with("leaving [")).collect();
+    let bars: Vec<&String> = lines.iter().filter(|line| line.starts_with("draining [")).collect();
     assert!(!bars.is_empty() && bars.iter().all(|bar| !bar.contains("0/0")), "{text}");
     let after = text.split("pitlane: the wait ended after 10s.").nth(1).expect("it says how the case stands");
     for words in [

@@ -59,7 +59,8 @@ fn compose_handover_notice(context: &CaseContext) -> NoticeText {
     let rules = context.view.rules;
     let id = case.id;
     let node = &case.node;
-    let sheet = if rules.site_features().technicians { WHERE_THE_SHEET_IS } else { "" };
+    let has_link = rules.site_features().technicians && rules.work_orders.has_sheet_link;
+    let sheet = if has_link { WHERE_THE_SHEET_IS } else { "" };
 
     let text = if case.keeps_server_running() {
         notice_text(
@@ -169,11 +170,12 @@ mod tests {
     }
 
     #[test]
-    fn the_job_sheet_is_mentioned_only_to_a_site_with_technicians() {
-        for has_technicians in [false, true] {
-            let rules = Rules { has_technicians, ..test_rules() };
+    fn the_job_sheet_is_mentioned_only_if_technicians_get_its_link() {
+        for (has_technicians, has_sheet_link) in [(false, true), (true, false), (true, true)] {
+            let mut rules = Rules { has_technicians, ..test_rules() };
+            rules.work_orders.has_sheet_link = has_sheet_link;
             let text = run_turn(&handed_over_case(), &mut StoredState::default(), &rules, true);
-            assert_eq!(text.contains("job sheet"), has_technicians, "{text}");
+            assert_eq!(text.contains("job sheet"), has_technicians && has_sheet_link, "{text}");
             assert!(!text.contains("technician"), "{text}");
         }
     }

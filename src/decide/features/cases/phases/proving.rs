@@ -296,6 +296,7 @@ fn explain_delay(context: &CaseContext, check: ProofCheck, failure: &ProofFailur
         // A missing sensor appears only if its exporter is starting with the node.
         ProofFailure::Unseen(wait) if has_no_sensor(wait) && !is_node_starting(context)? => None,
         _ if may_lag => Some(ProofDelay::Starting),
+        ProofFailure::Unseen(wait) if wait.is_about_pending_reading() => Some(ProofDelay::Starting),
         ProofFailure::Unseen(_) => Some(ProofDelay::Unreadable),
         _ => None,
     })

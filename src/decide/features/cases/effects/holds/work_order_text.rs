@@ -34,7 +34,7 @@ pub(super) fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wai
     let recurring = recurring_faults(case, view);
     let machine = view.rules.recovery.machines.get(&case.node);
 
-    let mut lines = describe_machine(case, machine);
+    let mut lines = describe_machine(case, machine, view.rules.work_orders.has_sheet_link);
     lines.extend(describe_reason(case));
     lines.extend(describe_alerts(context));
     lines.push(format!("Deadline: {}", describe_work_deadline(case, view)));
@@ -70,7 +70,7 @@ fn compose_title(context: &CaseContext, policy: &Policy, recurring: &[RecurringF
 
 /// Leaves out what the technician must read from the machine as a proof: the end of a configured serial number, and the
 /// number of a failed server.
-fn describe_machine(case: &Case, machine: Option<&MachineDetails>) -> Vec<String> {
+fn describe_machine(case: &Case, machine: Option<&MachineDetails>, has_sheet_link: bool) -> Vec<String> {
     let mut lines = vec![format!("Server: {}", case.node)];
     if let Some(machine) = machine.filter(|machine| !machine.place.is_empty()) {
         lines.push(format!("Place: {}", machine.place));
@@ -78,7 +78,8 @@ fn describe_machine(case: &Case, machine: Option<&MachineDetails>) -> Vec<String
 
     lines.extend(case.parts.machine_model().map(|model| format!("Model: {model}")));
     if let Some((shown, _)) = machine.and_then(MachineDetails::split_serial_into_shown_and_hidden) {
-        lines.push(format!("Serial number: {shown}.... (the job sheet asks for its last 4 characters)"));
+        let rest = if has_sheet_link { "the job sheet asks for" } else { "without" };
+        lines.push(format!("Serial number: {shown}.... ({rest} its last 4 characters)"));
     } else if !case.has_server_failed()
         && let Some(serial) = case.serial_to_compare(machine)
     {
@@ -157,7 +158,7 @@ pub(super) fn describe_safety_check(context: &CaseContext) -> String {
     if site.has_sheet_link {
         "open the job sheet, and go on only while it is green".to_owned()
     } else if site.phone.is_some() {
-        "call the operator, and ask whether the job sheet is green".to_owned()
+        "call the operator, and ask whether it is safe".to_owned()
     } else {
         format!("ask the operator whether it is safe (the operator runs pitlane show {})", context.case.id)
     }
@@ -222,6 +223,22 @@ mod tests {
             rest = rest.split_once(part).unwrap_or_else(|| panic!("{part} is missing or out of order: {text}")).1;
         }
         assert!(!text.contains("pitlane show") && !text.contains("4D0W"), "{text}");
+    }
+
+    #[test]
+    fn a_ticket_without_a_link_speaks_of_no_job_sheet() {
+        for (phone, handover) in
+            [(None, Handover::Halfway), (Some("+44 1632 960123".to_owned()), Handover::Died { at: secs_after_noon(0) })]
+        {
+            let mut rules = test_rules();
+            let machine = MachineDetails { place: "rack 14".into(), serial: Some("5N81-4D0W".into()) };
+            rules.recovery.machines.0.insert("pve2".into(), machine);
+            rules.work_orders.phone = phone;
+
+            let text = compose_text(case_with_work_order(handover), &rules);
+
+            assert!(text.contains("whether it is safe") && !text.contains("job sheet"), "{text}");
+        }
     }
 
     #[test]
