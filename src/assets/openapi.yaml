@@ -1461,7 +1461,7 @@ components:
         approved_plan: {type: string, minLength: 64, maxLength: 64, description: "With drain, approves the plan that has this hash. It is ignored if there is a list of customers"}
         leave_guests: {type: boolean, description: "With done, the moved guests stay where they are. It needs the right to operate"}
         emergency: {type: boolean}
-        hash: {type: string, minLength: 12}
+        hash: {type: string, minLength: 12, description: "The plan to approve. With the start of a round that has no date and no refresh, the whole hash of its preview"}
         note: {type: string, maxLength: 4000}
         hands_off: {type: boolean}
         text: {type: string, maxLength: 4000}

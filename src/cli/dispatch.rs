@@ -82,7 +82,7 @@ pub(crate) async fn dispatch_command(
             super::conversation::run_conversation_command(client()?, command, printer).await
         }
         CliCommand::Vendor(args) => vendor::run_vendor_command(&client()?, args, printer).await,
-        CliCommand::Round(command) => rounds::run_round_command(client, command, printer).await,
+        CliCommand::Round(command) => rounds::run_round_command(global, command, printer).await,
         CliCommand::Customers(command) => customers::run_customers_command(&client()?, command, printer).await,
         CliCommand::Clusters => list_clusters(&ServiceClient::for_fleet(global)?, printer).await,
         CliCommand::Alerts { resolve: Some(id), .. } => {

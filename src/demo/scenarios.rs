@@ -148,8 +148,11 @@ impl DemoEnvironment {
         let text = pitlane_files::read_text(&path).map_err(|why| not_possible(format!("{name}: {why}")))?;
         let file = parse_round_file(&name, &text).map_err(not_possible)?;
         let round = file.round.clone();
-        self.submit_request(RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes: true, at: None }), by)
-            .await?;
+        self.submit_request(
+            RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes: true, hash: None, at: None }),
+            by,
+        )
+        .await?;
         let text = format!("The rolling update {round} has started. Its settings are in {name}.");
         Ok(describe_outcome(text, &format!("/rounds/{round}"), &["update show", &format!("update report {round}")]))
     }

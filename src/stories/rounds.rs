@@ -152,7 +152,7 @@ impl StoryRunner {
         let kind = match *words {
             [how @ ("start" | "begin"), ref keys @ ..] => {
                 let (at, keys) = split_off_date(keys, self.now())?;
-                RoundRequest::Start { file: Box::new(build_round_file(keys)?), yes: how == "begin", at }
+                RoundRequest::Start { file: Box::new(build_round_file(keys)?), yes: how == "begin", hash: None, at }
             }
             ["reschedule", ref date @ ..] => {
                 RoundRequest::Reschedule { round, at: split_off_date(date, self.now())?.0.ok_or("at TIME, or in 2d")? }

@@ -159,7 +159,10 @@ fn work_approved_by(request: &RequestKind, cases: &[Case]) -> Option<SimWork> {
         | RequestKind::Schedule { node, yes: true, .. } => SimWork::Drain(node.clone()),
         RequestKind::Approve { case, .. } => SimWork::Drain(cases.iter().find(|one| one.id == *case)?.node.clone()),
         RequestKind::Round(
-            RoundRequest::Start { yes: true, .. } | RoundRequest::Approve { .. } | RoundRequest::SaveSchedule { .. },
+            RoundRequest::Start { yes: true, .. }
+            | RoundRequest::Start { hash: Some(_), .. }
+            | RoundRequest::Approve { .. }
+            | RoundRequest::SaveSchedule { .. },
         ) => SimWork::Update,
         RequestKind::Recovery(RecoveryRequest::Approve { .. }) => SimWork::Recovery,
         RequestKind::Recovery(RecoveryRequest::Failback { node, .. }) => SimWork::Failback(node.clone()),

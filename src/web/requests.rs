@@ -186,7 +186,10 @@ fn is_whole_hash(hash: &PlanHash) -> bool {
 /// Validates the names in a round request, and returns its free text. The turn validates the round's file.
 fn validate_names_and_return_free_text(kind: &RoundRequest) -> Result<&str, HttpRefusal> {
     let (round, nodes, text): (_, Vec<_>, &str) = match kind {
-        RoundRequest::Start { file, .. } => {
+        RoundRequest::Start { file, hash, .. } => {
+            if hash.as_ref().is_some_and(|hash| !is_whole_hash(hash)) {
+                return Err(HttpRefusal::Malformed("a plan's hash has 64 hexadecimal digits".to_owned()));
+            }
             let nodes = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
             (&file.round, nodes.collect(), file.when.as_ref().map_or("", |name| name.as_str()))
         }

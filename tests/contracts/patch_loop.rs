@@ -86,7 +86,12 @@ impl ManagedCluster {
     }
 
     async fn start_round(&self, more_keys: &str, at: Option<Time>) {
-        let ask = RequestKind::Round(RoundRequest::Start { file: Box::new(round_file(more_keys)), yes: true, at });
+        let ask = RequestKind::Round(RoundRequest::Start {
+            file: Box::new(round_file(more_keys)),
+            yes: true,
+            hash: None,
+            at,
+        });
         let request = OperatorRequest {
             id: RequestId::from("start"),
             by: "alice".into(),

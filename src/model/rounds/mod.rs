@@ -62,6 +62,8 @@ pub struct Round {
     pub started_at: Time,
     /// The person who started the round approves its first plan in advance.
     pub is_approved_in_advance: bool,
+    /// The same, but only if the first plan has this hash.
+    pub agreed_plan: Option<PlanHash>,
     /// The nodes, in the order of the work once the round is planned.
     pub nodes: Vec<RoundNode>,
     pub plan: RoundPlanState,
@@ -134,6 +136,9 @@ pub enum RoundRequest {
         file: Box<RoundFile>,
         #[serde(default)]
         yes: bool,
+        /// Approves the first plan if it has this hash.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        hash: Option<PlanHash>,
         /// The round's date.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         at: Option<Time>,

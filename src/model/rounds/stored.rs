@@ -11,7 +11,7 @@ use super::{
 };
 use crate::case::CaseCancellation;
 use crate::fault::FaultKey;
-use crate::ids::Person;
+use crate::ids::{Person, PlanHash};
 use crate::revision::LastDecision;
 use crate::rules::rounds::RoundFile;
 use crate::time::Time;
@@ -25,6 +25,8 @@ pub(super) struct StoredRound {
     by: Person,
     started_at: Time,
     yes: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    agreed_plan: Option<PlanHash>,
     nodes: Vec<RoundNode>,
     offer: Option<RoundPlan>,
     first_approver: Option<Person>,
@@ -75,6 +77,7 @@ impl From<StoredRound> for Round {
             by: stored.by,
             started_at: stored.started_at,
             is_approved_in_advance: stored.yes,
+            agreed_plan: stored.agreed_plan,
             nodes: stored.nodes,
             plan,
             status,
@@ -108,6 +111,7 @@ impl From<Round> for StoredRound {
             by: round.by,
             started_at: round.started_at,
             yes: round.is_approved_in_advance,
+            agreed_plan: round.agreed_plan,
             nodes: round.nodes,
             offer,
             first_approver,

@@ -35,7 +35,7 @@ pub(super) async fn submit_new_round_form(
     let (file, date) = parse_new_round(&web_state, &mut fields);
     fields.ensure_no_mistakes().map_err(HttpRefusal::Malformed)?;
     let name = file.round.clone();
-    let start = RoundRequest::Start { file: Box::new(file), yes: false, at: date.map(|date| date.begins) };
+    let start = RoundRequest::Start { file: Box::new(file), yes: false, hash: None, at: date.map(|date| date.begins) };
     let key = non_empty_idempotency_key(typed.get("key"));
     let receipt = submit_request(&web_state, &caller, RequestKind::Round(start), key).await?;
     Ok(Redirect::to(&match wait_for_reply(&web_state, &receipt).await {

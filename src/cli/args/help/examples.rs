@@ -30,6 +30,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Cancel the case of a node", r#"pitlane abort pve2 --reason "the part has not arrived""#),
     ("Show the newest case of a node", "pitlane show pve2"),
     ("Show a case by its number", "pitlane show 12"),
+    ("Upgrade all nodes, one at a time", "pitlane update start"),
     ("See what a rolling update would do", "pitlane update plan december.yaml"),
     ("Start it", "pitlane update start december.yaml"),
     ("See how far the newest one is", "pitlane update show"),

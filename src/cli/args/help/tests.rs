@@ -155,7 +155,7 @@ fn words_from_other_tools_get_a_whole_command() {
         ("pitlane maintenance disable pve1", "pitlane done pve1 "),
         ("pitlane maintenance enable", "pitlane drain NODE "),
         ("pitlane help maintenance", "pitlane drain NODE "),
-        ("pitlane reboot", "pitlane update start FILE"),
+        ("pitlane reboot", "pitlane update start [FILE]"),
         ("pitlane undo pve2", "pitlane cancel pve2 "),
         ("pitlane upgrade cancel", "pitlane cancel NAME"),
         ("pitlane list", "pitlane status"),

@@ -154,7 +154,7 @@ fn make_first_plan(context: &mut RoundContext) -> Result<(), Wait> {
         return preparation::keep_plan_current(context);
     }
     planning::plan_round(context)?;
-    if context.round.is_approved_in_advance && !context.round.status.has_ended() {
+    if context.take_approval_given_in_advance() && !context.round.status.has_ended() {
         context.record_approval_given_in_advance();
     }
     Ok(())

@@ -21,7 +21,8 @@ impl RoundSet<'_> {
         // Other halts let the node that has begun finish its work.
         let is_held = round.status.are_jobs_held() || (round.status.is_halted() && own_case.is_none());
 
-        (round.plan.was_approved() || round.is_approved_in_advance) && has_work_left && !is_held
+        let has_yes_in_advance = round.is_approved_in_advance || round.agreed_plan.is_some();
+        (round.plan.was_approved() || has_yes_in_advance) && has_work_left && !is_held
     }
 
     pub(crate) fn halt_for_old_approval(&mut self, cases: &[CaseContext]) {

@@ -109,6 +109,7 @@ pub fn draft_round(
         by: operator,
         started_at: view.now,
         is_approved_in_advance: false,
+        agreed_plan: None,
         nodes: nodes.into_iter().map(entry).collect(),
         plan: RoundPlanState::Planning,
         status: RoundStatus::Running,

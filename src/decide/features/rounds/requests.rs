@@ -36,9 +36,13 @@ pub(crate) fn apply_round_request<'a>(
 ) -> Result<(), Message> {
     let cancel = |reason: &str| CaseCancellation { by: operator.clone(), at: view.now, reason: reason.to_owned() };
     match kind {
-        RoundRequest::Start { file, yes, at } => {
+        RoundRequest::Start { file, yes, hash, at } => {
             let date = at.map(|at| validate_round_date(file, at, view)).transpose()?;
-            add_round(RoundStart { file, by: operator.clone(), yes: *yes, date, schedule: None }, rounds, view)?;
+            add_round(
+                RoundStart { file, by: operator.clone(), yes: *yes, agreed_plan: hash.clone(), date, schedule: None },
+                rounds,
+                view,
+            )?;
         }
         RoundRequest::Reschedule { round, at } => {
             rounds.schedules.ensure_before_next_date(round, *at, view)?;
@@ -133,19 +137,24 @@ pub(crate) fn start_dated_round<'a>(
     view: &'a DecisionView<'a>,
 ) -> Result<(), Message> {
     let by = schedule.acting_person();
-    add_round(RoundStart { file, by, yes: false, date: Some(date), schedule: Some(schedule) }, rounds, view)
+    add_round(
+        RoundStart { file, by, yes: false, agreed_plan: None, date: Some(date), schedule: Some(schedule) },
+        rounds,
+        view,
+    )
 }
 
 struct RoundStart<'f> {
     file: &'f RoundFile,
     by: Person,
     yes: bool,
+    agreed_plan: Option<PlanHash>,
     date: Option<RoundDate>,
     schedule: Option<ScheduleOrigin>,
 }
 
 fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a DecisionView<'a>) -> Result<(), Message> {
-    let RoundStart { file, by, yes, date, schedule } = start;
+    let RoundStart { file, by, yes, agreed_plan, date, schedule } = start;
     // Only one round runs at a time, but one with a date may wait beside it. Names must be unique in either case.
     let running = rounds.running.as_ref().filter(|_| date.is_none()).map(RoundContext::round_name);
     if let Some(name) = running.or_else(|| {
@@ -172,7 +181,11 @@ fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a Decisio
         begins: date.map(|date| date.begins),
     });
 
-    let mut context = RoundContext::new(view, Round { is_approved_in_advance: yes, date, schedule, ..round });
+    // A date or a refresh is no part of a preview, so such a plan needs its own approval.
+    let mut round = Round { is_approved_in_advance: yes, date, schedule, ..round };
+    round.agreed_plan = agreed_plan.filter(|_| !round.is_planned_in_passes());
+
+    let mut context = RoundContext::new(view, round);
     context.record_event(started);
     match date {
         Some(_) => rounds.upcoming.push(context),

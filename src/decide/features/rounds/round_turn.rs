@@ -132,7 +132,14 @@ impl<'a> RoundContext<'a> {
         });
     }
 
-    /// Applies the `--yes` with which the round was started to the offered plan.
+    /// Whether the yes with which the round was started covers the offered plan. A yes to a preview counts only once.
+    pub(crate) fn take_approval_given_in_advance(&mut self) -> bool {
+        let agreed = self.round.agreed_plan.take();
+        let offered = self.round.plan.pending_offer().map(|offer| offer.plan.approval_hash(&self.round.file));
+        self.round.is_approved_in_advance || (agreed.is_some() && agreed == offered)
+    }
+
+    /// Applies the yes with which the round was started to the offered plan.
     pub(crate) fn record_approval_given_in_advance(&mut self) {
         let starter = self.round.by.clone();
         if self.record_approval(&starter).is_err() {

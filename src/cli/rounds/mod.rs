@@ -1,37 +1,34 @@
 //! `pitlane update`: rolling updates, which do the same work on every node, one node at a time.
 
-use std::collections::BTreeSet;
+mod follow;
+mod without_file;
+
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use clap::Subcommand;
 use clap_complete::ArgValueCandidates;
+use follow::RoundFollower;
 use pitlane_config::update_schedules::{is_schedule_file, parse_schedule_file};
-use pitlane_model::api::rounds::{NodeProgress, NodeProgressState, RoundView};
-use pitlane_model::api::views::ServiceStatus;
+use pitlane_model::api::rounds::RoundView;
 use pitlane_model::ids::PlanHash;
-use pitlane_model::json::ToJson;
 use pitlane_model::message::{Message, message};
 use pitlane_model::report::RoundReport;
 use pitlane_model::request::RequestKind;
-use pitlane_model::rounds::{RoundEnding, RoundRequest};
+use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::rules::rounds::{RoundFile, validate_round_name};
-use pitlane_model::time::{Period, Time};
+use pitlane_model::time::Period;
 use pitlane_model::typed_time::{TimeDirection, read_duration};
-use serde_json::json;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
-use super::follow::{UNREACHABLE_MAX, WaitDeadline};
 use super::request::request_and_await_reply;
 use super::time_arg::TimeArg;
 use super::update_schedules::{self, UpdateScheduleCommand, describe_schedule_after};
-use super::{Printer, complete, input, screen};
+use super::{GlobalArgs, Printer, complete, input};
 
 /// Planning a round can be slow, because it examines every guest of every node.
 const PLANNING_TIMEOUT: Period = Period::mins(5);
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum RoundCommand {
@@ -44,10 +41,12 @@ pub enum RoundCommand {
     },
     /// Start a rolling update; it shows its plan and waits for approval.
     ///
-    /// Exits with 3 if it is refused, and with --wait with 1 if it is stopped or misses its date.
+    /// Without a file it upgrades all nodes. At a terminal it then asks, and follows the update; after Ctrl-C the same
+    /// command follows it again. Exits with 3 if it is refused, and while it follows with 1 if the update is stopped or
+    /// misses its date.
     Start {
         /// The file that describes the update; `pitlane files round.example.yaml` prints an example.
-        file: PathBuf,
+        file: Option<PathBuf>,
         /// Approve the plan in advance, whatever it is.
         #[arg(long)]
         yes: bool,
@@ -146,17 +145,13 @@ pub enum RoundCommand {
     },
 }
 
-pub(crate) async fn run_round_command(
-    make_client: impl Fn() -> Result<ServiceClient, CliError>,
-    command: &RoundCommand,
-    printer: Printer,
-) -> CliResult {
+pub(crate) async fn run_round_command(global: &GlobalArgs, command: &RoundCommand, printer: Printer) -> CliResult {
+    let make_client = || ServiceClient::new(global);
     let request = match command.clone() {
         RoundCommand::Plan { file } => {
             let path = file.to_string_lossy().into_owned();
             let (file, is_schedule) = read_round_or_schedule_file(&make_client, &file).await?;
-            let view: RoundView =
-                make_client()?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", &file, "plan").await?;
+            let view = fetch_preview(global, &file).await?;
             let start = if is_schedule {
                 message!("This is what the schedule would do today. Save it: [pitlane update schedule add {path}]\n")
             } else {
@@ -168,7 +163,11 @@ pub(crate) async fn run_round_command(
             });
             return Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done });
         }
-        RoundCommand::Start { file, yes, at, wait, timeout } => {
+        RoundCommand::Start { file: None, yes, at, wait, timeout } => {
+            let options = without_file::StartOptions { yes, at, wait, timeout };
+            return without_file::start_upgrade_of_all_nodes(global, options, printer).await;
+        }
+        RoundCommand::Start { file: Some(file), yes, at, wait, timeout } => {
             let path = file.to_string_lossy().into_owned();
             let (file, is_schedule) = read_round_or_schedule_file(&make_client, &file).await?;
             if is_schedule {
@@ -180,7 +179,11 @@ pub(crate) async fn run_round_command(
                 Some(at) => Some(at.resolve_with_service_clock(&client).await?),
                 None => None,
             };
-            return match start_round(&client, file, yes, at, wait.then_some(timeout), printer).await {
+            let follower = RoundFollower::new(&client, &file.round, wait.then_some(timeout), printer);
+            return match follower
+                .start_and_follow(RoundRequest::Start { file: Box::new(file), yes, hash: None, at })
+                .await
+            {
                 Err(error) if error.exit == CliExit::Refused && is_observing(&client).await.unwrap_or(false) => {
                     let text = message!("{error}\nTo see what it would do: [pitlane update plan {path}]");
                     Err(CliError::new(error.exit, text))
@@ -211,6 +214,10 @@ pub(crate) async fn run_round_command(
     };
     request_and_await_reply(&make_client()?, &RequestKind::Round(request), None, printer).await?;
     Ok(CliExit::Done)
+}
+
+async fn fetch_preview(global: &GlobalArgs, file: &RoundFile) -> Result<RoundView, CliError> {
+    ServiceClient::new(global)?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", file, "plan").await
 }
 
 async fn is_observing(client: &ServiceClient) -> Result<bool, CliError> {
@@ -269,109 +276,13 @@ async fn show_round(client: &ServiceClient, round: Option<&str>, printer: Printe
     }
     let all: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;
     printer.print_prose(&all, || match all.split_first() {
-        None => message!("There was no rolling update yet. [pitlane update start FILE] begins one.\n"),
+        None => message!("There was no rolling update yet. [pitlane update start] begins one.\n"),
         Some((newest, earlier)) => earlier.iter().fold(message!("{newest}"), |text, round| {
             let label = if round.is_upcoming() { "Upcoming" } else { "Earlier" };
             message!("{text}{label}: {} ({})\n", round.line, round.id)
         }),
     });
     Ok(CliExit::Done)
-}
-
-/// Starts a round and follows it. With `wait_timeout`, follows it until it ends or that time has passed; otherwise only
-/// until it has a plan.
-async fn start_round(
-    client: &ServiceClient,
-    file: RoundFile,
-    approve_plan: bool,
-    at: Option<Time>,
-    wait_timeout: Option<Period>,
-    printer: Printer,
-) -> CliResult {
-    let path = round_api_path(&file.round)?;
-    let until = WaitDeadline::from_timeout(wait_timeout.unwrap_or(PLANNING_TIMEOUT));
-    let goes_on = message!("the rolling update continues; follow it: [pitlane update show {}]", file.round);
-    request_and_await_reply(
-        client,
-        &RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes: approve_plan, at }),
-        Some(&until),
-        printer,
-    )
-    .await?;
-    tokio::select! {
-        ended = follow_round(client, &path, wait_timeout.is_some(), printer) => ended,
-        () = tokio::time::sleep(until.time_left()) => Err(CliError::new(CliExit::Waiting, goes_on)),
-        Ok(()) = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, goes_on)),
-    }
-}
-
-async fn follow_round(client: &ServiceClient, api_path: &str, wait_for_end: bool, printer: Printer) -> CliResult {
-    let mut last = None;
-    let mut printed_texts = BTreeSet::new();
-    let mut seen_at = Instant::now();
-    loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
-        let view: RoundView = match client.get_json(api_path).await {
-            Err(stop) if stop.exit == CliExit::Unseen && seen_at.elapsed() < UNREACHABLE_MAX => continue,
-            other => other?,
-        };
-        seen_at = Instant::now();
-        if view.plan.is_none() && view.end.is_none() && !view.needs_a_person {
-            continue;
-        }
-        if let Some(changes) = describe_round_changes(client, &view, last.as_ref(), &mut printed_texts).await {
-            let text = screen::fit_to_terminal(changes.trim_end());
-            printer.print_event(&text, || json!({"event": "round", "round": view.to_json_value()}));
-        }
-        let next = format_next_command(&view);
-        if (view.end.is_some() || !wait_for_end) && !next.is_empty() {
-            printer.print_summary(&next);
-        }
-        match view.end.as_ref().map(|end| end.how) {
-            Some(RoundEnding::Finished) => return Ok(CliExit::Done),
-            Some(RoundEnding::Refused) => return Ok(CliExit::Refused),
-            Some(RoundEnding::Stopped | RoundEnding::Missed) => return Ok(CliExit::Failed),
-            None if wait_for_end => last = Some(view),
-            None if view.plan.is_some() => return Ok(CliExit::Done),
-            None => return Ok(if view.refusals.is_empty() { CliExit::Unseen } else { CliExit::Refused }),
-        }
-    }
-}
-
-/// Describes the whole round when it begins, ends or starts to wait. Otherwise returns one line for each node that
-/// has news.
-async fn describe_round_changes(
-    client: &ServiceClient,
-    view: &RoundView,
-    previous: Option<&RoundView>,
-    printed_texts: &mut BTreeSet<String>,
-) -> Option<Message> {
-    let same = |previous: &&RoundView| {
-        view.end.is_none() && (view.waits_for.is_none() || view.waits_for == previous.waits_for)
-    };
-    let Some(previous) = previous.filter(same) else { return Some(message!("{view}")) };
-    let changed: Vec<_> = view.nodes.iter().filter(|new| record_if_news(new, &previous.nodes, printed_texts)).collect();
-    if changed.is_empty() {
-        return None;
-    }
-    // The service's clock may differ from this machine's, and all other times are the service's.
-    let status = client.get_json::<ServiceStatus>("/api/v1/status").await;
-    let now = status.map_or_else(|_| Time::now(), |status| status.now);
-    let lines = changed.iter().map(|new| message!("{now}  {} {}: {}\n", new.node, new.state, new.text.to_one_line()));
-    Some(lines.collect())
-}
-
-/// A node's new state is news. So is each reason why its health checks or its return wait, because these can last for
-/// minutes. A reason counts once in a state, since the text may alternate between polls.
-fn record_if_news(new: &NodeProgress, previous: &[NodeProgress], printed_texts: &mut BTreeSet<String>) -> bool {
-    let is_state_new = !previous.iter().any(|old| old.node == new.node && old.state == new.state);
-    if !matches!(new.state, NodeProgressState::Soaking | NodeProgressState::Returning) {
-        return is_state_new;
-    }
-    if is_state_new {
-        printed_texts.clear();
-    }
-    printed_texts.insert(new.text.to_string())
 }
 
 fn parse_round_date(text: &str) -> Result<TimeArg, String> {
@@ -399,28 +310,4 @@ async fn read_round_or_schedule_file(
 fn round_api_path(round: &str) -> Result<String, CliError> {
     validate_round_name(round).map_err(|why| CliError::new(CliExit::Usage, why))?;
     Ok(format!("/api/v1/rounds/{round}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_failing_health_check_is_printed_once() {
-        let mut previous = Vec::new();
-        let mut printed_texts = BTreeSet::new();
-        for (state, text, is_news) in [
-            (NodeProgressState::Draining, "still on the node: guests 101 and 102", true),
-            (NodeProgressState::Draining, "still on the node: guest 102", false),
-            (NodeProgressState::Soaking, "the health checks run", true),
-            (NodeProgressState::Soaking, "bond0 is down", true),
-            (NodeProgressState::Soaking, "the health checks run", false),
-            (NodeProgressState::Soaking, "bond0 is down", false),
-            (NodeProgressState::Returning, "bond0 is down", true),
-        ] {
-            let new = NodeProgress { node: "pve1".into(), state, text: text.into(), case: None, lines: Vec::new() };
-            assert_eq!(record_if_news(&new, &previous, &mut printed_texts), is_news, "{state}: {text}");
-            previous = vec![new];
-        }
-    }
 }
