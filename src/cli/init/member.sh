@@ -127,9 +127,17 @@ fi
 is_authorized() { # key
     [ -n "$1" ] && grep -v '^ *#' "$PVE/priv/authorized_keys" 2>/dev/null | grep -qF "$(printf '%s\n' "$1" | cut -d' ' -f1,2)"
 }
+# Another installation may own such a key, so none is removed.
+name_older_keys() { # script what
+    older=$(grep -v '^ *#' "$PVE/priv/authorized_keys" 2>/dev/null | grep "command=\"/usr/local/sbin/$1[\" ]") || return 0
+    say "WARNING: these older lines of $PVE/priv/authorized_keys may still run $2. Give the new line their options, and" \
+        "remove those that no other installation uses:"
+    printf '%s\n' "$older" | sed 's|AAAA[A-Za-z0-9+/]*\([A-Za-z0-9+/=]\{12\}\)|...\1|; s/^/  /' >&2
+}
 authorize_key() { # key script what
     ! is_authorized "$1" || return 0
     say "SSH key that may run $3 alone"
+    name_older_keys "$2" "$3"
     # A last line without its end would swallow ours.
     [ ! -s "$PVE/priv/authorized_keys" ] || [ -z "$(tail -c 1 "$PVE/priv/authorized_keys")" ] || echo >>"$PVE/priv/authorized_keys"
     printf 'restrict,command="/usr/local/sbin/%s" %s\n' "$2" "$1" >>"$PVE/priv/authorized_keys"
@@ -193,6 +201,13 @@ printf '%s' "$addresses" | answer addresses
 printf '%s' "$ports" | answer ssh-ports
 printf '%s' "$bmcs" | answer bmcs
 echo "$(uname -n | cut -d. -f1) ${SSH_CONNECTION:-}" | awk '{ print "node", $1; print "address", $4; print "port", $5 }' | answer login
+# How the cluster sends its own mail, for the proposals of `pitlane init`. No password is read.
+{
+    awk -F: '$1 == "user" && $2 == "root@pam" { print "root", $7 }' "$PVE/user.cfg" || :
+    awk '/^[^ \t]/ { is_first_smtp = $1 == "smtp:" && !seen++ }
+        is_first_smtp && $1 ~ /^(server|port|username|from-address)$/ { print $1, $2 }' "$PVE/notifications.cfg" || :
+    echo relayhost "$(postconf -h relayhost)"
+} 2>/dev/null | answer mail
 # The name in a certificate by which this node may be reached: one that begins with the node's name, else the first.
 certificate_name() { # node file
     openssl x509 -in "$2" -noout -ext subjectAltName 2>/dev/null | perl -e '
