@@ -15,4 +15,6 @@ mod leases;
 mod minimal_ports;
 #[path = "stories/judged_in_code/mod.rs"]
 mod stories;
+#[path = "support/terminal.rs"]
+mod terminal;
 mod tidy;

@@ -8,6 +8,7 @@
 //! turns that off. Text from an alert's labels can never inject a header.
 
 mod connection;
+mod probe;
 mod refusal;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +31,7 @@ use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use pitlane_net::format_error_chain;
 use pitlane_net::tls::TlsTrust;
+pub use probe::{probe_mail_server, test_mail_settings};
 use refusal::is_address_refused;
 use sha2::{Digest, Sha256};
 
@@ -43,6 +45,9 @@ const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many partly delivered mails are tracked. Beyond that the oldest is dropped, and its retry goes to all recipients
 /// again.
 const PARTLY_DELIVERED_MAX: usize = 1000;
+/// What error messages call the stages of a session.
+const LOGIN_STAGE: &str = "the login";
+const SENDER_STAGE: &str = "the sender";
 /// The maximum length of a subject, in characters.
 const SUBJECT_MAX: usize = 200;
 /// The length to which titles are shortened for a subject, in characters. Mail programs show no more in their lists.
@@ -98,6 +103,8 @@ pub enum SmtpError {
     Setup(String),
     #[error("no connection to the mail server: {0}")]
     NoConnection(String),
+    #[error("no connection to the mail server: TLS fails: {why}")]
+    UntrustedCertificate { why: String, fingerprint: String },
     #[error("the mail server offers no STARTTLS; nothing was sent unencrypted")]
     NoStartTls,
     #[error("the mail server offers no login that we know ({0})")]
@@ -125,9 +132,10 @@ impl From<SmtpError> for PortError {
         let text = error.to_string();
         match error {
             SmtpError::Setup(_) => Self::NotConfigured(text),
-            SmtpError::NoConnection(_) | SmtpError::TemporaryFailure { .. } | SmtpError::BrokenOff(_) => {
-                Self::Unreachable(text)
-            }
+            SmtpError::NoConnection(_)
+            | SmtpError::UntrustedCertificate { .. }
+            | SmtpError::TemporaryFailure { .. }
+            | SmtpError::BrokenOff(_) => Self::Unreachable(text),
             SmtpError::BrokenAfterText | SmtpError::TooSlow(_) => Self::TooSlow(text),
             // `SomeDeferred` must not map to `Unreachable`. That error holds up all other mail, so one full mailbox
             // would block everything.
@@ -300,7 +308,7 @@ impl SmtpClient {
     ) -> Result<(AsyncSmtpConnection, RecipientReplies), SmtpError> {
         let mut connection = self.connect_and_log_in().await?;
         let mail = Mail::new(Some(self.from.email.clone()), vec![]);
-        connection.command(mail).await.map_err(|e| command_error(&e, "the sender"))?;
+        connection.command(mail).await.map_err(|e| command_error(&e, SENDER_STAGE))?;
         let mut answers = RecipientReplies::default();
         for to in recipients {
             match connection.command(Rcpt::new(to.clone(), vec![])).await {
@@ -357,15 +365,6 @@ impl SmtpClient {
     }
 }
 
-/// Connects and logs in, and sends no mail.
-pub async fn probe_mail_server(config: SmtpConfig) -> Result<(), SmtpError> {
-    let client = SmtpClient::new(config)?;
-    let connected = tokio::time::timeout(client.limit, client.connect_and_log_in()).await;
-    let mut connection = connected.map_err(|_| SmtpError::NoConnection("it does not answer".to_owned()))??;
-    let _ = tokio::time::timeout(QUIT_TIMEOUT, connection.quit()).await;
-    Ok(())
-}
-
 fn parse_mailbox(text: &str) -> Result<Mailbox, SmtpError> {
     text.parse().map_err(|e| SmtpError::Setup(format!("{text:?} is not a valid email address: {e}")))
 }
@@ -375,7 +374,6 @@ fn message_build_error(why: impl std::fmt::Display) -> SmtpError {
 }
 
 async fn log_in(connection: &mut AsyncSmtpConnection, login: &MailLogin) -> Result<(), SmtpError> {
-    const LOGIN_STAGE: &str = "the login";
     let offers = |mechanism: &Mechanism| connection.server_info().supports_auth_mechanism(*mechanism);
     match login {
         MailLogin::Password { user, password } => {

@@ -84,8 +84,9 @@ pub enum CliCommand {
     Run,
     /// Give pitlane access to a cluster, and write the configuration.
     ///
-    /// It creates roles, a user and a token in Proxmox, installs the helper, and ends with a verdict
-    /// for each node. At a terminal it writes mode approve, and with --yes mode observe. See docs/start/quick-start.md.
+    /// It creates roles, a user and a token in Proxmox, installs the helper, and gives a verdict
+    /// for each node. At a terminal it writes mode approve and offers automatic repairs; with --yes it writes mode
+    /// observe. See docs/start/quick-start.md.
     Init(InitArgs),
     /// Check that everything pitlane needs is in place.
     ///

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, StoreLocation};
+use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, MailSettings, StoreLocation};
 use pitlane_decide::cluster_needs::ClusterDesign;
 use pitlane_decide::{WatchEvidence, judge_fan_watch};
 use pitlane_model::api::call_catalog::ExternalCall;
@@ -26,6 +26,7 @@ use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{HelperVersion, StorageDefinition, TokenPrivileges};
 use pitlane_model::seen::PortError;
+use pitlane_model::settings::mail::{MailTest, MailTestFailure};
 use pitlane_model::verdict::Verdict;
 use pitlane_ports::ArchivePort;
 use serde::Serialize;
@@ -84,6 +85,12 @@ pub trait LocalBackend: Send + Sync {
 
     /// For `init`: signs in to a BMC that is not configured yet, and checks that the account may read its sensors.
     async fn test_bmc_login(&self, node: &NodeName, bmc: &BmcNode) -> Result<(), PortError>;
+
+    /// For `init`: tests a mail server that is not configured yet.
+    async fn test_mail_settings(&self, mail: &MailSettings, test: MailTest) -> Result<(), MailTestFailure>;
+
+    /// For `init`: whether the configuration's Prometheus and Alertmanagers answer, as far as it has them.
+    async fn test_monitoring_servers(&self, config: &ClusterConfig) -> Result<(), PortError>;
 
     /// Checks the certificate of each server whose fingerprint is pinned in the configuration. The results are keyed by
     /// member name or configuration key.

@@ -9,14 +9,14 @@ use std::path::PathBuf;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::BackupDatastore;
-use pitlane_model::rules::DeclaredLocation;
+use pitlane_model::rules::{AutomationMode, DeclaredLocation};
 use pitlane_net::tls::TlsTrust;
 use serde_json::json;
 
 use super::Printer;
 use super::args::DiscoverArgs;
 use super::exit::{CliError, CliExit};
-use super::init::{MonitorSetup, SshAddress, backup_access};
+use super::init::{MonitorSetup, RepairSetup, SshAddress, backup_access};
 use super::proxmox_section::ProxmoxSection;
 
 /// How to reach one node of a cluster that is not configured yet.
@@ -128,6 +128,8 @@ pub(crate) struct ExistingSetup {
     pub runs_on: DeclaredLocation,
     /// Set if the hardware monitor is wanted.
     pub monitor: Option<MonitorSetup>,
+    /// Set if automatic repairs are wanted.
+    pub repairs: Option<RepairSetup>,
 }
 
 /// Prints the configuration; with `--json`, also the discovered facts.
@@ -170,11 +172,12 @@ pub(crate) fn render_config_yaml(
     if let Some(name) = &existing.name {
         line(&format!("name: {:<23} # tickets are found by it, so keep it", json!(name).to_string()));
     }
-    line(if existing.asks_before_moving {
-        "mode: approve                 # nothing moves without a yes; observe touches nothing, and act needs no yes"
-    } else {
-        "mode: observe                 # touches nothing; approve and act come later"
-    });
+    let repairs = existing.repairs.as_ref();
+    let least = if existing.asks_before_moving { AutomationMode::Approve } else { AutomationMode::Observe };
+    let mode = repairs.and_then(RepairSetup::mode).unwrap_or(least).to_string();
+    line(&format!(
+        "mode: {mode:<23} # observe touches nothing, approve needs a yes, and act leaves that to each policy"
+    ));
     line("# Where pitlane itself runs: {outside: true}, {vmid: N} or {node: NAME}. Mode act needs it.");
     line(&match &existing.runs_on {
         DeclaredLocation::Unset => "# self: {outside: true}".to_owned(),
@@ -235,11 +238,17 @@ pub(crate) fn render_config_yaml(
         None => line("# monitor: {proxmox: true, bmc: true}"),
     }
     line("");
-    line("# Optional: confirm and verify the alerts of your exporters by their sensors.");
-    line("# prometheus: {url: \"http://127.0.0.1:9090\"}");
-    line("");
+    if !repairs.is_some_and(RepairSetup::has_prometheus) {
+        line("# Optional: confirm and verify the alerts of your exporters by their sensors.");
+        line("# prometheus: {url: \"http://127.0.0.1:9090\"}");
+        line("");
+    }
+    repairs.iter().flat_map(|repairs| repairs.render_config_lines()).for_each(|text| line(&text));
     line("http:");
-    line("  listen: 127.0.0.1:9690");
+    match repairs.and_then(RepairSetup::render_listener_lines) {
+        Some(lines) => lines.iter().for_each(|text| line(&format!("  {text}"))),
+        None => line("  listen: 127.0.0.1:9690"),
+    }
     line(if existing.tokens {
         "  tokens_file: tokens.yaml    # who may ask what"
     } else {

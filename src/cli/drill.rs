@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use clap_complete::ArgValueCandidates;
 use pitlane_model::api::drill::{DrillAnswer, DrillLink, DrillRequest, DrillResult};
+use pitlane_model::ids::NodeName;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
@@ -29,6 +30,8 @@ const LINKS: [(DrillLink, &str); 9] = [
     (DrillLink::Channels, "channels"),
     (DrillLink::Ticket, "ticket"),
 ];
+/// With intervals of a minute, VictoriaMetrics needs up to 90 s for a scrape to show.
+pub(crate) const DEFAULT_TIMEOUT: Period = Period::mins(3);
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The channels are tested one after the other, and each may run into its own deadline.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
@@ -44,8 +47,7 @@ pub struct DrillArgs {
     #[arg(long)]
     pub yes: bool,
     /// How long to wait for each link.
-    // With intervals of a minute, VictoriaMetrics needs up to 90 s for a scrape to show.
-    #[arg(long, value_name = "TIME", value_parser = read_duration, default_value = "3m")]
+    #[arg(long, value_name = "TIME", value_parser = read_duration, default_value_t = DEFAULT_TIMEOUT)]
     pub timeout: Period,
 }
 
@@ -54,7 +56,11 @@ pub(crate) async fn run_drill(client: ServiceClient, args: &DrillArgs, printer: 
     // This refuses a name that is no member's.
     plan::fetch_plan(&client, &node, &BTreeSet::new()).await?;
     question::confirm(ANNOUNCEMENT.into(), "Start the drill?", args.yes, printer).await?;
+    test_links(client, &node, args.timeout, printer).await
+}
 
+/// `timeout` applies to each link.
+pub(crate) async fn test_links(client: ServiceClient, node: &NodeName, timeout: Period, printer: Printer) -> CliResult {
     let client = client.with_deadline(REQUEST_TIMEOUT);
     let id = random_hex::<6>();
     let mut results: Vec<(DrillLink, &str, DrillResult)> = Vec::new();
@@ -63,7 +69,7 @@ pub(crate) async fn run_drill(client: ServiceClient, args: &DrillArgs, printer: 
         let result = if link.is_on_alert_path() && is_path_cut {
             DrillResult::Skipped("an earlier link has failed".into())
         } else {
-            wait_for_link(&client, &DrillRequest { id: id.clone(), node: node.clone(), link }, args.timeout.0).await?
+            wait_for_link(&client, &DrillRequest { id: id.clone(), node: node.clone(), link }, timeout.0).await?
         };
         if let Some(line) = format_line(name, &result) {
             printer.print_summary(line);

@@ -1,6 +1,8 @@
 //! Asks the person at the terminal.
 
-use std::io::{IsTerminal as _, Write as _};
+use std::fs::File;
+use std::io::{IsTerminal as _, Read as _, Write as _};
+use std::os::fd::AsFd as _;
 
 use pitlane_model::message::Message;
 use pitlane_model::text::sanitize::sanitize_for_terminal;
@@ -64,7 +66,7 @@ fn show_prompt(preview: impl Into<Message>, prompt: &str) {
     let _ = std::io::stderr().write_all(text.as_bytes());
 }
 
-pub(crate) fn parse_yes_or_no(answer: &str) -> Option<bool> {
+fn parse_yes_or_no(answer: &str) -> Option<bool> {
     match answer.trim().to_ascii_lowercase().as_str() {
         "y" | "yes" => Some(true),
         "n" | "no" => Some(false),
@@ -77,9 +79,26 @@ pub(crate) async fn read_stdin_line() -> String {
     read_stdin_line_unless_ended().await.unwrap_or_default()
 }
 
-/// Reads on a separate thread so that Ctrl-C still ends the program.
 async fn read_stdin_line_unless_ended() -> Option<String> {
+    wait_for_person(read_line_unbuffered).await.flatten()
+}
+
+/// Waits on a separate thread, so that Ctrl-C still ends the program.
+pub(crate) async fn wait_for_person<T: Send + 'static>(read: impl FnOnce() -> T + Send + 'static) -> Option<T> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
-    std::thread::spawn(move || sender.send(std::io::stdin().lines().next().and_then(Result::ok)));
-    receiver.await.ok().flatten()
+    std::thread::spawn(move || drop(sender.send(read())));
+    receiver.await.ok()
+}
+
+/// A buffer would take answers that were typed ahead away from the questions that read single keys.
+fn read_line_unbuffered() -> Option<String> {
+    let mut stdin = File::from(std::io::stdin().as_fd().try_clone_to_owned().ok()?);
+    let mut line = Vec::new();
+    let mut byte = [0];
+    while byte != *b"\n" && stdin.read_exact(&mut byte).is_ok() {
+        line.extend(byte);
+    }
+
+    let text = String::from_utf8(line).ok().filter(|text| !text.is_empty())?;
+    Some(text.trim_end_matches(['\r', '\n']).to_owned())
 }

@@ -16,6 +16,7 @@ mod section;
 mod table;
 mod table_copy;
 pub mod wall_time;
+mod yaml_edits;
 mod yaml_pitfalls;
 mod yaml_tree;
 
@@ -94,11 +95,12 @@ pub use locations::{
     find_tokens_file,
 };
 pub use machines::parse_machine_table;
-pub use mail::MailSettings;
+pub use mail::{MailSettings, parse_mail_address};
 pub use mistakes::{Mistake, Mistakes, SourcePosition};
 pub use names::references::NameReferences;
 pub use names::{CustomerNames, ReportedNames, UnknownName, find_unknown_names};
 pub use notify::ChannelSettings;
+pub use pem::{ServerCertificate, read_server_certificate};
 pub use proxy::ProxySettings;
 pub use reader::{parse_document, schema_of};
 pub use sign_in::{OidcSettings, ProxmoxSignInSettings, SignInSettings};
@@ -110,6 +112,7 @@ pub use tables::LoadedTables;
 pub use tickets::{TicketKind, TicketSettings};
 pub use token_edits::{TokensText, format_token_entry};
 pub use tokens::{TokensFile, parse_tokens_file};
+pub use yaml_edits::{format_yaml_entry, with_yaml_list_item, with_yaml_value};
 
 #[cfg(test)]
 mod tests;

@@ -76,7 +76,7 @@ impl MailSettings {
 ///
 /// # Errors
 /// It is no such address; the message says what to write.
-pub(crate) fn parse_mail_address(text: &str) -> Result<String, String> {
+pub fn parse_mail_address(text: &str) -> Result<String, String> {
     let wrong = || format!("{text:?} is not a valid email address; write name@example.org");
     let (user, domain) = text.rsplit_once('@').ok_or_else(wrong)?;
     if !user.is_ascii() {

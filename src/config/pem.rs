@@ -4,9 +4,11 @@
 use std::path::Path;
 
 use rustls::RootCertStore;
+use rustls::client::verify_server_name;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::server::ParsedCertificate;
 use rustls::sign::CertifiedKey;
 
 pub(crate) const CERTIFICATE_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
@@ -15,6 +17,31 @@ const SSH_BEGIN: &str = "-----BEGIN OPENSSH PRIVATE KEY-----\n";
 const SSH_END: &str = "\n-----END OPENSSH PRIVATE KEY-----\n";
 /// The Base64 prefix of every OpenSSH key without a passphrase: the format's name and the cipher `none`.
 const SSH_UNENCRYPTED_PREFIX: &str = "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU";
+
+/// A certificate with its chain, and its private key, both in PEM.
+#[derive(Clone)]
+pub struct ServerCertificate {
+    pub chain: String,
+    pub key: String,
+}
+
+/// Reads the two files for a listener that is reached as `host`.
+///
+/// # Errors
+/// A file cannot be used, the two do not belong together, or the certificate is for other names.
+pub fn read_server_certificate(chain_file: &Path, key_file: &Path, host: &str) -> Result<ServerCertificate, String> {
+    let chain = super::files::read_pem(chain_file)?;
+    validate_certificate_chain_returning_warning(&chain, chain_file)?;
+    let key = super::files::read_pem(key_file)?;
+    validate_private_key(&key, key_file)?;
+    validate_key_pair(&chain, &key)?;
+
+    let leaf = CertificateDer::from_pem_slice(chain.as_bytes()).map_err(|why| why.to_string())?;
+    let name = ServerName::try_from(host).map_err(|why| format!("{host}: {why}"))?;
+    let verified = ParsedCertificate::try_from(&leaf).and_then(|leaf| verify_server_name(&leaf, &name));
+    verified.map_err(|why| format!("browsers would refuse {} for {host}: {why}", chain_file.display()))?;
+    Ok(ServerCertificate { chain, key })
+}
 
 /// # Errors
 /// `pem` holds no certificate, or one that cannot be parsed.

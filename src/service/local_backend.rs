@@ -11,7 +11,7 @@ use pitlane_cli::{
     DiscoveredCluster, DiscoveryError, GlobalArgs, LocalBackend, LocalVerdicts, LoopCaller, StatusPageCopy,
     StoreCommand,
 };
-use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, StoreLocation};
+use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, MailSettings, StoreLocation};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::api::hardware::HardwareReport;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
@@ -19,10 +19,12 @@ use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::machines::MachineDirectory;
 use pitlane_model::seen::PortError;
+use pitlane_model::settings::mail::{MailTest, MailTestFailure};
 use pitlane_ports::ArchivePort;
 
 use super::{
-    SystemClock, checks, discover, hardware_capture, recovery, standalone, status_page, store_command, store_handles,
+    SystemClock, checks, discover, hardware_capture, notify, recovery, standalone, status_page, store_command,
+    store_handles,
 };
 
 pub(crate) struct InProcessBackend;
@@ -113,6 +115,15 @@ impl LocalBackend for InProcessBackend {
             .await?
             .into_values()
             .collect()
+    }
+
+    async fn test_mail_settings(&self, mail: &MailSettings, test: MailTest) -> Result<(), MailTestFailure> {
+        let smtp = notify::build_smtp_config(mail, "smtp").map_err(|why| MailTestFailure::Server(why.to_string()))?;
+        pitlane_adapters::smtp::test_mail_settings(smtp, test).await
+    }
+
+    async fn test_monitoring_servers(&self, config: &ClusterConfig) -> Result<(), PortError> {
+        checks::test_monitoring_servers(config, Arc::new(SystemClock)).await
     }
 
     async fn certificate_pin_states_by_server(&self, config: &ClusterConfig) -> BTreeMap<String, PinState> {

@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 use super::pages::sandbox::run_in_sandbox;
 
 const UNIT: &str = "/etc/systemd/system/pitlane.service";
-const OFFER: &str = "Create them? [y/N]";
+const OFFER: &str = "Create them? [Y/n]";
 /// No cluster is served, so `init` fails at this file, which it reads after the offer.
 const INIT: &str = "pitlane init --answer /dev/null";
 
@@ -56,10 +56,10 @@ fn only_a_yes_at_a_terminal_sets_the_host_up() {
         for options in ["--yes", "--json", "--config other/pitlane.yaml"] {
             assert!(!run_init_at_terminal(options, "y").contains(OFFER), "{options}");
         }
-        assert!(run_init_at_terminal("", "").contains(OFFER));
+        assert!(run_init_at_terminal("", "n").contains(OFFER));
         assert_host_is_unchanged();
 
-        assert!(run_init_at_terminal("", "y").contains(OFFER));
+        assert!(run_init_at_terminal("", "").contains(OFFER));
         assert_eq!(fs::read_to_string(UNIT).expect("the unit"), include_str!("../../src/assets/pitlane.service"));
         // The runs above have left root's SSH key in `secrets`.
         let owners =

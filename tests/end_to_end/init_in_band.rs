@@ -45,14 +45,14 @@ async fn serve_nodes(files: [&[&str]; 3]) -> SandboxCluster {
     cluster
 }
 
-/// Types ahead, and then ends the input. Returns what the terminal showed, as one line.
+/// Types ahead, and says no to all further questions. Returns what the terminal showed, as one line.
 #[track_caller]
 fn run_init(options: &str, typed: &str) -> String {
     let line = format!("\"$PITLANE_PROGRAM\" init root@192.0.2.11 --runs-on outside {options}");
     let mut terminal = Command::new("script");
     terminal.args(["-qec", &line, "/dev/null"]).env("NO_COLOR", "1").stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut child = terminal.spawn().expect("script, of util-linux");
-    child.stdin.take().expect("piped").write_all(typed.as_bytes()).expect("it reads");
+    child.stdin.take().expect("piped").write_all(format!("{typed}n\nn\nn\n").as_bytes()).expect("it reads");
 
     let output = child.wait_with_output().expect("it started");
     let shown = String::from_utf8_lossy(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" ");
@@ -107,7 +107,7 @@ fn without_consent_nothing_is_installed_or_watched() {
         let _cluster = serve_nodes([&[DEVICE], &[DEVICE, PACKAGE], &[DEVICE]]).await;
 
         for (options, typed, is_offered) in
-            [("", "y\nn\n", true), ("", "y\nlater\n", true), ("", "y\n", true), ("--yes", "", false)]
+            [("", "y\nn\n", true), ("", "y\nlater\n", true), ("", "y\n\x04", true), ("--yes", "", false)]
         {
             let shown = run_init(options, typed);
 
@@ -192,7 +192,7 @@ fn an_existing_configuration_is_not_said_to_watch_the_hardware() {
         run_init("--yes", "");
         let config = fs::read_to_string(CONFIG).expect("init wrote it");
 
-        for (options, typed) in [("", "y\n\n"), ("--monitor --yes", "")] {
+        for (options, typed) in [("", "y\n\nn\n"), ("--monitor --yes", "")] {
             let shown = run_init(options, typed);
 
             assert_says(&shown, &["not watched yet. Copy `monitor:` from /etc/pitlane/pitlane.yaml.new"]);

@@ -169,6 +169,8 @@ def type_init(host: Host) -> None:
     init = Terminal(host, "pitlane init root@192.0.2.11")
     init.answer_yes("[y/N]")
     init.answer_yes("outside the cluster?")
+    init.wait_for(re.escape("automatic repairs? [Y/n]"))
+    os.write(init.keyboard, b"n\n")
     init.check_end("pitlane drain NODE")
 
     # The token for served_proxmox.

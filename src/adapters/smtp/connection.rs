@@ -12,7 +12,7 @@ use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream};
 use lettre::transport::smtp::commands::Starttls;
 use lettre::transport::smtp::extension::ClientId;
 use pitlane_model::settings::mail::{MailTls, is_fully_qualified_name};
-use pitlane_net::tls::describe_tls_error;
+use pitlane_net::tls::{describe_tls_error, find_untrusted_fingerprint};
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpStream, lookup_host};
@@ -134,11 +134,14 @@ impl SmtpTls {
 
     async fn start_tls(&self, tcp: TcpStream, greeting: &'static [u8]) -> Result<GreetingTlsStream, SmtpError> {
         let stream = self.connector.connect(self.name.clone(), tcp).await.map_err(|error| {
-            let tls = error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>());
-            SmtpError::NoConnection(match tls {
-                Some(why) => format!("TLS fails: {}", describe_tls_error(why)),
-                None => error.to_string(),
-            })
+            let Some(tls) = error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>()) else {
+                return SmtpError::NoConnection(error.to_string());
+            };
+            let why = describe_tls_error(tls);
+            match find_untrusted_fingerprint(tls) {
+                Some(fingerprint) => SmtpError::UntrustedCertificate { why, fingerprint: fingerprint.to_string() },
+                None => SmtpError::NoConnection(format!("TLS fails: {why}")),
+            }
         })?;
         Ok(GreetingTlsStream { greeting, stream })
     }

@@ -55,8 +55,12 @@ impl Endpoint {
             }
         };
         let token = read_token(global.token_file.as_deref())?;
-        let trusted = global.ca_file.clone().or_else(|| configured_address.ok().and_then(|t| t.certificate));
-        let http = build_http_client(token, trusted.map_or(TlsTrust::System, TlsTrust::SystemAndFile))?;
+        let trust = match (&global.ca_file, configured_address.ok().and_then(|address| address.certificate)) {
+            (Some(file), _) => TlsTrust::SystemAndFile(file.clone()),
+            (None, Some(file)) => TlsTrust::ServersOwnFile(file),
+            (None, None) => TlsTrust::System,
+        };
+        let http = build_http_client(token, trust)?;
         Ok(Self { http, base, is_service: true, is_configured_here: global.url.is_none() })
     }
 

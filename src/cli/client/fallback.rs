@@ -162,7 +162,7 @@ impl Fallback {
 }
 
 /// Only a refused connection shows that no service runs. Without an address, the service's client says what is wrong.
-async fn may_service_listen(global: &GlobalArgs) -> bool {
+pub(crate) async fn may_service_listen(global: &GlobalArgs) -> bool {
     let Ok(address) = ServiceAddress::from_config_file(&global.config) else { return true };
     match tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address.local_socket())).await {
         Ok(Err(error)) => error.kind() != std::io::ErrorKind::ConnectionRefused,

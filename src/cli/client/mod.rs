@@ -10,6 +10,7 @@ use bytes::Bytes;
 use endpoint::Endpoint;
 pub(crate) use endpoint::default_token_file;
 use fallback::Fallback;
+pub(crate) use fallback::may_service_listen;
 use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::ids::CaseId;
 use pitlane_model::json::ToJson;

@@ -24,7 +24,7 @@ pub(crate) fn describe_soak(case: &Case) -> Option<Message> {
     let Some(Wait::Repair(RepairWait::Soaking { until })) = &case.wait else { return None };
     let until = until.to_zoned(TimeZone::system()).strftime("%H:%M").to_string();
     Some(message!(
-        "{} is healthy, and must stay so until {until}. After Ctrl-C, repeat this command to go on.",
+        "{} is healthy, and must stay so until {until}. Without the service, Ctrl-C restarts this wait.",
         case.node
     ))
 }

@@ -62,7 +62,7 @@ fn parse_with_ssh_ports(text: &str) -> Value {
     config
 }
 
-fn value_at_dotted_key<'a>(document: &'a Value, key: &str) -> &'a Value {
+pub(super) fn value_at_dotted_key<'a>(document: &'a Value, key: &str) -> &'a Value {
     key.split('.').fold(document, |value, name| &value[name])
 }
 

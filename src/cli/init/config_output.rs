@@ -1,4 +1,4 @@
-//! Writes the discovered configuration. An existing file belongs to the operator and is never overwritten.
+//! Writes the discovered configuration. An existing file belongs to the operator, and changes only after a yes.
 
 use std::path::{Path, PathBuf};
 
@@ -7,10 +7,12 @@ use pitlane_model::message::{Message, message};
 use pitlane_model::settings::tickets::is_valid_in_correlation_id;
 use pitlane_model::text::words::format_list;
 
+use super::config_additions::{FileChange, SETTINGS_OF_EVERY_RUN, ask_to_write};
 use super::config_dir::ConfigDir;
+use super::terminal::TerminalQuestions;
 use super::{GlobalArgs, config_diff};
 use crate::discover::ExistingSetup;
-use crate::exit::CliError;
+use crate::exit::{CliError, CliExit};
 
 pub(crate) struct WrittenConfig {
     /// The file that holds the discovered configuration.
@@ -31,15 +33,72 @@ pub(crate) fn choose_cluster_name(config_file: &Path, name_in_proxmox: Option<&s
     Some(usable.unwrap_or("proxmox").to_owned())
 }
 
+/// Offers the lines that the existing configuration lacks, and returns whether they were written.
+pub(super) async fn offer_missing_lines(global: &GlobalArgs, text: &str) -> Result<bool, CliError> {
+    let change =
+        FileChange::to_follow(&global.config, text, &SETTINGS_OF_EVERY_RUN).filter(|change| !change.is_empty());
+    let Some(change) = change else { return Ok(false) };
+    if !ask_to_write(&[&change], &mut TerminalQuestions).await {
+        return Ok(false);
+    }
+    change.write().map(|()| true)
+}
+
+/// Writes the answers about repairs, and returns whether they are in force. `own_text` is set if this run has written the
+/// file, which then needs no yes.
+pub(super) async fn write_repairs(
+    global: &GlobalArgs,
+    config_dir: &ConfigDir,
+    text: &str,
+    own_text: Option<&str>,
+    setup: &ExistingSetup,
+) -> Result<bool, CliError> {
+    let Some(repairs) = &setup.repairs else { return Ok(false) };
+    let write_secrets = || {
+        setup.monitor.iter().try_for_each(|monitor| monitor.write_password_files(config_dir))?;
+        repairs.write_secret_files(config_dir)
+    };
+
+    let settings = [&SETTINGS_OF_EVERY_RUN[..], &repairs.list_settings()].concat();
+    let change = match own_text {
+        Some(own_text) => Some(FileChange::to_replace(&global.config, own_text, text)),
+        None => FileChange::to_follow(&global.config, text, &settings),
+    };
+    let Some(change) = change else {
+        write_secrets()?;
+        let new_name = format!("{}.new", config_file_name(global));
+        config_dir.write_file(&new_name, text, false)?;
+        let file = global.config.display();
+        let text =
+            format!("{file} cannot be edited safely; your answers are in {new_name} beside it. Copy them from there");
+        return Err(CliError::new(CliExit::Failed, text));
+    };
+
+    // The configuration comes last, so that it never names a file that is missing.
+    let changes: Vec<&FileChange> = repairs.fan_policy().into_iter().chain([&change]).collect();
+    if changes.iter().all(|change| change.is_empty()) {
+        return Ok(false);
+    }
+    if own_text.is_none() && !ask_to_write(&changes, &mut TerminalQuestions).await {
+        return Ok(false);
+    }
+    write_secrets()?;
+    changes.iter().try_for_each(|change| change.write()).map(|()| true)
+}
+
+fn config_file_name(global: &GlobalArgs) -> String {
+    global.config.file_name().map_or_else(|| "pitlane.yaml".into(), |name| name.to_string_lossy().into_owned())
+}
+
 pub(crate) fn write_discovered_config(
     global: &GlobalArgs,
     config_dir: &ConfigDir,
     text: &str,
     setup: &ExistingSetup,
     is_api_configured_well: bool,
+    has_new_lines: bool,
 ) -> Result<WrittenConfig, CliError> {
-    let name = global.config.file_name();
-    let name = name.map_or_else(|| "pitlane.yaml".into(), |name| name.to_string_lossy().into_owned());
+    let name = config_file_name(global);
     let file = config_dir.path(&name);
     let shown = file.display();
     if !config_dir.has_file(&name) {
@@ -54,7 +113,8 @@ pub(crate) fn write_discovered_config(
     let existing = pitlane_files::read_text(&file).unwrap_or_default();
     let changed_keys = config_diff::differing_config_keys(&existing, text, is_api_configured_well);
     if existing == text || changed_keys.is_empty() && pitlane_config::load_service_config(&global.config).is_ok() {
-        let text = message!("{shown} already matches the cluster, and is unchanged.");
+        let state = if has_new_lines { "has the new lines" } else { "already matches the cluster, and is unchanged" };
+        let text = message!("{shown} {state}.");
         return Ok(WrittenConfig { file, text });
     }
     let differs = if changed_keys.is_empty() {
@@ -64,8 +124,9 @@ pub(crate) fn write_discovered_config(
     };
     let new_name = message!("{name}.new");
     config_dir.write_file(&new_name, text, false)?;
+    let state = if has_new_lines { "has the new lines" } else { "is unchanged" };
     let text = message!(
-        "{shown} is unchanged and stays in force{}. The discovered configuration is in {new_name} beside it; copy what you need.{differs}",
+        "{shown} {state} and stays in force{}. The discovered configuration is in {new_name} beside it; copy what you need.{differs}",
         describe_existing_config(global)
     );
     Ok(WrittenConfig { file: config_dir.path(&new_name), text })

@@ -12,7 +12,7 @@ use super::usage_error;
 use crate::args::DEFAULT_CONFIG;
 use crate::exit::{CliError, CliExit, CliResult};
 use crate::files::SYSTEMD_UNIT;
-use crate::question::ask_yes_or_no;
+use crate::question::ask_with_default_yes;
 use crate::systemd_unit::{LOCAL_UNIT_PATH, has_unit};
 use crate::{GlobalArgs, Printer, atomic_file};
 
@@ -28,7 +28,7 @@ pub(super) async fn offer_host_setup(global: &GlobalArgs, printer: Printer) -> R
         return Ok(());
     }
 
-    if ask_yes_or_no(OFFER_TEXT, "Create them?").await {
+    if ask_with_default_yes(OFFER_TEXT, "Create them?").await {
         create_user_and_unit(printer).await?;
     }
     Ok(())

@@ -1,20 +1,25 @@
-//! `pitlane init`: sets pitlane up from scratch, and ends with a verdict for each node. One script, run as root on one
+//! `pitlane init`: sets pitlane up from scratch, gives a verdict for each node, and offers automatic repairs. One script, run as root on one
 //! member, creates pitlane's access to the cluster. Its output and what the cluster reports become the configuration.
 //! Every step is repeatable, so an interrupted run can be resumed.
 
 mod access;
 pub(crate) mod backup_access;
 mod ceph_key;
+mod config_additions;
 mod config_diff;
 mod config_dir;
 mod config_output;
+mod ending;
 mod first_operator;
 mod host;
 mod login;
 mod monitor;
 mod optional_scripts;
+mod questions;
+mod repairs;
 mod runs_on;
 mod script_output;
+mod service_start;
 mod ssh_keys;
 mod summary;
 mod terminal;
@@ -34,8 +39,11 @@ pub(crate) use monitor::MonitorSetup;
 use optional_scripts::{RESTORE_SCRIPT, UPDATE_SCRIPT};
 use pitlane_config::shipped;
 use pitlane_model::certificate_pin::PinState;
+use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
 use pitlane_model::text::hex;
+use pitlane_model::time::Time;
+pub(crate) use repairs::RepairSetup;
 use sha2::{Digest as _, Sha256};
 use ssh_keys::read_or_generate_ssh_public_key;
 use tokio::io::AsyncWriteExt as _;
@@ -54,7 +62,7 @@ const CLUSTER_SCRIPT: &str = include_str!("cluster.sh");
 const CONFIRMATION_TEXT: &str = "pitlane will create the user pitlane@pve with an API token (read; migrate, start and shut down \
 guests), and a root script with its SSH key (HA maintenance mode; list backups; read Ceph and BMCs; set noout).";
 const UPGRADE_CONFIRMATION_TEXT: &str = "pitlane is set up already, so this is an upgrade: it renews its roles \
-and its scripts, and creates what is missing. Your configuration stays as it is.";
+and its scripts, and creates what is missing. Your configuration changes only if you agree to the lines.";
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
 With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could
 destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";
@@ -208,13 +216,24 @@ async fn perform_setup(
         domains: access::parse_dns_domains_by_node(&sections).into_values().collect(),
         runs_on,
         monitor,
+        repairs: None,
     };
     ready.monitor.iter().try_for_each(|monitor| monitor.write_password_files(config_dir))?;
     let yaml = render_config_yaml(&found, &proxmox, &ready);
-    let written = config_output::write_discovered_config(global, config_dir, &yaml, &ready, is_api_configured_well)?;
+    let may_ask = printer.is_interactive() && !args.yes;
+    let is_new_config = !global.config.exists();
+    let has_new_lines = may_ask && config_output::offer_missing_lines(global, &yaml).await?;
+    let written = config_output::write_discovered_config(
+        global,
+        config_dir,
+        &yaml,
+        &ready,
+        is_api_configured_well,
+        has_new_lines,
+    )?;
     printer.print_hint(&written.text);
     let discovered = GlobalArgs { config: written.file, ..global.clone() };
-    warn_about_pin_expiry(&discovered, backend, printer).await;
+    warn_about_pin_expiry(&discovered, &members, backend, printer).await;
     let judged = check::compute_verdicts_without_service(&discovered, None, backend).await?;
     let summary = summary::SetupSummary {
         global,
@@ -227,7 +246,15 @@ async fn perform_setup(
         may_stop_cluster: sections.contains_key("cluster-stop"),
     };
     summary.print(args, token.as_deref(), printer);
-    Ok(CliExit::Done)
+    if !may_ask || summary.find_missing_access().is_some() {
+        printer.print_hint(summary.describe_next_command());
+        return Ok(CliExit::Done);
+    }
+
+    let own_text = is_new_config.then_some(yaml.as_str());
+    let ending =
+        ending::SetupEnding { summary, proxmox: &proxmox, sections: &sections, own_text, has_new_lines, backend };
+    ending.offer_repairs_and_service(printer).await
 }
 
 /// Finds the addresses at which the nodes answer, and saves their host keys for these addresses.
@@ -257,11 +284,20 @@ async fn connect_to_cluster(
     Ok(access)
 }
 
-/// Prints a warning with the expiry date of the pinned certificate that expires first.
-async fn warn_about_pin_expiry(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) {
+/// Prints a warning with the expiry date of the pinned certificate that expires first. Proxmox renews a node's certificate
+/// by itself, so those count whatever their date.
+async fn warn_about_pin_expiry(
+    global: &GlobalArgs,
+    members: &[&NodeName],
+    backend: &dyn LocalBackend,
+    printer: Printer,
+) {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else { return };
     let Ok(config) = service.find_cluster(global.cluster.as_deref()) else { return };
-    let pins = backend.certificate_pin_states_by_server(config).await;
+    let mut pins = backend.certificate_pin_states_by_server(config).await;
+    pins.retain(|server, pin| {
+        members.iter().any(|node| node.as_str() == server) || pin.is_server_access_lost_or_expiring(Time::now())
+    });
     let first = pins.iter().min_by_key(|(_, pin)| match pin {
         PinState::Matches { expires_at, .. } => Some(*expires_at),
         PinState::Replaced { .. } => None,

@@ -108,7 +108,7 @@ impl OptionalScript {
         script_output_sections.contains_key(self.option.trim_start_matches('-')) && config_dir.has_file(self.key_file)
     }
 
-    /// What is left to do before pitlane can use the script. `init` does not change an existing configuration.
+    /// What is left to do before pitlane can use the script.
     fn describe_next_step(&self, is_set_up: bool, is_configured: bool) -> Option<String> {
         let Self { name, key_file, setting, purpose, option, manual, .. } = self;
         match (is_set_up, is_configured) {

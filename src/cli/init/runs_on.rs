@@ -36,11 +36,15 @@ pub(crate) async fn determine_own_location(
     if args.yes || !std::io::stdin().is_terminal() {
         return Ok(DeclaredLocation::Unset);
     }
+    Ok(ask_for_own_location(members).await)
+}
+
+pub(super) async fn ask_for_own_location(members: &[&NodeName]) -> DeclaredLocation {
     let mut question = QUESTION.to_owned();
     loop {
         let _ = write!(std::io::stderr(), "{question}");
         match parse_own_location(&read_stdin_line().await, members) {
-            Ok(declared) => return Ok(declared),
+            Ok(declared) => return declared,
             Err(why) => question = format!("{why}: "),
         }
     }

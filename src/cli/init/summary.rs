@@ -60,7 +60,6 @@ impl SetupSummary<'_> {
         if args.answer.is_some() {
             printer.print_hint("\nThe script's output holds secrets: delete it here and on the node.");
         }
-        printer.print_hint(self.describe_next_command());
     }
 
     fn describe_cluster(&self) -> String {
@@ -69,7 +68,7 @@ impl SetupSummary<'_> {
     }
 
     /// Returns what pitlane cannot read or may not do, unless a node can be drained all the same.
-    fn find_missing_access(&self) -> Option<Wait> {
+    pub(super) fn find_missing_access(&self) -> Option<Wait> {
         if self.verdicts.iter().any(|judged| judged.verdict.is_clear()) {
             return None;
         }
@@ -77,7 +76,7 @@ impl SetupSummary<'_> {
         reasons.find(|reason| matches!(reason, Wait::Access(_)))
     }
 
-    fn describe_next_command(&self) -> Message {
+    pub(super) fn describe_next_command(&self) -> Message {
         let service = pitlane_config::load_service_config(&self.global.config).ok();
         let config = service.as_ref().and_then(|service| service.find_cluster(self.global.cluster.as_deref()).ok());
         let mut text = match config.map(|config| config.mode) {

@@ -4,22 +4,50 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use async_trait::async_trait;
+use dialoguer::{Input, Password};
+use pitlane_model::message::{Message, message};
+use pitlane_model::text::sanitize::sanitize_for_terminal;
 
-use crate::question::{parse_yes_or_no, read_stdin_line};
+use crate::exit::{CliError, CliExit};
+use crate::question::{ask_with_default_yes, ask_yes_or_no, wait_for_person};
+use crate::screen;
 
-/// At the end of the input, every answer is empty.
+/// A question whose answer is a text.
+pub(super) struct Question {
+    /// Printed above the prompt, but not when the question is repeated. It may be empty.
+    pub explanation: &'static str,
+    pub prompt: &'static str,
+}
+
+/// A question whose answer is yes or no.
+pub(super) struct Choice {
+    pub explanation: &'static str,
+    pub prompt: &'static str,
+    /// What Enter means.
+    pub is_yes_by_default: bool,
+}
+
 #[async_trait]
 pub(super) trait Questions: Send {
-    async fn ask_line(&mut self, question: &str) -> String;
+    /// Returns the trimmed answer. Enter gives the proposal, or without one an empty text.
+    async fn ask_line(&mut self, prompt: &str, proposal: Option<&str>) -> Result<String, CliError>;
 
-    async fn ask_password(&mut self, question: &str) -> String;
+    async fn ask_password(&mut self, prompt: &str) -> Result<String, CliError>;
 
-    fn print_line(&mut self, text: &str);
+    /// `detail` follows the explanation. An answer that is not understood is no.
+    async fn ask_choice(&mut self, choice: &Choice, detail: Message) -> bool;
 
-    /// Anything but yes is no.
-    async fn ask_yes_or_no(&mut self, question: &str) -> bool {
-        let answer = self.ask_line(&format!("{question} [y/N] ")).await;
-        parse_yes_or_no(&answer) == Some(true)
+    fn print_line(&mut self, text: Message);
+
+    fn explain(&mut self, question: &Question) {
+        if !question.explanation.is_empty() {
+            self.print_line(question.explanation.into());
+        }
+    }
+
+    /// Says why the last answer cannot be used.
+    fn object(&mut self, why: &str) {
+        self.print_line(message!("That does not work: {why:stored}."));
     }
 }
 
@@ -27,31 +55,56 @@ pub(super) struct TerminalQuestions;
 
 #[async_trait]
 impl Questions for TerminalQuestions {
-    async fn ask_line(&mut self, question: &str) -> String {
-        let _ = write!(std::io::stderr(), "{question}");
-        read_stdin_line().await
-    }
-
-    async fn ask_password(&mut self, question: &str) -> String {
-        let Some(_hidden) = HiddenInput::begin() else {
-            return self.ask_line(&format!("(shown as you type) {question}")).await;
+    async fn ask_line(&mut self, prompt: &str, proposal: Option<&str>) -> Result<String, CliError> {
+        let prompt = sanitize_for_terminal(prompt);
+        let proposal = proposal.map(sanitize_for_terminal);
+        let read = move || {
+            let input = Input::<String>::new().with_prompt(prompt).allow_empty(true);
+            match proposal {
+                Some(proposal) => input.default(proposal).interact_text(),
+                None => input.interact_text(),
+            }
         };
-        let password = self.ask_line(question).await;
-        self.print_line("");
-        password
+        wait_for_answer(read).await.map(|answer| answer.trim().to_owned())
     }
 
-    fn print_line(&mut self, text: &str) {
-        let _ = writeln!(std::io::stderr(), "{}", pitlane_model::text::sanitize::sanitize_for_terminal(text));
+    async fn ask_password(&mut self, prompt: &str) -> Result<String, CliError> {
+        let prompt = sanitize_for_terminal(prompt);
+        let _hidden = HiddenInput::begin();
+        // Without a mask, the library discards what was typed before it was ready.
+        wait_for_answer(|| Password::new().with_prompt(prompt).with_mask('*').allow_empty_password(true).interact())
+            .await
+    }
+
+    async fn ask_choice(&mut self, choice: &Choice, detail: Message) -> bool {
+        let preview = Message::from(choice.explanation) + detail;
+        if choice.is_yes_by_default {
+            ask_with_default_yes(preview, choice.prompt).await
+        } else {
+            ask_yes_or_no(preview, choice.prompt).await
+        }
+    }
+
+    fn print_line(&mut self, text: Message) {
+        let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&screen::wrap_message(text)));
     }
 }
 
-/// Keeps the terminal's echo off until it is dropped, which also happens on Ctrl-C.
+async fn wait_for_answer(
+    read: impl FnOnce() -> dialoguer::Result<String> + Send + 'static,
+) -> Result<String, CliError> {
+    let answer = wait_for_person(read).await.and_then(Result::ok);
+    answer.ok_or_else(|| CliError::new(CliExit::Interrupted, "interrupted. The same command asks again"))
+}
+
+/// Keeps the terminal's echo off until it is dropped, which also happens on Ctrl-C. The library alone leaves it on
+/// between two keys.
 struct HiddenInput;
 
 impl HiddenInput {
-    fn begin() -> Option<Self> {
-        if run_stty("-echo") { Some(Self) } else { None }
+    fn begin() -> Self {
+        run_stty("-echo");
+        Self
     }
 }
 
@@ -61,6 +114,45 @@ impl Drop for HiddenInput {
     }
 }
 
-fn run_stty(setting: &str) -> bool {
-    Command::new("stty").arg(setting).stderr(Stdio::null()).status().is_ok_and(|status| status.success())
+fn run_stty(setting: &str) {
+    let _ = Command::new("stty").arg(setting).stderr(Stdio::null()).status();
+}
+
+/// Answers that a test has prepared, separated by `|`. An empty one is Enter.
+#[cfg(test)]
+pub(super) struct ScriptedAnswers {
+    pub left: std::collections::VecDeque<String>,
+    /// Each prompt with its proposal, and each printed line.
+    pub shown: Vec<String>,
+}
+
+#[cfg(test)]
+impl ScriptedAnswers {
+    pub(super) fn new(answers: &str) -> Self {
+        Self { left: answers.split('|').map(str::to_owned).collect(), shown: Vec::new() }
+    }
+}
+
+#[cfg(test)]
+#[async_trait]
+impl Questions for ScriptedAnswers {
+    async fn ask_line(&mut self, prompt: &str, proposal: Option<&str>) -> Result<String, CliError> {
+        let proposal = proposal.unwrap_or_default();
+        self.shown.push(format!("{prompt} [{proposal}]"));
+        let typed = self.left.pop_front().unwrap_or_else(|| panic!("no answer is left: {:#?}", self.shown));
+        Ok(if typed.is_empty() { proposal.to_owned() } else { typed })
+    }
+
+    async fn ask_password(&mut self, prompt: &str) -> Result<String, CliError> {
+        self.ask_line(prompt, None).await
+    }
+
+    async fn ask_choice(&mut self, choice: &Choice, _: Message) -> bool {
+        let proposal = if choice.is_yes_by_default { "y" } else { "n" };
+        self.ask_line(choice.prompt, Some(proposal)).await.is_ok_and(|answer| answer == "y")
+    }
+
+    fn print_line(&mut self, text: Message) {
+        self.shown.push(text.to_string());
+    }
 }

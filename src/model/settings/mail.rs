@@ -35,6 +35,30 @@ pub enum MailLogin {
     },
 }
 
+/// How far a test of a mail server goes. None sends a mail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MailTest {
+    /// Connects, and logs in if there is a login.
+    Connection,
+    /// Also names the sender.
+    Sender,
+    /// Also names each recipient.
+    Recipients,
+}
+
+/// What is wrong with the settings of a mail server. Each text is for people.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MailTestFailure {
+    Server(String),
+    NoStartTls,
+    /// Holds the fingerprint of the certificate.
+    UntrustedCertificate(String),
+    /// The login is refused, or the server takes no mail without one.
+    Login(String),
+    Sender(String),
+    Recipient(String),
+}
+
 impl MailTls {
     pub fn default_port(self) -> u16 {
         match self {

@@ -19,7 +19,7 @@ use node::NodeCertificates;
 pub use node::NodeTrust;
 pub use pins::{BadFingerprint, CertificateFingerprint, NotPinned};
 use pitlane_model::locks::MutexExt;
-pub use reason::describe_tls_error;
+pub use reason::{describe_tls_error, find_untrusted_fingerprint};
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -47,6 +47,8 @@ pub enum TlsTrust {
     File(PathBuf),
     /// The machine's authorities, and those of this file (PEM).
     SystemAndFile(PathBuf),
+    /// Like `SystemAndFile` for the file that the server itself presents: its first certificate counts whatever its names.
+    ServersOwnFile(PathBuf),
     /// A certificate for one of the names of a cluster's node.
     Node(NodeTrust),
     /// Only these certificates, whatever their names and dates. There may be several, to allow for renewal.
@@ -125,6 +127,13 @@ impl TlsTrust {
             Self::SystemAndFile(path) => {
                 let machine = system_roots().as_ref().clone();
                 listed(machine, &read_pem_file(path)?, &path.display().to_string(), HostNameCheck::MustMatch)?
+            }
+            Self::ServersOwnFile(path) => {
+                let machine = system_roots().as_ref().clone();
+                let (authorities, chain) = add_pem_roots(machine, &read_pem_file(path)?, &path.display().to_string())?;
+                let own = CertificateFingerprint::from_certificate(&chain[0]);
+                let others = TrustedCertificates::new(&provider, authorities, chain, HostNameCheck::MustMatch)?;
+                VerificationRule::PinOrTrusted(own, others)
             }
             Self::Node(trust) => VerificationRule::Node(NodeCertificates::new(&provider, trust)?),
             Self::Pinned(pins) if pins.is_empty() => {

@@ -2,6 +2,15 @@
 
 use rustls::{AlertDescription, CertificateError, Error};
 
+use super::CertificateFingerprint;
+use super::trusted::UntrustedCertificate;
+
+/// The fingerprint of the server's certificate, if the error is that it is not trusted.
+pub fn find_untrusted_fingerprint(error: &Error) -> Option<CertificateFingerprint> {
+    let Error::InvalidCertificate(CertificateError::Other(other)) = error else { return None };
+    other.0.downcast_ref::<UntrustedCertificate>().map(|untrusted| untrusted.observed)
+}
+
 /// Describes a TLS error for the operator, falling back to rustls's own message.
 pub fn describe_tls_error(error: &Error) -> String {
     match error {

@@ -19,9 +19,9 @@ use super::{CertificateFingerprint, TlsSetupError};
 /// Why a certificate is not trusted, with the fingerprint by which it could be pinned.
 #[derive(Debug, thiserror::Error)]
 #[error("{why}; its SHA-256 is {observed}: if it is the right one, {remedy}")]
-struct UntrustedCertificate {
+pub(super) struct UntrustedCertificate {
     why: String,
-    observed: CertificateFingerprint,
+    pub observed: CertificateFingerprint,
     remedy: &'static str,
 }
 

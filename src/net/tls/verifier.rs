@@ -16,6 +16,7 @@ pub(super) enum VerificationRule {
     Trusted(TrustedCertificates),
     Node(NodeCertificates),
     Pins(Vec<CertificateFingerprint>),
+    PinOrTrusted(CertificateFingerprint, TrustedCertificates),
 }
 
 #[derive(Debug)]
@@ -34,7 +35,10 @@ impl ServerCertVerifier for CertificateVerifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
         match &self.rule {
-            VerificationRule::Trusted(trusted) => trusted.verify_certificate(leaf, intermediates, name, ocsp, now)?,
+            VerificationRule::PinOrTrusted(pin, _) if *pin == CertificateFingerprint::from_certificate(leaf) => {}
+            VerificationRule::Trusted(trusted) | VerificationRule::PinOrTrusted(_, trusted) => {
+                trusted.verify_certificate(leaf, intermediates, name, ocsp, now)?
+            }
             VerificationRule::Node(node) => node.verify_certificate(leaf, intermediates, name, ocsp, now)?,
             VerificationRule::Pins(pins) => pins::verify_certificate_is_pinned(pins, leaf)?,
         }

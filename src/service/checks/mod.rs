@@ -30,6 +30,7 @@ use pitlane_model::observed::HelperVersion;
 use pitlane_model::rules::CephSetup;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{CephPort as _, Clock};
+pub(crate) use reachability::test_monitoring_servers;
 
 use super::{notify, tickets, wiring};
 

@@ -42,6 +42,14 @@ pub(crate) async fn probe_customer_list_url(
     Some((TableReport::new("customers.url", result.map(|(_, summary)| summary)), notes, names))
 }
 
+pub(crate) async fn test_monitoring_servers(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Result<(), PortError> {
+    let prometheus = wiring::build_prometheus_client(config, &clock);
+    if let Some(prometheus) = prometheus.map_err(|why| PortError::NotConfigured(why.to_string()))? {
+        prometheus.list_series("vector(1)").await?;
+    }
+    probe_alertmanagers_if_configured(config, clock).await.unwrap_or(Ok(()))
+}
+
 pub(crate) async fn probe_alertmanagers_if_configured(
     config: &ClusterConfig,
     clock: Arc<dyn Clock>,

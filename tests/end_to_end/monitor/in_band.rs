@@ -19,7 +19,7 @@ use crate::end_to_end::lab::{LabEnvironment, write_script};
 use crate::end_to_end::site::{EVENT_TIMEOUT, QUICK_CONFIG, TestSite};
 
 /// The helper's first two arguments select the kernel's driver. While the file `slow` exists, no sensors are listed.
-const LAN_WRAPPER: &str = r#"shift 2
+pub const LAN_WRAPPER: &str = r#"shift 2
 case "$*" in *--sdr-cache-directory*) while [ -e "$PITLANE_HAND_ROOT/slow" ]; do sleep 0.2; done ;; esac
 read -r address user password <"$PITLANE_HAND_ROOT/dev/ipmi0"
 exec "/usr/sbin/${0##*/}" -D LAN_2_0 -W opensesspriv -l user -h "$address" -u "$user" -p "$password" "$@""#;

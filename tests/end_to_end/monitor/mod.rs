@@ -3,7 +3,7 @@
 
 mod capture;
 mod fan_story;
-mod in_band;
+pub mod in_band;
 mod ipmi;
 mod ipmi_adapter;
 mod redfish;

@@ -2,6 +2,7 @@
 //! script) next to a simulated cluster, and must print what the guide says. Stubs in `bin` replace Proxmox's programs.
 //! Needs root.
 
+mod answers;
 pub mod blocks;
 pub mod sandbox;
 mod served;
@@ -9,41 +10,35 @@ mod served;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use pitlane::model::time::Time;
 use pitlane::sim::SimCluster;
-use tokio::io::AsyncWriteExt as _;
+use serde_json::Value;
 
 use self::blocks::{DocBlock, DocBlockKind};
-use self::sandbox::{SandboxCluster, logged_pveum_calls, run_in_sandbox};
+use self::sandbox::{
+    ON_SEPARATE_HOST, SandboxCluster, logged_pveum_calls, plug_in_bmc, run_in_sandbox, start_commands,
+    start_monitoring_host,
+};
 use crate::end_to_end::site::MANUAL_POLICY;
 
-/// The time limit for one block of commands.
-const BLOCK_TIMEOUT: Duration = Duration::from_secs(180);
 /// How long a read-only command is repeated until it prints the documented output.
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(330);
-/// The relay on pitlane's host that the start page names. It discards all mail, and ends with the sandbox.
-const START_MAIL_RELAY: &str =
-    "nohup setsid -f /usr/bin/python3 -m aiosmtpd -n -l 127.0.0.1:25 </dev/null >/dev/null 2>&1";
-/// The hardware exporter that the start page takes for granted.
-const START_EXPORTER: &str = r#"mkdir /run/exporter
-printf 'ipmi_fan_speed_state{name="FAN%s"} 0\n' 1 2 >/run/exporter/fans.txt
-nohup setsid -f /usr/bin/python3 -m http.server -b 127.0.0.1 -d /run/exporter 9290 </dev/null >/dev/null 2>&1"#;
 /// Configuration that shortens pitlane's intervals for tests.
 const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
 
-/// A wrapper for commands: they reach only ports 22 and 8006 of the nodes, and find no `ceph`.
-const ON_SEPARATE_HOST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/end_to_end/pages/separate-host");
 /// For guides that mix commands for pitlane's host with commands for a node.
 const ON_HOST_AND_NODES: &str = "env";
+
+const WITH_THE_MONITOR: &str = "start/put-into-service.md#With the built-in monitor";
+const WITH_PROMETHEUS: &str = "start/put-into-service.md#With Prometheus";
 
 /// README's way: one command installs the program, and `pitlane init` creates the user and the unit.
 const FROM_SOURCE: &[&str] = &[
     "start/install.md#Install from source",
     "start/quick-start.md",
-    "start/put-into-service.md",
+    WITH_THE_MONITOR,
     "start/install.md#Back up",
     "start/install.md#Uninstall without the package",
 ];
@@ -52,7 +47,7 @@ const WITH_THE_PACKAGE: &[&str] = &[
     "start/install.md#Build the release files",
     "start/install.md#Install the Debian package",
     "start/quick-start.md",
-    "start/put-into-service.md",
+    WITH_PROMETHEUS,
     "integrations/alertmanager.md#Deliver alerts to pitlane",
     "start/install.md#Back up",
     "start/install.md#Upgrade",
@@ -106,6 +101,18 @@ fn the_first_drain_of_the_readme_is_that_of_the_guides() {
 }
 
 #[test]
+#[ignore = "part of the end-to-end tests: tests/run end_to_end.services"]
+fn the_way_with_prometheus_has_at_most_eight_commands_and_ten_lines() {
+    let blocks = blocks::read_doc_blocks(WITH_PROMETHEUS);
+    let edits: Vec<usize> = blocks.iter().filter_map(|block| Some(block.file_addition()?.1.lines().count())).collect();
+    let typed = blocks.iter().filter(|block| block.kind == DocBlockKind::Commands);
+    let commands: usize = typed.map(|block| block.text.lines().count()).sum();
+
+    // An editor is a command too.
+    assert!(commands + edits.len() <= 8 && edits.iter().sum::<usize>() <= 10, "{commands} commands, lines: {edits:?}");
+}
+
+#[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 fn access_by_hand() {
     run_in_sandbox(follow_guides(BY_HAND, guide_cluster(), ON_HOST_AND_NODES));
@@ -137,37 +144,40 @@ fn every_command_block_of_the_start_pages_is_run() {
 /// Executes and checks the guides' code blocks from top to bottom.
 async fn follow_guides(pages: &[&str], cluster: SimCluster, wrapper: &str) {
     let site = SandboxCluster::serve(cluster, 10.0).await;
-    site.run_in_terminal(wrapper, "the mail relay", START_MAIL_RELAY).await;
-    site.run_in_terminal(wrapper, "the exporter", START_EXPORTER).await;
-    let mut output = String::new();
-    let mut before = String::new();
-    for block in pages.iter().flat_map(|page| blocks::read_doc_blocks(page)) {
-        match block.kind {
-            DocBlockKind::Commands => {
-                let commands = fill_placeholders(&block, &output);
-                output = site.run_in_terminal(wrapper, &block.location, &commands).await;
-                before = commands;
-            }
-            DocBlockKind::Output => {
-                let end = Instant::now() + OUTPUT_TIMEOUT;
-                while let Some(line) = block.first_line_missing_in(&output) {
-                    let again = last_read_only_command(&before).filter(|_| Instant::now() < end);
-                    let again =
-                        again.unwrap_or_else(|| panic!("{}: nothing printed {line:?}, but:\n{output}", block.location));
-                    tokio::time::sleep(Duration::from_secs(1)).await;
-                    output = site.run_in_terminal(wrapper, &block.location, again).await;
-                }
-            }
-            DocBlockKind::File => {
-                if let Some((path, text)) = block.file_addition() {
-                    let old = fs::read_to_string(path).unwrap_or_default();
-                    fs::write(path, format!("{old}{text}"))
-                        .unwrap_or_else(|why| panic!("{}: {path}: {why}", block.location));
-                }
-            }
-        }
-        assert_eq!(site.api.safety_violation(), None, "{}", block.location);
+    if wrapper == ON_SEPARATE_HOST {
+        start_monitoring_host();
     }
+
+    for &page in pages {
+        let _bmc = (page == WITH_THE_MONITOR).then(plug_in_bmc);
+        site.follow_page(page, wrapper).await;
+    }
+}
+
+/// Merges as a person would: lists grow, and a receiver replaces that of the same name.
+fn merge_yaml(old: &mut Value, new: Value) {
+    match (old, new) {
+        (Value::Object(old), Value::Object(new)) => {
+            new.into_iter().for_each(|(key, value)| merge_yaml(old.entry(key).or_insert(Value::Null), value));
+        }
+        (Value::Array(old), Value::Array(new)) => {
+            old.retain(|item| item["name"].is_null() || new.iter().all(|new| new["name"] != item["name"]));
+            old.extend(new);
+        }
+        (old, new) => *old = new,
+    }
+}
+
+fn add_to_file(path: &str, addition: &str) {
+    let old = fs::read_to_string(path).unwrap_or_default();
+    let text = if old.is_empty() || ![".yml", ".yaml"].iter().any(|ending| path.ends_with(ending)) {
+        old + addition
+    } else {
+        let [mut merged, addition] = [&old, addition].map(|text| serde_saphyr::from_str::<Value>(text).expect(text));
+        merge_yaml(&mut merged, addition);
+        serde_saphyr::to_string(&merged).expect("it was YAML")
+    };
+    fs::write(path, text).unwrap_or_else(|why| panic!("{path}: {why}"));
 }
 
 /// The last command, if it is read-only and may therefore be repeated until its output matches.
@@ -202,31 +212,45 @@ fn guide_cluster() -> SimCluster {
 }
 
 impl SandboxCluster {
-    /// Runs the commands in a terminal, answers up to three prompts with "y", and returns the output.
-    async fn run_in_terminal(&self, wrapper: &str, at: &str, commands: &str) -> String {
-        let script =
-            format!("stty cols 160\nset -eu -o pipefail\ntrap 'echo \"in line $((LINENO - 3))\"' ERR\n{commands}");
-        fs::write("/run/commands", script).expect("our own machine");
-        let mut shell = tokio::process::Command::new(wrapper);
-        shell.args(["script", "--quiet", "--return", "--command", "bash /run/commands", "/dev/null"]);
-        shell.env("NO_COLOR", "1").env("TERM", "dumb");
-        let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("script, of util-linux");
-        let mut stdin = shell.stdin.take().expect("piped");
-        stdin.write_all(b"y\ny\ny\n").await.expect("it listens");
-        let out = tokio::time::timeout(BLOCK_TIMEOUT, shell.wait_with_output()).await;
-        drop(stdin);
-        let out = out.unwrap_or_else(|_| panic!("{at}: this does not end:\n{commands}")).expect("it started");
-        let output = String::from_utf8_lossy(&out.stdout).replace('\r', "");
-        // The answers are typed ahead, so the terminal has shown them before their questions.
-        let output = output.replace("[y/N] ", "[y/N] y\n");
+    async fn follow_page(&self, page: &str, wrapper: &str) {
+        let mut output = String::new();
+        let mut before = String::new();
+        for block in blocks::read_doc_blocks(page) {
+            match block.kind {
+                DocBlockKind::Commands => {
+                    let commands = fill_placeholders(&block, &output);
+                    output = self.run_in_terminal(wrapper, page, &block.location, &commands).await;
+                    before = commands;
+                }
+                DocBlockKind::Output => {
+                    let end = Instant::now() + OUTPUT_TIMEOUT;
+                    while let Some(line) = block.first_line_missing_in(&output) {
+                        let again = last_read_only_command(&before).filter(|_| Instant::now() < end);
+                        let again = again
+                            .unwrap_or_else(|| panic!("{}: nothing printed {line:?}, but:\n{output}", block.location));
+                        tokio::time::sleep(Duration::from_secs(1)).await;
+                        output = self.run_in_terminal(wrapper, page, &block.location, again).await;
+                    }
+                }
+                DocBlockKind::File => {
+                    block.file_addition().into_iter().for_each(|(path, text)| add_to_file(path, text))
+                }
+            }
+            assert_eq!(self.api.safety_violation(), None, "{}", block.location);
+        }
+    }
+
+    /// Runs the commands at a terminal, answers as the page says, and returns the output.
+    async fn run_in_terminal(&self, wrapper: &str, page: &str, at: &str, commands: &str) -> String {
+        let ended =
+            start_commands(wrapper, commands).answer_until_end(|question| answers::answer(page, question)).await;
+        let output = ended.shown;
         // A read-only command may also exit with 3 (refused) or 4 (not observed yet).
-        let done = out.status.success()
-            || last_read_only_command(commands).is_some() && matches!(out.status.code(), Some(3 | 4));
+        let done = ended.code == 0 || last_read_only_command(commands).is_some() && matches!(ended.code, 3 | 4);
         assert!(
             done,
             "{at}: the commands fail:\n{commands}\n{output}\nIf a program is not found, tests/end_to_end/pages/bin needs one in its place."
         );
-        println!("{at}\n{commands}{output}");
         self.apply_manual_steps();
         output
     }
@@ -239,7 +263,7 @@ impl SandboxCluster {
         }
         let config = Path::new("/etc/pitlane/pitlane.yaml");
         if let Ok(text) = fs::read_to_string(config)
-            && !text.contains(QUICK_LIMITS)
+            && !text.contains("\nlimits:")
         {
             fs::write(config, text + QUICK_LIMITS).expect("our own machine");
             let _ = fs::write("/etc/pitlane/policies/manual.yaml", MANUAL_POLICY);

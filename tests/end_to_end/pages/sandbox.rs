@@ -12,13 +12,19 @@ use pitlane::sim::SimCluster;
 use pitlane::sim::http::{SimApiOptions, SimApiServer, SimApiToken, serve_sim_api};
 
 use crate::child_test::{assert_child_passed, current_test_name};
+use crate::end_to_end::lab::{LabEnvironment, write_script};
+use crate::end_to_end::monitor::in_band::LAN_WRAPPER;
 use crate::end_to_end::proxy::FaultProxy;
+use crate::terminal::Terminal;
 
 /// An environment variable that is set in the test process inside the sandbox.
 const IN_SANDBOX_ENV: &str = "PITLANE_TEST_PAGES";
 /// The privileges of Proxmox's built-in role `PVEAuditor` that pitlane asks about.
 const AUDITOR_PRIVILEGES: [&str; 6] =
     ["Sys.Audit", "VM.Audit", "Datastore.Audit", "SDN.Audit", "Pool.Audit", "Mapping.Audit"];
+
+/// A wrapper for commands: they reach only ports 22 and 8006 of the nodes, and find no `ceph`.
+pub const ON_SEPARATE_HOST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/end_to_end/pages/separate-host");
 
 /// Re-executes the calling test inside the sandbox, where it runs `test`.
 pub fn run_in_sandbox(test: impl Future<Output = ()>) {
@@ -92,6 +98,39 @@ impl SandboxCluster {
         put("/etc/pve/ceph.conf", "");
         Self { world, api, _members: members }
     }
+}
+
+/// Runs the commands at a terminal, until one fails. `wrapper` is the program that runs them.
+pub fn start_commands(wrapper: &str, commands: &str) -> Terminal {
+    let script = format!("stty cols 160\nset -eu -o pipefail\ntrap 'echo \"in line $((LINENO - 3))\"' ERR\n{commands}");
+    fs::write("/run/commands", script).expect("our own machine");
+
+    let mut shell = tokio::process::Command::new(wrapper);
+    shell.args(["script", "--quiet", "--return", "--command", "bash /run/commands", "/dev/null"]);
+    shell.env("NO_COLOR", "1").env("TERM", "dumb");
+    Terminal::start_script(shell, commands)
+}
+
+/// Gives pitlane's separate host a neighbour with Prometheus and a mail relay.
+pub fn start_monitoring_host() {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/end_to_end/pages/monitoring-host");
+    let status = Command::new(ON_SEPARATE_HOST).arg(script).stdin(Stdio::null()).status().expect("it starts");
+    assert!(status.success());
+}
+
+/// Gives pve1 a BMC that its helper reads.
+pub fn plug_in_bmc() -> LabEnvironment {
+    let bmc = LabEnvironment::start("bmc-lab", &["--only", "ipmi", "--power", "on"]);
+    for program in ["ipmi-sensors", "ipmi-raw", "ipmi-sel", "ipmi-fru", "bmc-info"] {
+        write_script(&Path::new("/usr/local/bin").join(program), LAN_WRAPPER);
+    }
+
+    let login = ["ipmi", "user", "password"].map(|name| bmc.get_fact(name)).join(" ");
+    let root = Path::new("/var/lib/members/pve1");
+    ["dev", "usr/sbin"].iter().for_each(|dir| fs::create_dir_all(root.join(dir)).expect("our own machine"));
+    fs::write(root.join("dev/ipmi0"), format!("{login}\n")).expect("our own machine");
+    write_script(&root.join("usr/sbin/ipmi-sensors"), "");
+    bmc
 }
 
 pub fn logged_pveum_calls() -> String {

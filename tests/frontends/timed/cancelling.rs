@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::first_week::terminal::Terminal;
 use crate::end_to_end::site::{EVENT_TIMEOUT, QUICK_CONFIG, TestSite, small_cluster};
+use crate::terminal::Terminal;
 
 const FAN_POLICY: &str = r#"policy: fan
 match: ['alarm_class="fan"']

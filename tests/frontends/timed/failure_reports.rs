@@ -6,9 +6,9 @@ use pitlane::sim::SimCluster;
 use pitlane::sim::world::GIB;
 use pitlane::sim::world::backups::SimBackup;
 
-use super::first_week::terminal::{Terminal, Transcript};
 use crate::end_to_end::recovery::wait_for_output;
 use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite};
+use crate::terminal::{Terminal, Transcript};
 
 const REPORT: &str = "recovery failed 101 --reason corrupt";
 const QUESTION: &str = "Give up that backup? [y/N]";

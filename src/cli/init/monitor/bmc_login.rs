@@ -18,8 +18,15 @@ const RECENT_CIPHER_SUITE: u8 = 17;
 pub(super) struct BmcAddress(BmcNode);
 
 impl BmcAddress {
-    /// The protocol is never guessed, because IPMI protects the password less well. An error does not repeat the text,
-    /// which may hold a password.
+    /// For an address without a protocol, Redfish comes first, because IPMI protects the password less well.
+    pub(super) fn parse_with_any_protocol(text: &str) -> Result<Vec<Self>, &'static str> {
+        if text.contains("://") {
+            return Ok(vec![Self::parse(text)?]);
+        }
+        ["https", "ipmi"].iter().map(|scheme| Self::parse(&format!("{scheme}://{text}"))).collect()
+    }
+
+    /// An error does not repeat the text, which may hold a password.
     pub(super) fn parse(text: &str) -> Result<Self, &'static str> {
         let usage = "write https://ADDRESS for Redfish, or ipmi://ADDRESS for IPMI";
         let (scheme, rest) = text.trim().split_once("://").ok_or(usage)?;
@@ -101,7 +108,8 @@ impl BmcTester for SystemBmcTester<'_> {
 pub(super) enum LoginFailure {
     /// No password was sent. Holds the certificate's fingerprint, for a person to confirm.
     UntrustedCertificate(String),
-    /// Holds the reason, for people.
+    /// The BMC has answered, and refuses the account. Holds the reason, for people.
+    Refused(String),
     Other(String),
 }
 
@@ -122,9 +130,10 @@ pub(super) async fn test_bmc_login(
     };
     let needs_workaround_hint = bmc.ipmi.is_some() && bmc.workarounds.is_empty();
     let describe = |why: PortError| match why {
-        PortError::Refused(_) if needs_workaround_hint => LoginFailure::Other(format!(
+        PortError::Refused(_) if needs_workaround_hint => LoginFailure::Refused(format!(
             "{why}; if the account is right, the BMC may need ipmi://ADDRESS?workarounds=opensesspriv"
         )),
+        PortError::Refused(_) => LoginFailure::Refused(why.to_string()),
         why => LoginFailure::Other(why.to_string()),
     };
     // A refused password is not sent again, because BMCs lock an account after a few attempts.

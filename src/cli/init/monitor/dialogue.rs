@@ -2,95 +2,108 @@
 
 use pitlane_config::BmcNode;
 use pitlane_model::ids::NodeName;
+use pitlane_model::message::{Message, message};
 
 use super::bmc_login::{BmcAddress, BmcTester, LoginFailure, test_bmc_login};
 use super::{MonitorSetup, is_valid_password};
+use crate::exit::CliError;
+use crate::init::questions::{BMC_ADDRESS, BMC_ADDRESSES, BMC_CERTIFICATE};
 use crate::init::terminal::Questions;
 
-const BMC_QUESTION: &str =
-    "\nDo the nodes have BMCs (iDRAC, iLO, XClarity, IPMI) with an account for pitlane? Read-only is enough.";
-const ADDRESS_HELP: &str =
-    "Write https://ADDRESS for Redfish, or ipmi://ADDRESS for IPMI. Enter skips a node, and `end` all the rest.";
+#[derive(Clone)]
+struct Account {
+    user: String,
+    password: String,
+}
 
 pub(super) async fn ask_for_bmcs(
     members: &[&NodeName],
     tester: &dyn BmcTester,
     questions: &mut dyn Questions,
-) -> MonitorSetup {
+) -> Result<MonitorSetup, CliError> {
     let mut setup = MonitorSetup::default();
-    if !questions.ask_yes_or_no(BMC_QUESTION).await {
-        return setup;
+    if !questions.ask_choice(&BMC_ADDRESSES, Message::new()).await {
+        return Ok(setup);
     }
-    questions.print_line(ADDRESS_HELP);
-    let mut last_working: Option<BmcNode> = None;
+
+    questions.explain(&BMC_ADDRESS);
+    let mut last_working: Option<Account> = None;
     for &node in members {
+        // It is tried unasked only once, because BMCs lock an account after a few attempts.
+        let mut untried = last_working.clone();
         loop {
-            let answer = questions.ask_line(&format!("BMC of {node}: ")).await;
-            let address = match (answer.trim(), BmcAddress::parse(&answer)) {
+            let answer = questions.ask_line(&format!("{} {node}", BMC_ADDRESS.prompt), None).await?;
+            let addresses = match (answer.as_str(), BmcAddress::parse_with_any_protocol(&answer)) {
                 ("", _) => break,
-                ("end", _) => return setup,
-                (_, Ok(address)) => address,
+                ("end", _) => return Ok(setup),
+                (_, Ok(addresses)) => addresses,
                 (_, Err(why)) => {
-                    questions.print_line(&format!("  That is no BMC address: {why}."));
+                    questions.print_line(message!("  That is no BMC address: {why}."));
                     continue;
                 }
             };
-            let tested = match ask_for_account(address, last_working.as_ref(), questions).await {
-                Ok(bmc) => confirm_certificate_and_test_login(node, bmc, tester, questions).await,
-                Err(why) => Err(why),
+            let account = match untried.take() {
+                Some(account) => account,
+                None => ask_for_account(last_working.as_ref(), questions).await?,
             };
-            match tested {
+
+            match find_working_address(node, addresses, &account, tester, questions).await {
                 Ok(bmc) => {
-                    questions.print_line("  The login works.");
-                    last_working = Some(bmc.clone());
+                    let protocol = if bmc.redfish.is_some() { "Redfish" } else { "IPMI" };
+                    questions.print_line(message!("  The login of {} works, by {protocol}.", account.user));
+                    last_working = Some(account);
                     setup.bmcs.insert(node.clone(), bmc);
                     break;
                 }
-                Err(why) => questions.print_line(&format!("  {why}. Try again, or press Enter to skip {node}.")),
+                Err(why) => questions.print_line(message!("  {why}. Try again, or press Enter to skip {node}.")),
             }
         }
     }
-    setup
+    Ok(setup)
 }
 
-async fn ask_for_account(
-    address: BmcAddress,
-    last_working: Option<&BmcNode>,
-    questions: &mut dyn Questions,
-) -> Result<BmcNode, String> {
-    let default_user = last_working.map_or("pitlane", |bmc| bmc.user.as_str());
-    let typed = questions.ask_line(&format!("  User [{default_user}]: ")).await;
-    let user = if typed.trim().is_empty() { default_user } else { typed.trim() };
-    let last_password = last_working.filter(|bmc| bmc.user == user).map(|bmc| bmc.password.0.as_str());
-    let question = if last_password.is_some() { "  Password [the same as before]: " } else { "  Password: " };
-    let typed = questions.ask_password(question).await;
-    let password = last_password.filter(|_| typed.is_empty()).unwrap_or(&typed);
-    if !is_valid_password(password) {
-        return Err("The password is empty, or has a control character".to_owned());
-    }
-    Ok(address.with_account(user, password))
+async fn ask_for_account(last_working: Option<&Account>, questions: &mut dyn Questions) -> Result<Account, CliError> {
+    let proposal = last_working.map_or("pitlane", |account| account.user.as_str());
+    let user = questions.ask_line("  User", Some(proposal)).await?;
+
+    let last_password = last_working.filter(|account| account.user == user).map(|account| account.password.clone());
+    let prompt = if last_password.is_some() { "  Password [the same as before]" } else { "  Password" };
+    let typed = questions.ask_password(prompt).await?;
+    let password = last_password.filter(|_| typed.is_empty()).unwrap_or(typed);
+    Ok(Account { user, password })
 }
 
-async fn confirm_certificate_and_test_login(
+/// Goes on to the next address only if one does not answer in its protocol.
+async fn find_working_address(
     node: &NodeName,
-    mut bmc: BmcNode,
+    addresses: Vec<BmcAddress>,
+    account: &Account,
     tester: &dyn BmcTester,
     questions: &mut dyn Questions,
 ) -> Result<BmcNode, String> {
-    loop {
-        match test_bmc_login(tester, node, bmc.clone()).await {
-            Ok(working) => return Ok(working),
-            Err(LoginFailure::Other(why)) => return Err(format!("The login failed ({why})")),
-            Err(LoginFailure::UntrustedCertificate(fingerprint)) => {
-                let question = format!(
-                    "  No certificate authority vouches for this BMC. Its certificate has the SHA-256 fingerprint\n    \
-                     {fingerprint}\n  Does the BMC's own page show the same?"
-                );
-                if !questions.ask_yes_or_no(&question).await {
-                    return Err("No password was sent".to_owned());
+    if !is_valid_password(&account.password) {
+        return Err("The password is empty, or has a control character".to_owned());
+    }
+
+    let mut failures = Vec::new();
+    for address in addresses {
+        let mut bmc = address.with_account(&account.user, &account.password);
+        loop {
+            match test_bmc_login(tester, node, bmc.clone()).await {
+                Ok(working) => return Ok(working),
+                Err(LoginFailure::Refused(why)) => return Err(format!("The login failed ({why})")),
+                Err(LoginFailure::Other(why)) => {
+                    failures.push(why);
+                    break;
                 }
-                bmc.fingerprint = Some(fingerprint);
+                Err(LoginFailure::UntrustedCertificate(fingerprint)) => {
+                    if !questions.ask_choice(&BMC_CERTIFICATE, message!("    {fingerprint}")).await {
+                        return Err("No password was sent".to_owned());
+                    }
+                    bmc.fingerprint = Some(fingerprint);
+                }
             }
         }
     }
+    Err(format!("The login failed ({})", failures.join("; ")))
 }

@@ -8,7 +8,6 @@ mod in_band;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::IsTerminal as _;
 use std::path::Path;
 
 use bmc_login::{BmcAddress, BmcTester, LoginFailure, SystemBmcTester, test_bmc_login};
@@ -27,6 +26,7 @@ use super::terminal::TerminalQuestions;
 use super::{GlobalArgs, InitArgs, LocalBackend, Printer, usage_error};
 use crate::exit::{CliError, CliExit};
 use crate::input;
+use crate::question::is_interactive;
 use crate::systemd_unit::instructions_for_starting_service;
 
 /// The monitor is switched on, with these BMCs.
@@ -118,13 +118,22 @@ pub(super) async fn determine_monitor_setup(
 
     let covered = in_band.as_ref().map(InBandNodes::list_all).unwrap_or_default();
     let remaining: Vec<&NodeName> = members.iter().copied().filter(|node| !covered.contains(node)).collect();
-    if setup.bmcs.is_empty() && !remaining.is_empty() && !args.yes && std::io::stdin().is_terminal() {
+    if setup.bmcs.is_empty() && !remaining.is_empty() && !args.yes && is_interactive() {
         if !covered.is_empty() {
             printer.print_hint(format!("\nThe helper reads no BMC on {}.", format_list(&remaining)));
         }
-        setup = dialogue::ask_for_bmcs(&remaining, &tester, &mut TerminalQuestions).await;
+        setup = dialogue::ask_for_bmcs(&remaining, &tester, &mut TerminalQuestions).await?;
     }
     Ok(Some(MonitorSetup { in_band, ..setup }))
+}
+
+/// For a site that wants repairs, and has no other way to its fans. Returns `None` if no BMC was named.
+pub(super) async fn ask_for_bmc_addresses(
+    members: &[&NodeName],
+    backend: &dyn LocalBackend,
+) -> Result<Option<MonitorSetup>, CliError> {
+    let setup = dialogue::ask_for_bmcs(members, &SystemBmcTester(backend), &mut TerminalQuestions).await?;
+    Ok((!setup.bmcs.is_empty()).then_some(setup))
 }
 
 async fn test_bmcs_from_options(
@@ -145,7 +154,9 @@ async fn test_bmcs_from_options(
     for (node, result) in join_all(setup.bmcs.into_iter().map(test)).await {
         match result {
             Ok(bmc) => drop(bmcs.insert(node, bmc)),
-            Err(LoginFailure::Other(why)) => failures.push_str(&format!("\n- {node}: {why}")),
+            Err(LoginFailure::Refused(why) | LoginFailure::Other(why)) => {
+                failures.push_str(&format!("\n- {node}: {why}"))
+            }
             Err(LoginFailure::UntrustedCertificate(pin)) => failures.push_str(&format!(
                 "\n- {node}: its certificate is not trusted, so no password was sent. If the BMC's own page shows this \
                  SHA-256 fingerprint, add --bmc-fingerprint {node}={pin}"
@@ -173,7 +184,12 @@ impl MonitorSetup {
         self.bmcs.iter().try_for_each(write)
     }
 
-    /// Says what is watched, judged by the configuration in force: `init` does not change an existing `file`.
+    pub(super) fn list_watched_nodes(&self) -> BTreeSet<&NodeName> {
+        let in_band = self.in_band.iter().flat_map(|nodes| &nodes.with_package);
+        self.bmcs.keys().chain(in_band).collect()
+    }
+
+    /// Says what is watched, judged by the configuration in force, which is in `file`.
     pub(super) fn describe_outcome(&self, config: Option<&ClusterConfig>, file: &Path) -> Message {
         if !config.is_some_and(|config| self.is_covered_by(&config.rules.monitor)) {
             let sections = if self.bmcs.is_empty() { "`monitor:`" } else { "`monitor:` and `bmc:`" };
@@ -183,8 +199,7 @@ impl MonitorSetup {
             );
         }
 
-        let in_band = self.in_band.iter().flat_map(|nodes| &nodes.with_package);
-        let nodes: BTreeSet<&NodeName> = self.bmcs.keys().chain(in_band).collect();
+        let nodes = self.list_watched_nodes();
         let start = instructions_for_starting_service();
         if nodes.is_empty() {
             return message!("The disks are watched while the service runs: {start}");

@@ -1,4 +1,3 @@
-use std::collections::VecDeque;
 use std::sync::Mutex;
 
 use async_trait::async_trait;
@@ -6,10 +5,11 @@ use clap::Parser as _;
 use pitlane_model::seen::PortError;
 
 use super::*;
-use crate::init::terminal::Questions;
+use crate::init::terminal::ScriptedAnswers;
 use crate::{CliArgs, CliCommand};
 
-/// Every BMC has a self-signed certificate and the password `right`. The IPMI host `recent` needs cipher suite 17.
+/// Every BMC has a self-signed certificate and the password `right`. The IPMI host `recent` needs cipher suite 17, and
+/// `old` has no Redfish.
 #[derive(Default)]
 struct FakeBmcs {
     logins: Mutex<Vec<String>>,
@@ -26,7 +26,14 @@ impl BmcTester for FakeBmcs {
         if bmc.ipmi.as_deref() == Some("recent") && bmc.cipher_suite != Some(17) {
             return Err(PortError::Unreachable("cipher suite id unavailable".into()));
         }
-        if bmc.password.0 == "right" { Ok(()) } else { Err(PortError::Refused("password invalid".into())) }
+        if bmc.redfish.as_deref() == Some("https://old") {
+            return Err(PortError::BadResponse("404".into()));
+        }
+        if bmc.password.0 == "right" && bmc.ipmi.as_deref() != Some("other") {
+            Ok(())
+        } else {
+            Err(PortError::Refused("password invalid".into()))
+        }
     }
 
     async fn find_untrusted_fingerprint(&self, _: &str) -> Option<String> {
@@ -34,33 +41,18 @@ impl BmcTester for FakeBmcs {
     }
 }
 
-struct ScriptedAnswers(VecDeque<&'static str>);
-
-#[async_trait]
-impl Questions for ScriptedAnswers {
-    async fn ask_line(&mut self, _: &str) -> String {
-        self.0.pop_front().unwrap_or_default().to_owned()
-    }
-
-    async fn ask_password(&mut self, question: &str) -> String {
-        self.ask_line(question).await
-    }
-
-    fn print_line(&mut self, _: &str) {}
-}
-
 /// Plays the dialogue for pve1 to pve3 with answers that are separated by `|`. Returns the logins that were tried, too.
 async fn answer_dialogue(answers: &'static str) -> (MonitorSetup, Vec<String>) {
     let members = ["pve1", "pve2", "pve3"].map(NodeName::from);
     let bmcs = FakeBmcs::default();
-    let mut answers = ScriptedAnswers(answers.split('|').collect());
-    let setup = dialogue::ask_for_bmcs(&members.each_ref(), &bmcs, &mut answers).await;
+    let mut answers = ScriptedAnswers::new(answers);
+    let setup = dialogue::ask_for_bmcs(&members.each_ref(), &bmcs, &mut answers).await.expect("nobody interrupts");
     (setup, bmcs.logins.into_inner().expect("no panic"))
 }
 
 #[tokio::test]
 async fn without_a_bmc_only_proxmox_is_watched() {
-    for answers in ["", "y", "y|end|ipmi://old||right"] {
+    for answers in ["", "y|||", "y|end|ipmi://old||right"] {
         let setup = answer_dialogue(answers).await.0;
         assert_eq!(setup.render_config_lines(), ["monitor: {proxmox: true}"], "{answers}");
     }
@@ -68,10 +60,9 @@ async fn without_a_bmc_only_proxmox_is_watched() {
 
 #[tokio::test]
 async fn only_logins_that_worked_are_written() {
-    let answers =
-        "y|192.0.2.1|https://bmc1/login.html|ro|wrong|y|https://bmc1|ro|right|y|ipmi://recent|||ipmi://old||wrong|";
+    let answers = "y|http://bmc1|https://bmc1/login.html|ro|wrong|y|https://bmc1|ro|right|y|ipmi://recent|ipmi://other|ipmi://other||wrong|";
     let (setup, logins) = answer_dialogue(answers).await;
-    assert_eq!(logins, ["pve1 wrong", "pve1 right", "pve2 right", "pve2 right", "pve3 wrong"]);
+    assert_eq!(logins, ["pve1 wrong", "pve1 right", "pve2 right", "pve2 right", "pve3 right", "pve3 wrong"]);
     let expected = format!(
         r#"monitor: {{proxmox: true, bmc: true}}
 bmc:
@@ -92,9 +83,17 @@ bmc:
 }
 
 #[tokio::test]
+async fn an_address_without_a_protocol_gets_ipmi_only_if_redfish_does_not_answer() {
+    let (setup, logins) = answer_dialogue("y|bmc1||wrong|y|bmc1||right|y|old|y|end").await;
+
+    assert_eq!(logins, ["pve1 wrong", "pve1 right", "pve2 right", "pve2 right"]);
+    assert_eq!(setup.bmcs["pve1"].redfish.as_deref(), Some("https://bmc1"));
+    assert_eq!((setup.bmcs["pve2"].ipmi.as_deref(), &setup.bmcs["pve2"].fingerprint), (Some("old"), &None));
+}
+
+#[tokio::test]
 async fn every_setting_that_is_written_loads() {
-    let answers =
-        "y|https://bmc1?system=1|ro|right|y|ipmi://recent|||ipmi://old:624?workarounds=opensesspriv,authcap||";
+    let answers = "y|https://bmc1?system=1|ro|right|y|ipmi://recent|ipmi://old:624?workarounds=opensesspriv,authcap";
     let setup = answer_dialogue(answers).await.0;
     let dir = tempfile::tempdir().expect("a directory");
     std::fs::create_dir(dir.path().join("secrets")).expect("ours");
@@ -113,7 +112,7 @@ async fn every_setting_that_is_written_loads() {
 
 #[tokio::test]
 async fn no_password_goes_to_a_certificate_that_was_not_confirmed() {
-    let (setup, logins) = answer_dialogue("y|https://bmc1||right|n").await;
+    let (setup, logins) = answer_dialogue("y|bmc1||right|n|end").await;
     assert!(setup.bmcs.is_empty() && logins.is_empty(), "{logins:?}");
 }
 

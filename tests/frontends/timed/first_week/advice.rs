@@ -4,7 +4,7 @@
 use super::homelab::{Equipment, Homelab};
 use super::suggested_commands::{SuggestedCommand, find_suggested_commands};
 use super::table::check_rows;
-use super::terminal::{Terminal, Transcript};
+use crate::terminal::{Terminal, Transcript};
 
 const CONFIG_OPTION: &str = "--config pitlane.yaml";
 /// A question, or a sign that the command follows its case: a line of the log, a remedy, or the soak.

@@ -9,9 +9,9 @@ use pitlane::sim::SimCluster;
 use pitlane::sim::world::{AuditExpectations, MigrationFault, SimActor, SimClusterBuilder, audit_final_state};
 use serde_json::{Value, json};
 
-use super::terminal::{Terminal, Transcript};
 use crate::end_to_end::helper_labs::{HelperLabs, set_up_simulated_ceph};
 use crate::end_to_end::site::{CliOutput, EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite};
+use crate::terminal::{Terminal, Transcript};
 
 const SPEED: f64 = 8.0;
 pub(super) const STATE_TIMEOUT: Duration = Duration::from_secs(180);

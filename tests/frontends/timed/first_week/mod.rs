@@ -16,6 +16,6 @@ mod screens;
 mod service_presence;
 mod suggested_commands;
 mod table;
-pub(super) mod terminal;
 mod transcript;
 mod undone_by_hand;
+mod update_start;

@@ -4,8 +4,8 @@ use pitlane::model::observed::GuestKind;
 use pitlane::sim::world::SimClusterBuilder;
 
 use super::homelab::{Equipment, Homelab};
-use super::terminal::Terminal;
 use crate::frontends::screens::{SCREEN_COLUMNS, assert_page_shows_screen};
+use crate::terminal::Terminal;
 
 /// For `drain`, `show` and `done` together, with four guests.
 const LINES_MAX: usize = 45;

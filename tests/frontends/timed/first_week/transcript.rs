@@ -9,10 +9,10 @@ use pitlane::sim::world::SimActor;
 
 use super::homelab::{Equipment, Homelab};
 use super::table::check_rows;
-use super::terminal::Terminal;
 use crate::end_to_end::init::create_member_root;
 use crate::end_to_end::proxy::FaultProxy;
 use crate::end_to_end::site::{TestSite, small_cluster};
+use crate::terminal::Terminal;
 
 const WORDS_BEFORE_QUESTION_MAX: usize = 90;
 const NODE_ADDRESSES: [&str; 3] = ["127.0.0.9", "127.0.0.10", "127.0.0.11"];
@@ -45,14 +45,18 @@ async fn init_asks_briefly_and_leads_to_a_drain() {
     assert!(before_question.split_whitespace().count() <= WORDS_BEFORE_QUESTION_MAX, "{shown}");
     init.type_line("y").await;
     init.answer("outside the cluster?", "y").await;
+    init.answer("automatic repairs? [Y/n]", "n").await;
     let init = init.wait_for_end().await;
     init.assert_ends(0, &["3 nodes"]);
     assert!(init.shown.ends_with("pitlane drain NODE"), "{}", init.shown);
     let config = fs::read_to_string(site.path("new/pitlane.yaml")).expect("it was written");
     assert!(config.lines().any(|line| line.starts_with("mode: approve")), "{config}");
 
-    let upgrade = Terminal::start_with_env(&site, &variables, &format!("init root@127.0.0.9 --endpoint {endpoint}"));
-    let upgrade = upgrade.agree_until_end().await;
+    let mut upgrade =
+        Terminal::start_with_env(&site, &variables, &format!("init root@127.0.0.9 --endpoint {endpoint}"));
+    upgrade.answer("Go on? [y/N]", "y").await;
+    upgrade.answer("automatic repairs? [y/N]", "").await;
+    let upgrade = upgrade.wait_for_end().await;
     upgrade.assert_ends(0, &["this is an upgrade", "pitlane doctor"]);
     assert!(!upgrade.shown.contains("will create") && !upgrade.shown.contains("can be drained"), "{}", upgrade.shown);
 }

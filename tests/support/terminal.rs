@@ -13,6 +13,8 @@ use crate::end_to_end::site::TestSite;
 
 /// Long enough for a whole drain on two busy cores.
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(180);
+/// A prompt at the end of the output: a choice, or a question with or without a proposal.
+const OPEN_QUESTION: &str = r"[^\n\r]*(\[[yY][^\n\]]*\]|\]:|Mail relay:|Password:) \z";
 static CURSOR_CONTROL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\x1b\[[0-9;?]*[A-Za-z]").expect("a pattern"));
 
 pub struct Terminal {
@@ -57,6 +59,11 @@ impl Terminal {
         command.args(["-qec", &line, "/dev/null"]).current_dir(site.path("")).env_clear();
         command.env("PATH", std::env::var_os("PATH").expect("a path")).env("HOME", site.path(""));
         command.envs([("TERM", "xterm"), ("TZ", "UTC"), ("NO_COLOR", "1")]).envs(variables.iter().copied());
+        Self::start_script(command, words)
+    }
+
+    /// `command` runs the program `script`, and `words` name it in failures.
+    pub fn start_script(mut command: Command, words: &str) -> Self {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true);
         let mut child = command.spawn().expect("script, of the package bsdutils");
         let keyboard = child.stdin.take().expect("piped");
@@ -96,6 +103,20 @@ impl Terminal {
     pub async fn answer(&mut self, prompt: &str, reply: &str) {
         self.wait_for(prompt).await;
         self.type_line(reply).await;
+    }
+
+    /// Answers every question by `reply`, which gets its line, until the command ends.
+    pub async fn answer_until_end(mut self, mut reply: impl FnMut(&str) -> String) -> Transcript {
+        while let Some(question) = self.wait_for_question().await {
+            self.type_line(&reply(&question)).await;
+        }
+        self.wait_for_end().await
+    }
+
+    /// Returns the question's line, or `None` if the command ends first.
+    pub async fn wait_for_question(&mut self) -> Option<String> {
+        let question = self.wait_for_match(OPEN_QUESTION).await?;
+        Some(CURSOR_CONTROL.replace_all(&question, "").trim().to_owned())
     }
 
     pub async fn type_line(&mut self, line: &str) {
