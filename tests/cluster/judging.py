@@ -34,13 +34,13 @@ def expect(claim: str, is_true: object, seen: object = None) -> None:
         raise Failure(f"not true: {claim}" + ("" if seen is None else f" (seen: {seen})"))
 
 
-def wait_until(claim: str, read: Callable[[], Value | None], seconds: float = STEP_SECONDS) -> Value:
+def wait_until(claim: str, read: Callable[[], Value | None], seconds: float = STEP_SECONDS, poll_seconds: float = POLL_SECONDS) -> Value:
     """Returns the first reading that is true."""
     deadline = time.monotonic() + seconds
     while not (value := read()):
         if time.monotonic() > deadline:
             raise Failure(f"not within {seconds:.0f} s: {claim}")
-        time.sleep(POLL_SECONDS)
+        time.sleep(poll_seconds)
     narrate(claim)
     return value
 

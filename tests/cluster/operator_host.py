@@ -134,9 +134,12 @@ class OperatorHost:
             self.started[-1].kill()
             self.started.pop().wait()
 
+    def is_running(self) -> bool:
+        return self.process is not None and self.process.poll() is None
+
     def kill(self) -> None:
         """As with `kill -9`, the programs that pitlane has started run on."""
-        expect("pitlane still runs when it is to be killed", self.process and self.process.poll() is None)
+        expect("pitlane still runs when it is to be killed", self.is_running())
         narrate("kill -9")
         self.stop()
 
@@ -151,7 +154,7 @@ class OperatorHost:
         wait_until("the service reads the cluster", self.is_service_ready)
 
     def is_service_ready(self) -> bool:
-        expect("the service runs; see pitlane.log", self.process and self.process.poll() is None)
+        expect("the service runs; see pitlane.log", self.is_running())
         try:
             self.send_http("/readyz")
         except Failure:

@@ -4,6 +4,8 @@ import re
 from judging import expect, expect_for, narrate, wait_until
 from scene import Scene
 
+UNDO_ATTEMPTS = 5
+
 
 def first_drain(scene: Scene) -> None:
     """The README's commands, without the service. Each is killed half way, and repeated."""
@@ -90,13 +92,20 @@ def undo(scene: Scene) -> None:
     def list_traces() -> set[str]:
         return {trace for traces in scene.cluster.call_everywhere("list_traces_of_pitlane").values() for trace in traces}
 
-    scene.set_up_pitlane()
-    installed = list_traces()
-    expect("init has left something to remove", installed)
+    def begin_undo() -> None:
+        scene.set_up_pitlane()
+        installed = list_traces()
+        expect("init has left something to remove", installed)
+        scene.pitlane.has_access = False
+        scene.pitlane.start(*words)
+        wait_until("the undo has begun", lambda: list_traces() != installed, poll_seconds=0)
+
     words = ["init", scene.login, "--undo", "--yes"]
-    scene.pitlane.has_access = False
-    scene.pitlane.start(*words)
-    wait_until("the undo has begun", lambda: list_traces() != installed)
+    # On fast nodes the whole undo can fit between two readings.
+    for _ in range(UNDO_ATTEMPTS):
+        begin_undo()
+        if scene.pitlane.is_running():
+            break
     scene.pitlane.kill()
     scene.pitlane.run(*words)
     left = list_traces()
