@@ -12,10 +12,10 @@ use pitlane_model::journal::{CaseEvent, DiskEvent, JournalEvent, PersonEvent, Re
 
 use crate::WebState;
 
-/// A tick is stored as the text of its step. These are the parts of built-in steps that released versions worded
-/// differently, each with its current wording.
+/// A tick is stored as the text of its step. These are the parts of built-in steps that version 0.1 worded differently,
+/// each with its current wording.
 const REWORDED_STEP_PARTS: [(&str, &str); 5] = [
-    (" while the job sheet is green", ""),
+    (POWER_OFF_STEP, FAILED_SERVER_POWER_OFF_STEP),
     ("switch the machine off, its guests", "power the server off, its guests"),
     ("aboard", "still running"),
     ("whoever looks after Ceph makes it", "the Ceph administrator creates it"),
@@ -34,11 +34,20 @@ pub(crate) fn work_order_title(web_state: &WebState, case_view: &CaseView) -> Op
     (!title.is_empty()).then_some(title)
 }
 
-/// The steps of the work; none if the policy was removed.
+/// The steps of the work, as the job sheet words them; none if the policy was removed.
 pub(crate) fn checklist_steps(web_state: &WebState, case_view: &CaseView) -> Vec<String> {
     let case = &case_view.case;
     let Some(policy) = web_state.rules.find_policy(&case.policy) else { return Vec::new() };
-    case.checklist(policy, web_state.jobs.machines.get(&case.node), &recurring_faults(&case_view.story))
+    let mut steps =
+        case.checklist(policy, web_state.jobs.machines.get(&case.node), &recurring_faults(&case_view.story));
+
+    // A ticket may link no sheet, and has a sentence of its own on when the work is safe.
+    for step in &mut steps {
+        if step == POWER_OFF_STEP || step == FAILED_SERVER_POWER_OFF_STEP {
+            step.push_str(" while the job sheet is green");
+        }
+    }
+    steps
 }
 
 /// The parts that failed again after an earlier repair, according to the journal.
@@ -78,11 +87,10 @@ pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<String> {
     done
 }
 
-/// All count as ticked, because an operator's own copy of a policy keeps its wording, and a server may fail later.
-fn stored_and_current_wording(step: &str) -> [String; 3] {
+/// Both count as ticked, because an operator's own copy of a policy keeps its wording.
+fn stored_and_current_wording(step: &str) -> [String; 2] {
     let current = REWORDED_STEP_PARTS.iter().fold(step.to_owned(), |text, (old, new)| text.replace(old, new));
-    let after_failure = current.replace(POWER_OFF_STEP, FAILED_SERVER_POWER_OFF_STEP);
-    [step.to_owned(), current, after_failure]
+    [step.to_owned(), current]
 }
 
 /// The index of the step that switches the machine on, while the work is held and that step must not be taken.
@@ -142,10 +150,7 @@ mod tests {
 
     #[test]
     fn a_tick_for_switching_off_still_counts_after_the_server_has_failed() {
-        let released = "If the work needs it, switch the machine off while the job sheet is green";
-        for stored in [POWER_OFF_STEP, released] {
-            assert_eq!(stored_and_current_wording(stored)[1..], [POWER_OFF_STEP, FAILED_SERVER_POWER_OFF_STEP]);
-        }
+        assert_eq!(stored_and_current_wording(POWER_OFF_STEP)[1], FAILED_SERVER_POWER_OFF_STEP);
     }
 
     /// pitlane recognises the serial number step only by its text. That text must not change, because operators keep
