@@ -121,7 +121,7 @@ impl TurnSnapshot {
     pub fn power_off_clearance_time_or_refusal(&self, case: CaseId, now: Time) -> Result<Time, String> {
         match self.display.safe_to_power_off.get(&case) {
             Some(Ok(at)) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
-            Some(Ok(at)) => Err(format!("the last safety check is {} old", Period(age_at(now, *at)))),
+            Some(Ok(at)) => Err(describe_old_check(age_at(now, *at))),
             Some(Err(why)) => Err(why.clone()),
             None => Err(match &self.led_by {
                 Some(holder) => format!("not checked here: instance {holder} manages the cluster; ask it"),
@@ -137,10 +137,14 @@ impl TurnSnapshot {
     pub fn disk_pull_clearance_time_or_refusal(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
         Some(match self.display.safe_to_pull.get(&case)? {
             Ok(at) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
-            Ok(at) => Err(format!("the last safety check is {} old", Period(age_at(now, *at)))),
+            Ok(at) => Err(describe_old_check(age_at(now, *at))),
             Err(why) => Err(why.clone()),
         })
     }
+}
+
+fn describe_old_check(age: Duration) -> String {
+    format!("the last safety check is {} old", Period(Duration::from_secs(age.as_secs())))
 }
 
 /// The last successful snapshot of the cluster.
@@ -169,7 +173,7 @@ mod tests {
             snapshot.power_off_clearance_time_or_refusal(case, time_after(test_noon(), SAFE_FOR)),
             Ok(test_noon())
         );
-        let late = time_after(test_noon(), SAFE_FOR + Duration::from_secs(1));
+        let late = time_after(test_noon(), SAFE_FOR + Duration::from_millis(1181));
         assert_eq!(
             snapshot.power_off_clearance_time_or_refusal(case, late),
             Err("the last safety check is 16s old".into())

@@ -110,7 +110,7 @@ impl ToMessage for RepairWait {
                 message!("the technician reports {problem}{}", format_reason_as_suffix(text))
             }
             Self::WorkStopped { by } => message!("{by} has stopped the work"),
-            Self::WorkOrderPending => message!("the work order is not yet written"),
+            Self::WorkOrderPending => message!("pitlane is writing to the work order"),
             Self::WorkOrderCancelled { ticket } => message!(
                 "work order {ticket} was cancelled in the ticket system; nobody has confirmed that work on the \
                  server has stopped"
