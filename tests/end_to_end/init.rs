@@ -38,6 +38,17 @@ pub fn create_member_root(root: &Path, authority: &str) {
     }
 }
 
+/// A site whose folder `member` has the files of a member.
+pub async fn create_site_with_member() -> TestSite {
+    let mut world = small_cluster(1);
+    // SSH connections to this address fail at once.
+    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
+
+    let site = TestSite::new(world, 1.0).await;
+    create_member_root(&site.path("member"), &site.api.ca_pem);
+    site
+}
+
 /// Runs the script on the member at `root`, and returns its standard output.
 pub fn run_on_member(root: &Path, script: &str) -> String {
     String::from_utf8(run_script(root, script).stdout).expect("text")
@@ -71,12 +82,8 @@ pub async fn run_pitlane_init(site: &TestSite, args: &[&str]) -> (Option<i32>, S
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
-    let mut world = small_cluster(1);
-    // Use an address at which SSH connections fail immediately.
-    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
-    let site = TestSite::new(world, 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     let endpoint = site.api.endpoints[&NodeName::from("pve1")].clone();
     let init = async |args: &[&str]| run_pitlane_init(&site, &[&["--endpoint", &endpoint], args].concat()).await;
     // An earlier attempt was killed while it generated the SSH key.
@@ -180,9 +187,8 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_script_waits_for_one_that_an_interrupted_init_has_left_running() {
-    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     for (words, last_line) in [(&["--print"][..], "the script has finished"), (&["--undo", "--print"], "all is ")] {
         site.write_file("member/asked", "");
         let earlier_script = fs::File::open(root.join("usr/local/sbin")).expect("ours");
@@ -203,9 +209,8 @@ async fn a_script_waits_for_one_that_an_interrupted_init_has_left_running() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_failed_command_of_proxmox_does_not_exit_like_a_failed_login() {
-    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     write_script(&root.join("bin/pveum"), "echo 'cluster not ready - no quorum?' >&2; exit 255");
     let script = run_pitlane_init(&site, &["--print"]).await.1;
     assert_eq!(script_command(&root, &script).output().expect("sh").status.code(), Some(1));
@@ -214,11 +219,8 @@ async fn a_failed_command_of_proxmox_does_not_exit_like_a_failed_login() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_maintenance_privilege_is_granted_only_on_request() {
-    let mut world = small_cluster(1);
-    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
-    let site = TestSite::new(world, 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     run_on_member(&root, &run_pitlane_init(&site, &["--print"]).await.1);
     assert!(!root.join("role.PitlaneMaintenance").exists());
 
@@ -238,9 +240,8 @@ async fn the_maintenance_privilege_is_granted_only_on_request() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_new_token_follows_the_datacenters_token_policy() {
-    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     let with_options = r#"[ "$2" != /cluster/options ] || exec cat "$PITLANE_INIT_ROOT/options""#;
     site.write_file("member/bin/pvesh", &PVESH_STUB.replacen('\n', &format!("\n{with_options}\n"), 1));
     fs::set_permissions(root.join("bin/pvesh"), PermissionsExt::from_mode(0o755)).expect("ours");
@@ -265,9 +266,8 @@ async fn a_new_token_follows_the_datacenters_token_policy() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_stored_token_is_deleted_only_if_proxmox_rejects_it() {
-    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     let endpoint = site.api.endpoints[&NodeName::from("pve1")].clone();
     let init = async |args: &[&str]| run_pitlane_init(&site, &[&["--endpoint", &endpoint], args].concat()).await;
     // With a stored token, the script creates no new one.
@@ -288,9 +288,8 @@ async fn a_stored_token_is_deleted_only_if_proxmox_rejects_it() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_script_warns_where_a_ceph_key_can_do_more_than_its_rights_say() {
-    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     site.write_file("member/etc/pve/ceph.conf", "[global]\n");
     let (_, script, _) = run_pitlane_init(&site, &["--print"]).await;
     let stderr = String::from_utf8(run_script(&root, &script).stderr).expect("text");
@@ -360,9 +359,8 @@ async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_th
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_script_finds_the_members_name_in_its_certificate() {
-    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     let (_, script, _) = run_pitlane_init(&site, &["--print"]).await;
     let node = fs::read_to_string("/proc/sys/kernel/hostname").expect("Linux").trim().to_owned();
     let own = format!("{node}.example.org");

@@ -4,8 +4,7 @@ use std::fs;
 
 use pitlane::model::ids::NodeName;
 
-use super::init::{create_member_root, run_on_member, run_pitlane_init};
-use super::site::{TestSite, small_cluster};
+use super::init::{create_site_with_member, run_on_member, run_pitlane_init};
 
 const GRANT: &str = "acl modify /nodes --users pitlane@pve --roles PitlanePower";
 const SUMMARY: &str = "may disarm HA and switch the nodes off";
@@ -13,11 +12,8 @@ const SUMMARY: &str = "may disarm HA and switch the nodes off";
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn a_cluster_stop_is_allowed_on_request_and_until_it_is_revoked() {
-    let mut world = small_cluster(1);
-    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
-    let site = TestSite::new(world, 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     let endpoint = &site.api.endpoints[&NodeName::from("pve1")];
     let marker = root.join("etc/pve/priv/pitlane-cluster-stop");
 

@@ -5,18 +5,14 @@ use std::process::Command;
 
 use pitlane::model::ids::NodeName;
 
-use super::init::{create_member_root, run_on_member, run_pitlane_init, run_script};
-use super::site::{TestSite, small_cluster};
+use super::init::{create_site_with_member, run_on_member, run_pitlane_init, run_script};
 use std::os::unix::fs::PermissionsExt as _;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn backups_are_set_up_by_default_and_the_restore_key_only_on_request() {
-    let mut world = small_cluster(1);
-    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
-    let site = TestSite::new(world, 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     let endpoint = &site.api.endpoints[&NodeName::from("pve1")];
     let set_up = async |options: &[&str]| {
         // With the restore script it is too long for an argument.
@@ -66,11 +62,8 @@ async fn backups_are_set_up_by_default_and_the_restore_key_only_on_request() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn the_update_key_is_authorized_only_on_request_and_can_be_added_later() {
-    let mut world = small_cluster(1);
-    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
-    let site = TestSite::new(world, 1.0).await;
+    let site = create_site_with_member().await;
     let root = site.path("member");
-    create_member_root(&root, &site.api.ca_pem);
     let endpoint = &site.api.endpoints[&NodeName::from("pve1")];
     let set_up = async |options: &[&str]| {
         site.write_file("setup.sh", &run_pitlane_init(&site, &[&["--print"], options].concat()).await.1);

@@ -20,8 +20,7 @@ print PVE::AccessControl::assemble_ticket('root@pam'), ' ', PVE::AccessControl::
 # Ceph's command line, which is Python, writes a space after each colon. Proxmox's own calls of librados do not.
 CEPH_CLIENT_COMMAND = re.compile(r"""from='client\.\S+ (\S+/\d+)' entity='client\.admin' cmd=\[?{"prefix": "([^"]+)".*: dispatch""")
 AUDIT_LINES = 10000
-# The monitors commit their log about once a second.
-AUDIT_DELAY_SECONDS = 3
+AUDIT_WITHIN_SECONDS = 60
 
 
 class LocalApi:
@@ -131,16 +130,25 @@ def find_first_migration(since: int) -> float:
     return booted + ticks / os.sysconf("SC_CLK_TCK")
 
 
+def read_audit_log(until: float) -> list[tuple[float, str]]:
+    """Ceph's audit log, once the monitors have committed an entry from after `until`. Each request for the log adds one."""
+    deadline = time.monotonic() + AUDIT_WITHIN_SECONDS
+    while time.monotonic() < deadline:
+        entries = json.loads(run("ceph", "log", "last", AUDIT_LINES, "debug", "audit", "--format", "json"))
+        log = [(datetime.datetime.fromisoformat(entry["stamp"]).timestamp(), entry["message"]) for entry in entries]
+        if any(at > until for at, _ in log):
+            return log
+    raise TimeoutError("Ceph's audit log has no entry from after the drain")
+
+
 def list_ceph_clients(since: float, until: float) -> list[tuple[float, str]] | None:
     """Each run of the command `ceph` on any node: the time of its first command to a monitor, and all of those. None without Ceph."""
     if not has_ceph():
         return None
 
-    time.sleep(AUDIT_DELAY_SECONDS)
     clients: dict[str, list[tuple[float, str]]] = {}
-    for entry in json.loads(run("ceph", "log", "last", AUDIT_LINES, "debug", "audit", "--format", "json")):
-        at = datetime.datetime.fromisoformat(entry["stamp"]).timestamp()
-        found = CEPH_CLIENT_COMMAND.match(entry["message"])
+    for at, message in read_audit_log(until):
+        found = CEPH_CLIENT_COMMAND.match(message)
         if found and since <= at <= until:
             address, command = found.groups()
             clients.setdefault(address, []).append((at, command))
