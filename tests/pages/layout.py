@@ -9,6 +9,7 @@ from playwright.sync_api import Error, Locator, Page, expect  # type: ignore[imp
 # In pixels. The head is one line of buttons; the pages are measured with the demo's 40 guests.
 HEAD_MAX = 72
 PHONE_RECOVERY_MAX = 3_500
+NAME_MIN = 20
 NOTE = "half a sentence"
 
 
@@ -73,6 +74,19 @@ def the_case_is_short(page: Page, address: str) -> None:
     expect(page.get_by_text("Record a vendor ticket")).to_be_hidden()
     page.get_by_text("More actions", exact=True).click()
     expect(page.get_by_text("Record a vendor ticket")).to_be_visible()
+
+
+def a_moving_guest_keeps_its_name(page: Page, address: str) -> None:
+    """On a phone, beside the longest text that a move has. The demo's moves end too soon to show it."""
+    page.goto(address)
+    row = page.locator("ul.gantt > li:has(> span > b[title])").first
+    name, target, text = row.evaluate("""row => {
+        row.closest('details')?.setAttribute('open', '');
+        row.lastElementChild.textContent = 'moves for 12 min 30 s, about 14 min 10 s expected';
+        return [row.querySelector('b'), row.querySelector('span small'), row.lastElementChild].map(part => part.getBoundingClientRect().toJSON());
+    }""")
+    assert name["width"] >= NAME_MIN, name
+    assert target["right"] <= text["left"], (target, text)
 
 
 def the_head_is_one_line(page: Page, base: str, judge: Callable[[str, Page], None]) -> None:

@@ -271,6 +271,7 @@ def with_scripts(walk: Walk) -> None:
     skip_until(walk, page, walk.base + case, "Safe to power off")
     walk.look("handed-over", case)
     layout.the_case_is_short(walk.screens[0][1], walk.base + case)
+    layout.a_moving_guest_keeps_its_name(walk.screens[1][1], walk.base + case)
     walk.describe("handed over")
     walk.look("node-out", "/nodes/pve4")
     walk.look("overview", "/")
