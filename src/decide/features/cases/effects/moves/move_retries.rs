@@ -95,9 +95,18 @@ pub(crate) fn failed_moves<'a>(context: &'a CaseContext, id: GuestId) -> Option<
 /// The guest had to be moved back, or its move has failed so often that operators are told. The wait gives the time of
 /// the next try, if there is one.
 pub(crate) fn may_start_move(context: &mut CaseContext, id: GuestId, stops_guest: bool) -> Result<bool, Wait> {
-    let Some(tries) = failed_moves(context, id).cloned() else { return Ok(true) };
     let report_after = context.view.rules.limits.migration_tries_max;
     let last = if stops_guest { report_after } else { TRIES_MAX.max(report_after) };
+    if let Some(tries) = failed_moves(context, id).filter(|tries| !tries.given_up && tries.failed >= last).cloned() {
+        give_up_move(context, id, &tries, tries.failed > report_after);
+    }
+    is_next_try_due(context, id)
+}
+
+/// Like [`may_start_move`], for a caller that gives up by its own count.
+pub(crate) fn is_next_try_due(context: &CaseContext, id: GuestId) -> Result<bool, Wait> {
+    let Some(tries) = failed_moves(context, id).cloned() else { return Ok(true) };
+    let report_after = context.view.rules.limits.migration_tries_max;
     let fails =
         |next| Wait::Drain(DrainWait::MoveFails { guest: id, tries: tries.failed, error: tries.why.clone(), next });
 
@@ -107,10 +116,7 @@ pub(crate) fn may_start_move(context: &mut CaseContext, id: GuestId, stops_guest
         return Err(GuestWait::Unmovable { guest: id, why: tries.why, help: Some(help) }.into());
     }
 
-    if tries.given_up || tries.failed >= last {
-        if !tries.given_up {
-            give_up_move(context, id, &tries, tries.failed > report_after);
-        }
+    if tries.given_up {
         return Err(fails(None));
     }
 

@@ -1,6 +1,8 @@
-//! Sends one VM home before HA maintenance ends, if HA would then stop a container to move it. A VM goes on running if
-//! its migration fails. Maintenance then stays on until a retry. A VM that cannot move at once is waited for only
-//! while Proxmox has yet to retry its interrupted replication.
+//! Which guest returns first. A VM goes before any container, because it goes on running if its migration fails.
+//!
+//! If HA would stop a container to move it, one VM is sent home before HA maintenance ends. If that fails, maintenance
+//! stays on until a retry. A VM that cannot move at once is waited for only while Proxmox has yet to retry its
+//! interrupted replication.
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{GuestKind, PowerState};
@@ -10,14 +12,13 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{BackupWait, DrainWait, Wait};
 
 use super::cpu_compatibility::why_home_node_is_incompatible;
-use super::failback_plan::try_start_return_migration;
-use super::starts::would_be_first_restart_at_home;
+use super::failback_plan::{FailbackProgress, try_start_return_migration};
 use super::{complete_return, start_stopped_guests_at_home};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::{ensure_no_arrival_failed, record_failed_arrival};
 use crate::features::cases::effects::guest_health::resume_if_frozen;
 use crate::features::cases::effects::moves::guest::{HOME_NODE_TIMEOUT, is_guest_recorded_away_on, set_guest_location};
-use crate::features::cases::effects::moves::move_retries::{MoveResult, assess_move_and_record_failure};
+use crate::features::cases::effects::moves::move_retries::{MoveResult, assess_move_and_record_failure, failed_moves};
 use crate::features::cases::effects::moves::reused_ids::give_up_replaced_guests;
 use crate::gate::find_shortage_for_return;
 use crate::rules::ha::{is_failback_disabled, is_waiting_for_recovery_node};
@@ -146,4 +147,75 @@ fn wait_for_retry_if_failed(context: &mut CaseContext, id: GuestId, debt: &Guest
         resume_if_frozen(context, id, guest)?;
     }
     Err(wait)
+}
+
+/// Whether this is a running container, and no VM has shown yet that guests run on its home node.
+pub(super) fn would_be_first_restart_at_home(context: &CaseContext, debt: &GuestDebt) -> bool {
+    debt.kind == GuestKind::Lxc
+        && debt.power_to_restore == PowerState::Running
+        && !running_vms_of_same_home(context, debt).any(|(id, vm)| has_returned_unharmed(context, *id, vm))
+}
+
+/// Whether the first guest of this kind is on its way to the case's node. It goes alone, so that damage which the
+/// health checks cannot see hits only one guest.
+pub(super) fn must_wait_for_first_of_kind(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    if debt.home != context.case.node
+        || debt.power_to_restore != PowerState::Running
+        || is_being_sent_home(context, id, debt)
+    {
+        return false;
+    }
+    let is_alike = |other: &GuestDebt| {
+        other.kind == debt.kind && other.home == debt.home && other.power_to_restore == debt.power_to_restore
+    };
+    let alike = || context.case.owed.guests.iter().filter(|(_, other)| is_alike(other));
+    alike().any(|(id, other)| is_being_sent_home(context, *id, other))
+        && !alike().any(|(id, other)| has_returned_unharmed(context, *id, other))
+}
+
+pub(super) fn is_being_sent_home(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    let GuestLocation::Returning { since, .. } = debt.at else { return false };
+    // A step of this turn is not among the attempts yet.
+    since == context.view.now || context.was_tried_in_phase(&StepKey::Return(id))
+}
+
+/// Whether the guest has migrated to its home node and was seen running there.
+fn has_returned_unharmed(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    let owed = &context.case.owed;
+    debt.at == GuestLocation::Home
+        && (debt.ha || context.was_tried_in_phase(&StepKey::Return(id)))
+        && !owed.failed_arrivals.contains_key(&id)
+        && !owed.paused_before_return.contains(&id)
+}
+
+pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt, progress: &FailbackProgress) -> bool {
+    // A VM that cannot move, or that needs room first, holds up no container.
+    let is_about_to_move = |id: &GuestId| {
+        let is_unread = context.view.guest_detail(*id).is_err_and(|wait| wait.needs_detailed_read());
+        is_unread || !(progress.not_ready.contains(id) || progress.blocked.contains_key(id))
+    };
+    let is_being_tried = |(id, vm): (&GuestId, &GuestDebt)| match vm.at {
+        GuestLocation::Returning { .. } => true,
+        GuestLocation::Away { .. } => is_about_to_move(id) || failed_moves(context, *id).is_some(),
+        _ => false,
+    };
+    would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(is_being_tried)
+}
+
+/// Whether this is a running container, no VM has returned to its home node unharmed, and one was tried and given up.
+pub(super) fn has_vm_failed_to_return_first(context: &CaseContext, debt: &GuestDebt) -> bool {
+    let has_failed = |(id, vm): (&GuestId, &GuestDebt)| {
+        matches!(vm.at, GuestLocation::Stays { .. }) && context.was_tried_in_phase(&StepKey::Return(*id))
+    };
+    would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(has_failed)
+}
+
+fn running_vms_of_same_home<'a>(
+    context: &'a CaseContext,
+    debt: &'a GuestDebt,
+) -> impl Iterator<Item = (&'a GuestId, &'a GuestDebt)> {
+    let guests = context.case.owed.guests.iter();
+    guests.filter(|(_, vm)| {
+        vm.kind == GuestKind::Qemu && vm.power_to_restore == PowerState::Running && vm.home == debt.home
+    })
 }

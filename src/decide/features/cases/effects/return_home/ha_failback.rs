@@ -19,12 +19,10 @@ use pitlane_model::wait::{GuestWait, HaWait, Wait};
 use super::cpu_compatibility::why_home_node_is_incompatible;
 use super::failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, try_start_return_migration};
 use super::failed_returns::why_requests_keep_failing;
+use super::first_vm::{is_being_sent_home, must_wait_for_first_of_kind, must_wait_for_first_vm};
 use super::home_storages::wait_for_storages;
 use super::left_guests::why_guests_are_left;
-use super::starts::{
-    is_being_sent_home, is_stopped_in_ha_by_case, must_wait_for_first_of_kind, must_wait_for_first_vm,
-    start_guest_through_ha,
-};
+use super::starts::{is_stopped_in_ha_by_case, start_guest_through_ha};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::ensure_no_arrival_failed;
 use crate::features::cases::effects::guest_health::resume_if_frozen;

@@ -9,26 +9,22 @@ pub(super) mod first_vm;
 pub(super) mod ha_failback;
 pub(super) mod home_storages;
 pub(super) mod left_guests;
+mod return_step;
 mod starts;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, guests_yet_to_leave, try_start_return_migration};
-use failed_returns::why_requests_keep_failing;
-use ha_failback::is_home_being_rechecked;
-use home_storages::wait_for_storages;
+use failback_plan::FailbackProgress;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{DrainEvent, ReturnEvent};
-use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
+use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::{ClusterWait, DrainWait, Wait};
 
-use super::guest_health::failed_arrivals::{
-    ensure_no_arrival_failed, record_arrival_in_ha_error, record_failed_arrival,
-};
+use super::guest_health::failed_arrivals::record_arrival_in_ha_error;
 use super::guest_health::hung_guests::ensure_guest_is_not_hung;
 use super::guest_health::owner_stops::{
     record_owner_stop, record_owner_stop_on_previous_node, was_shut_down_and_started_since,
@@ -40,12 +36,9 @@ use super::moves::guest::{
     set_guest_location,
 };
 use super::moves::missing_guests::{reset_missing_count, track_missing_guest};
-use super::moves::move_retries::{MoveResult, assess_move_and_record_failure, failed_moves, may_start_move};
 use super::moves::reused_ids::give_up_replaced_guests;
 use crate::features::case_context::CaseContext;
-use crate::gate::find_shortage_for_return;
 use crate::rules::guest_locks::guest_locked_wait;
-use crate::rules::migratability::failback_method;
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
 use crate::view::{Reading, whole_seconds};
 
@@ -79,7 +72,7 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
     // second time.
     let mut owed = owed_guests(context);
     owed.sort_by_cached_key(|(id, debt)| {
-        (starts::would_be_first_restart_at_home(context, debt), progress.position_in_plan(*id), *id)
+        (first_vm::would_be_first_restart_at_home(context, debt), progress.position_in_plan(*id), *id)
     });
 
     // A guest that cannot be observed does not hold up the others.
@@ -151,7 +144,7 @@ fn advance_return(
         return ha_failback::return_ha_guest(context, id, guest, debt, progress);
     }
     record_owner_stop(context, id, guest, debt)?;
-    return_non_ha_guest(context, id, guest, debt, progress)
+    return_step::return_non_ha_guest(context, id, guest, debt, progress)
 }
 
 /// If guests wait for each other to make room, gives up the return of one of them.
@@ -368,127 +361,4 @@ fn may_guest_still_leave_home(context: &CaseContext, id: GuestId, home: &NodeNam
     let ha_moves =
         service.is_some_and(|s| s.target.is_some() || s.command || matches!(s.state.as_str(), "migrate" | "relocate"));
     Ok(just_tried || runs || ha_moves)
-}
-
-/// Advances the return of a guest that pitlane migrates itself.
-fn return_non_ha_guest(
-    context: &mut CaseContext,
-    id: GuestId,
-    guest: &Guest,
-    debt: &GuestDebt,
-    progress: &mut FailbackProgress,
-) -> Result<(), Wait> {
-    let node = debt.home.clone();
-    let begun = match debt.at {
-        GuestLocation::Returning { since, .. } => Some(since),
-        _ => None,
-    };
-    let since = begun.unwrap_or(context.case.phase.since());
-
-    // Migrations are listed by their source node. That node is read because it holds an owed guest.
-    let moving = migration_tasks(id, &guest.node, context.case.phase.since(), context.view)?;
-    if let Some(task) = moving.running {
-        cancel_migration_if_overdue(context, id, guest, task);
-        return Ok(());
-    }
-
-    let key = StepKey::Return(id);
-    if begun.is_some() {
-        if assess_move_and_record_failure(context, id, &key, &moving, since) == MoveResult::InProgress {
-            return Ok(());
-        }
-        set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
-    }
-
-    resume_if_frozen(context, id, guest)?;
-    let failed = failed_moves(context, id).map(|tries| (tries.failed, tries.why.clone()));
-    if let Some((times, why)) = failed
-        && times >= context.view.rules.limits.migration_tries_max
-    {
-        give_up_return(context, id, debt, &guest.node, &why);
-        return Ok(());
-    }
-
-    if let Some(lock) = &guest.lock {
-        return Err(guest_locked_wait(id, guest, lock, context.view));
-    }
-    if let Some(why) = why_requests_keep_failing(context, id) {
-        give_up_return(context, id, debt, &guest.node, &why);
-        return Ok(());
-    }
-
-    // A guest that is off has nothing to lose, and is started only at home.
-    let is_off = context.view.guest_detail(id)?.current_power(guest.power) == PowerState::Stopped;
-    if !is_off {
-        if guest.kind == GuestKind::Lxc
-            && let Some(tries) = failed_moves(context, id)
-        {
-            let why = format!("its move failed, and another try would stop it again: {}", tries.why);
-            record_failed_arrival(context, id, &node);
-            give_up_return(context, id, debt, &guest.node, &why);
-            return Ok(());
-        }
-        ensure_no_arrival_failed(context, &node)?;
-    }
-
-    if is_home_being_rechecked(context, debt)
-        || !may_start_move(context, id, false)?
-        || starts::must_wait_for_first_vm(context, debt, progress)
-        || (!is_off && starts::must_wait_for_first_of_kind(context, id, debt))
-    {
-        progress.not_ready.insert(id);
-        return Ok(());
-    }
-    if starts::has_vm_failed_to_return_first(context, debt) {
-        let why = format!("no VM could migrate to {node}, and a container would be stopped to try it");
-        give_up_return(context, id, debt, &guest.node, &why);
-        return Ok(());
-    }
-    if progress.must_wait_for_earlier_move(context, id) {
-        return Ok(());
-    }
-
-    let detail = context.view.guest_detail(id)?;
-    wait_for_storages(context, id, guest, debt)?;
-    if let Some(why) = cpu_compatibility::why_home_node_is_incompatible(context, id, guest, debt)? {
-        give_up_return(context, id, debt, &guest.node, &why);
-        return Ok(());
-    }
-    let how = match failback_method(id, guest, detail, &node, &context.case.node, context.view)? {
-        Ok(how) => how,
-        Err(no) => {
-            give_up_return(context, id, debt, &guest.node, &no.why);
-            return Ok(());
-        }
-    };
-
-    let refusal = if progress.open_homes.contains(&node) {
-        find_shortage_for_return(id, &node, how, context.view)?
-    } else if context.view.nodes_held_by_other_cases(&context.case.node).contains(&node) {
-        // Another case holds the home node, and will release it.
-        return Ok(());
-    } else if context.view.ha_status()?.is_maintenance_requested(&node) {
-        Some(MANUAL_MAINTENANCE.to_owned())
-    } else {
-        // After maintenance ends, HA takes half a minute to show the node as online. Wait for that.
-        return Ok(());
-    };
-
-    if let Some(why) = refusal {
-        // A running move to or from the node may be the reason for the refusal, so wait for it to end.
-        if !progress.slots.has_migration_to_or_from(&node) {
-            match guests_yet_to_leave(context, &node) {
-                others if others.is_empty() => give_up_return(context, id, debt, &guest.node, &why),
-                others => drop(progress.blocked.insert(id, others)),
-            }
-        }
-        return Ok(());
-    }
-
-    if progress.slots.has_free_slot(context, &guest.node, &node)
-        && try_start_return_migration(context, id, guest, debt, how, MOVE_SETTLE_TIME)
-    {
-        progress.slots.record_started_move(&guest.node, &node);
-    }
-    context.ensure_not_refused(&key)
 }

@@ -2,14 +2,14 @@
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::ReturnEvent;
-use pitlane_model::observed::{Guest, GuestKind, HaNodeState, PowerState};
+use pitlane_model::observed::{Guest, HaNodeState, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::is_within_last;
 use pitlane_model::wait::{DrainWait, Wait};
 
-use super::failback_plan::{FailbackProgress, MANUAL_MAINTENANCE};
+use super::failback_plan::MANUAL_MAINTENANCE;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::restart::{
     START_SETTLE_TIME, may_move_back, try_move_back, try_request_guest_start,
@@ -122,76 +122,4 @@ pub(super) fn start_guest_that_was_taken_back(
         give_up_return(context, id, debt, &guest.node, DOES_NOT_START);
     }
     Ok(())
-}
-
-/// Whether this is a running container, and no VM has shown yet that guests run on its home node.
-pub(super) fn would_be_first_restart_at_home(context: &CaseContext, debt: &GuestDebt) -> bool {
-    debt.kind == GuestKind::Lxc
-        && debt.power_to_restore == PowerState::Running
-        && !running_vms_of_same_home(context, debt).any(|(id, vm)| has_returned_unharmed(context, *id, vm))
-}
-
-/// Whether the first guest of this kind is on its way to the case's node. It goes alone, so that damage which the
-/// health checks cannot see hits only one guest.
-pub(super) fn must_wait_for_first_of_kind(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
-    if debt.home != context.case.node
-        || debt.power_to_restore != PowerState::Running
-        || is_being_sent_home(context, id, debt)
-    {
-        return false;
-    }
-    let is_alike = |other: &GuestDebt| {
-        other.kind == debt.kind && other.home == debt.home && other.power_to_restore == debt.power_to_restore
-    };
-    let alike = || context.case.owed.guests.iter().filter(|(_, other)| is_alike(other));
-    alike().any(|(id, other)| is_being_sent_home(context, *id, other))
-        && !alike().any(|(id, other)| has_returned_unharmed(context, *id, other))
-}
-
-pub(super) fn is_being_sent_home(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
-    let GuestLocation::Returning { since, .. } = debt.at else { return false };
-    // A step of this turn is not among the attempts yet.
-    since == context.view.now || context.was_tried_in_phase(&StepKey::Return(id))
-}
-
-/// Whether the guest has migrated to its home node and was seen running there.
-fn has_returned_unharmed(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
-    let owed = &context.case.owed;
-    debt.at == GuestLocation::Home
-        && (debt.ha || context.was_tried_in_phase(&StepKey::Return(id)))
-        && !owed.failed_arrivals.contains_key(&id)
-        && !owed.paused_before_return.contains(&id)
-}
-
-/// A VM goes home before any container, because it goes on running if its migration fails.
-pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt, progress: &FailbackProgress) -> bool {
-    // A VM that cannot move, or that needs room first, holds up no container.
-    let is_about_to_move = |id: &GuestId| {
-        let is_unread = context.view.guest_detail(*id).is_err_and(|wait| wait.needs_detailed_read());
-        is_unread || !(progress.not_ready.contains(id) || progress.blocked.contains_key(id))
-    };
-    let is_being_tried = |(id, vm): (&GuestId, &GuestDebt)| match vm.at {
-        GuestLocation::Returning { .. } => true,
-        GuestLocation::Away { .. } => is_about_to_move(id) || failed_moves(context, *id).is_some(),
-        _ => false,
-    };
-    would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(is_being_tried)
-}
-
-/// Whether this is a running container, no VM has returned to its home node unharmed, and one was tried and given up.
-pub(super) fn has_vm_failed_to_return_first(context: &CaseContext, debt: &GuestDebt) -> bool {
-    let has_failed = |(id, vm): (&GuestId, &GuestDebt)| {
-        matches!(vm.at, GuestLocation::Stays { .. }) && context.was_tried_in_phase(&StepKey::Return(*id))
-    };
-    would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(has_failed)
-}
-
-fn running_vms_of_same_home<'a>(
-    context: &'a CaseContext,
-    debt: &'a GuestDebt,
-) -> impl Iterator<Item = (&'a GuestId, &'a GuestDebt)> {
-    let guests = context.case.owed.guests.iter();
-    guests.filter(|(_, vm)| {
-        vm.kind == GuestKind::Qemu && vm.power_to_restore == PowerState::Running && vm.home == debt.home
-    })
 }
