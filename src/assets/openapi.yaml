@@ -1143,6 +1143,7 @@ components:
           type: array
           items: {type: object, properties: {check: {type: string}, why: {type: [string, "null"]}}}
         moves: {type: array, items: {$ref: "#/components/schemas/GuestMove"}}
+        moved_guests: {type: array, items: {$ref: "#/components/schemas/MovedGuest"}}
         running_migrations: {type: array, items: {$ref: "#/components/schemas/RunningMigration"}}
         checklist:
           description: The steps of the work order, while there is one. `done` is true once the technician has ticked the step
@@ -1175,6 +1176,42 @@ components:
               then: {enum: [stop, go-on, null]}
               read_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
               open: {type: boolean, description: It waits for an operator}
+    MovedGuest:
+      type: object
+      required: [guest, name, kind, moves]
+      properties:
+        guest: {type: integer}
+        name: {type: string}
+        kind: {type: string}
+        moves:
+          type: array
+          items:
+            type: object
+            required: [from, to, arrived_at, pause_ms, sign_of_life]
+            properties:
+              from: {type: string}
+              to: {type: string}
+              arrived_at: {$ref: "#/components/schemas/Time"}
+              pause_ms: {type: [integer, "null"], description: "From the task's log; for a container, the time that it was off. Null if it is unknown"}
+              sign_of_life: {type: string, enum: [not-observed, seen-alive, silent, hung, stopped]}
+        trouble: {type: [string, object], description: "What is wrong with it now: silent, off, or hung with QEMU's state"}
+    MoveSummary:
+      description: Left out if no guest has moved. A guest counts once for each case
+      type: object
+      properties:
+        guests: {type: integer}
+        moves: {type: integer}
+        moves_max: {type: integer, description: The most moves of one guest}
+        vms: {$ref: "#/components/schemas/PauseSummary"}
+        containers: {$ref: "#/components/schemas/PauseSummary"}
+        seen_alive: {type: integer}
+        not_observed: {type: integer}
+        failed: {type: integer, description: "The guests that fell silent, hung or stopped after a move"}
+    PauseSummary:
+      type: object
+      properties:
+        longest_ms: {type: [integer, "null"]}
+        unknown: {type: integer, description: The moves whose pause is unknown}
     RunningMigration:
       type: object
       required: [guest, to, elapsed_secs, transfer]
@@ -1258,6 +1295,7 @@ components:
               locked: {$ref: "#/components/schemas/Span"}
               restarting: {$ref: "#/components/schemas/Span"}
               "off": {$ref: "#/components/schemas/Span"}
+        moved_guests: {type: array, items: {$ref: "#/components/schemas/MovedGuest"}}
         late: {type: array, items: {$ref: "#/components/schemas/Line"}}
         written:
           type: array
@@ -1303,6 +1341,7 @@ components:
               restarted: {type: integer}
               shut_down: {type: integer}
               stay: {type: integer}
+              measured: {$ref: "#/components/schemas/MoveSummary"}
               outage:
                 type: object
                 properties:
@@ -1758,6 +1797,7 @@ components:
         made_at: {$ref: "#/components/schemas/Time"}
         customer: {type: [string, "null"]}
         customer_name: {type: [string, "null"]}
+        moves: {$ref: "#/components/schemas/MoveSummary"}
         figures_at: {$ref: "#/components/schemas/Time"}
         guests:
           description: As of figures_at, not of the month
@@ -1939,6 +1979,7 @@ components:
         out: {type: object, description: How long each node was out of service, additionalProperties: {$ref: "#/components/schemas/Span"}}
         packages: {type: object, description: The nodes that got each one, additionalProperties: {type: array, items: {type: string}}}
         guests: {type: array, items: {type: object, required: [guest, name, locked, restarting, "off"]}}
+        measured: {$ref: "#/components/schemas/MoveSummary"}
         refused: {type: array, items: {type: string}}
         summary: {type: array, description: The result in a few lines for people, items: {type: object, required: [label, text], properties: {label: {type: string}, text: {type: string}}}}
     News:

@@ -148,7 +148,7 @@ limits:
   # ha_stuck_after: 90s             # an HA guest that has not moved by then is reported
   # ha_return_within: 3m            # after HA maintenance; then pitlane asks HA for the guests that are not back
   # step_for: 1m                    # a step that has not begun by then is dropped
-  # proof_patience: 30m             # how long a check may fail after "done" before the work order is reopened
+  # proof_patience: 30m             # how long a check that can pass by itself may fail after "done"
   # turn_busy: 10s                  # the poll interval while a case is open
   # turn_quiet: 1m                  # … while none is open
   # ceph_benign: [OSD_BACKFILLFULL] # further health codes that do not stop a drain; see docs/reference/ceph-health-codes.md

@@ -2,6 +2,7 @@
 
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
+use pitlane_model::guest_watch::{MoveSummary, MovedGuest};
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::message::{Message, message};
@@ -23,6 +24,9 @@ pub(crate) fn describe_case_and_next_steps(view: &CaseView, runner: CaseRunner) 
     let mut out = message!("Case {id}: {}.\n", describe_phase(view));
     out.extend(find_wait_worth_telling(case).map(format_wait));
     out.push(format_failed_moves(view));
+    if case.is_open() {
+        out.push(format_guest_troubles(view));
+    }
     if matches!(case.phase, Phase::HandedOver { claim: None, .. }) && case.active_helper_work().is_none() {
         out.push(format_clearance(view));
     }
@@ -50,12 +54,23 @@ pub(crate) fn format_report_hint(view: &CaseView) -> Message {
         JournalEvent::Case(CaseEvent::Closed { stay: stay @ 1.., .. }) => Some(stay),
         _ => None,
     });
-    match staying {
+    let hint = match staying {
         Some(count) => {
             message!("{} not moved back; the report says why: [pitlane report {id}]\n", format_count(count, "guest"))
         }
         None => message!("Its report: [pitlane report {id}]\n"),
-    }
+    };
+    hint + format_guest_troubles(view) + format_summary_of_moves(view)
+}
+
+pub(crate) fn format_summary_of_moves(view: &CaseView) -> Message {
+    MoveSummary::of_guests(&view.moved_guests).to_sentence().iter().map(|summary| message!("{summary}\n")).collect()
+}
+
+/// A warning for each guest that has failed since its move.
+pub(crate) fn format_guest_troubles(view: &CaseView) -> Message {
+    let troubles = view.moved_guests.iter().filter_map(MovedGuest::describe_trouble);
+    troubles.map(|trouble| message!("Warning: {trouble} since its move.\n")).collect()
 }
 
 /// The names of the flags that a drain sets.

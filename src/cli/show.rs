@@ -116,6 +116,7 @@ fn format_case_state(view: &CaseView) -> Message {
     if case.is_open() {
         out.push(format_changes_in_force(case));
         out.extend(case.owed.describe_down_guests().map(|down| message!("Warning: {down}.\n")));
+        out.push(next_steps::format_summary_of_moves(view) + next_steps::format_guest_troubles(view));
     }
     if let Some(time_box) = &view.time_box {
         let may_cancel = case.pending_cancellation().is_none() && !matches!(case.phase, Phase::GivingBack { .. });

@@ -21,6 +21,7 @@ use features::cases::plan_guest_reads;
 pub use features::cluster_stop::preview_cluster_stop;
 use features::cluster_stop::{plan_installation_reads, plan_stop_reads};
 pub use features::fan_watch::{WatchEvidence, judge_fan_watch};
+use features::guest_watch::plan_watch_reads;
 use features::preflight::find_open_window;
 pub use features::preflight::{
     REQUIRED_PRIVILEGES, guests_that_might_make_room, preview_drain_by_policy, verdict_and_plan_for_node,
@@ -58,6 +59,7 @@ pub fn plan_reads(state: &StoredState) -> ReadPlan {
 
     let mut reads = turn::plan_reads(state);
     plan_guest_reads(state, &mut reads);
+    plan_watch_reads(state, &mut reads);
     plan_round_reads(state, &mut reads);
     plan_owner_reads(state, &mut reads);
 
@@ -82,7 +84,9 @@ pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> Decide
     turn.open_cases_for_faults();
     turn.advance_outages();
     turn.advance_rounds();
+    turn.watch_moved_guests();
     turn.advance_cases(|_| true);
+    turn.report_watched_guests();
     turn.announce_rounds();
     turn.into_decision()
 }

@@ -76,6 +76,8 @@ pub(crate) fn build_demo_cluster(start: Option<Time>, node_count: u32) -> SimClu
                 guest.name = format!("{name}{node}");
                 guest.memory = (2 + u64::from(n)) * GIB;
                 guest.memory_used = guest.memory / 2;
+                guest.life.has_balloon_driver = n != 7;
+                guest.life.is_busy = n != 7;
                 match n {
                     5 | 6 => guest.kind = GuestKind::Lxc,
                     _ if [204, 304, GUEST_WITHOUT_BACKUP].contains(&id) => {

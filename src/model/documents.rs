@@ -44,6 +44,7 @@ macro_rules! with_json_documents {
             $crate::customers::CustomerLetter,
             $crate::recovery::GuestRecoveryInfo,
             $crate::recovery::GuestTakeover,
+            $crate::guest_watch::GuestWatch,
             $crate::fan_watch::KnownFanSource,
             $crate::customers::LinkOpened,
             $crate::monitor::record::LogReadTimes,

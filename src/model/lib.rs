@@ -24,6 +24,7 @@ mod documents;
 pub mod fan_watch;
 pub mod fault;
 mod flat_enum;
+pub mod guest_watch;
 pub mod harm;
 pub mod helper_job;
 pub mod ids;

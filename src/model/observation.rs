@@ -23,7 +23,8 @@ use crate::observed::layout::StorageReadings;
 use crate::observed::memory_use::MemoryUse;
 use crate::observed::pve::{PveTask, PveView};
 use crate::observed::survey::NodeSurvey;
-use crate::observed::{HelperView, SensorReading, WholeClusterReadings, WorkOrderView};
+use crate::observed::{GuestKind, GuestLiveState, HelperView, SensorReading, WholeClusterReadings, WorkOrderView};
+use crate::rates::MeasuredMigration;
 use crate::recovery::RecoveryCatalog;
 use crate::rules::shared_budget::BudgetSlot;
 use crate::seen::{PortError, Seen};
@@ -48,6 +49,12 @@ pub struct Observed {
     /// The guests whose details in `pve` come from an earlier observation, because no list shows a change since.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub reused_guests: BTreeSet<GuestId>,
+    /// The status of the watched guests whose reading was due, from the nodes that the read plan names.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub guest_statuses: BTreeMap<GuestId, Seen<GuestLiveState>>,
+    /// The migrations whose logs have been read.
+    #[serde(skip)]
+    pub measured_migrations: Arc<[MeasuredMigration]>,
     /// The memory use of the nodes that report it.
     #[serde(default)]
     pub memory_use: BTreeMap<NodeName, MemoryUse>,
@@ -198,6 +205,8 @@ impl Observed {
             silences: Seen::NotAsked,
             pve: PveView::default(),
             reused_guests: BTreeSet::new(),
+            guest_statuses: BTreeMap::new(),
+            measured_migrations: Arc::default(),
             memory_use: BTreeMap::new(),
             ceph: Seen::NotAsked,
             is_ceph_reused: false,
@@ -277,6 +286,9 @@ pub struct ReadPlan {
     /// Listed guests that are left unread, although they are among `guests` or on one of `nodes`.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub skipped_guests: BTreeSet<GuestId>,
+    /// Guests of which only the status is read, in one call.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub guest_statuses: BTreeMap<GuestId, StatusRead>,
     /// Faults whose sensor is to be read.
     pub faults: BTreeSet<FaultKey>,
     /// OSDs that are repaired in place. Ceph is asked whether each node's set may stop together.
@@ -311,6 +323,14 @@ pub struct ReadPlan {
     /// Set while the whole cluster is stopped, or its stop is planned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub whole_cluster: Option<WholeClusterReads>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StatusRead {
+    pub node: NodeName,
+    pub kind: GuestKind,
+    /// An earlier observation leaves the guest out.
+    pub due: Time,
 }
 
 /// What is read besides the activity of each node.

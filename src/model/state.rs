@@ -13,12 +13,13 @@ use super::cluster_stop::{ClusterStop, StopCall, StopOrder};
 use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook, RoundOwnerHints};
 use super::fan_watch::KnownFanSource;
 use super::fault::{Fault, FaultKey, UnmappedAlert};
+use super::guest_watch::GuestWatch;
 use super::helper_job::WorkCall;
 use super::ids::{CaseId, GuestId, NodeName, RequestId};
 use super::journal::JournalEntry;
 use super::need::PagedNeed;
 use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
-use super::observed::ClusterSnapshot;
+use super::observed::{ClusterSnapshot, GuestKind};
 use super::patches::ClusterPatchState;
 use super::pause::OperatorPause;
 use super::plan::Plan;
@@ -69,6 +70,9 @@ pub struct StoredState {
     pub reported_access_losses: Vec<ReportedAccessLoss>,
     #[serde(skip)]
     pub known_fan_sources: Vec<KnownFanSource>,
+    /// Those of the open cases, and of closed ones whose guests are still watched.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub guest_watches: Vec<GuestWatch>,
     /// The channels to which notices cannot be delivered.
     #[serde(default)]
     pub silent: BTreeMap<ChannelName, FailingChannel>,
@@ -316,6 +320,9 @@ pub struct DisplayState {
     /// The state of each check, for the cases in `Proving`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub proofs: BTreeMap<CaseId, Vec<ProofCheckStatus>>,
+    /// The pauses in milliseconds that this turn has added to the guests' moves.
+    #[serde(skip)]
+    pub new_pauses: Vec<(GuestKind, u64)>,
     /// The affected customers of each case that has not begun, and of each round by its announcement's number.
     #[serde(skip)]
     pub outlooks: BTreeMap<CaseId, CustomerOutlook>,

@@ -11,8 +11,9 @@ use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, HaRules, HaView, NetworkAndServices,
-    NodeActivity, NodeCapabilities, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
+    BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, GuestSetup, HaRules, HaView,
+    NetworkAndServices, NodeActivity, NodeCapabilities, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob,
+    TaskLog,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
@@ -57,6 +58,15 @@ pub trait PvePort: Send + Sync {
         guests: &BTreeSet<GuestId>,
         avoid: &BTreeSet<NodeName>,
     ) -> BTreeMap<GuestId, Seen<GuestDetail>>;
+
+    /// Reads a guest's status with its vitals, in one call.
+    async fn read_guest_status(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<GuestLiveState, PortError>;
 
     /// The known members that are never queried, each with the reason.
     fn skip_reasons_by_member(&self) -> BTreeMap<NodeName, String> {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use pitlane_decide::CommandScope;
 use pitlane_model::alert::AlertEpisode;
+use pitlane_model::guest_watch::GuestWatch;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::Observed;
 use pitlane_model::turn_snapshot::TurnSnapshot;
@@ -48,12 +49,13 @@ impl Reconciler {
         Ok(())
     }
 
-    /// Only the first turn shows which members can be asked about a node that is out, and which nodes have failed.
+    /// Only the first turn shows which members can be asked about a node that is out, which nodes have failed, and which
+    /// moved guests have stopped.
     pub fn needs_second_turn(&self) -> bool {
         let snapshot = Arc::clone(&self.snapshot.borrow());
         let pve = &snapshot.observed.pve;
         let Some(cluster) = pve.first.last_value() else { return false };
-        if !snapshot.state.outages.is_empty() {
+        if !snapshot.state.outages.is_empty() || snapshot.state.guest_watches.iter().any(GuestWatch::needs_tasks) {
             return true;
         }
 

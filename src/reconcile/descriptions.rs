@@ -12,11 +12,10 @@ use pitlane_model::time::{Period, Time, age_at};
 
 use super::Ports;
 use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
-use super::rounds::read_node_software;
 
 /// Enough to tell what all nodes have from what is special to one.
 const PEERS_MAX: usize = 3;
-/// For nodes that nobody has worked on. Each reading runs apt on the node, and a case may wait weeks for its date.
+/// For nodes that nobody has worked on. A case may wait weeks for its date.
 const REREAD_AFTER: Period = Period::mins(5);
 /// For nodes that are being verified, and after a failed reading.
 const REREAD_SOON_AFTER: Period = Period::secs(30);
@@ -77,9 +76,12 @@ async fn read_description(ports: &Ports, read_plan: &ReadPlan, node: NodeName) -
 }
 
 pub(super) async fn read_node_links(ports: &Ports, node: &NodeName) -> Seen<NodeLinks> {
-    match read_node_software(ports, node).await {
-        Seen::Known { value, at } => Seen::known(NodeLinks { bridges: value.bridges, ports: value.linked_ports }, at),
-        Seen::Unknown { why } => Seen::Unknown { why },
-        Seen::NotAsked => Seen::NotAsked,
+    let Some(helper) = &ports.helper else {
+        return PortError::NotConfigured("no root helper is configured".to_owned()).into();
+    };
+    let at = ports.clock.now();
+    match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_links(node)).await {
+        Ok(answer) => answer.map_or_else(Seen::from, |links| Seen::known(links, at)),
+        Err(_) => timed_out_reading(node.as_str()),
     }
 }

@@ -21,6 +21,7 @@ mod descriptions;
 mod drain_requests;
 mod failure_reasons;
 mod fan_watch;
+mod guest_statuses;
 mod heartbeat;
 mod lease;
 mod machines;
@@ -151,8 +152,7 @@ pub struct Reconciler {
     snapshot: watch::Sender<Arc<TurnSnapshot>>,
     /// Notified when there are notices to deliver.
     delivery: Arc<Notify>,
-    /// Locked while task logs are read. A turn never takes this lock.
-    log_reader: tokio::sync::Mutex<measure::LogReader>,
+    migration_logs: measure::MigrationLogs,
     /// Locked while letters are sent. A turn never takes this lock.
     letters: tokio::sync::Mutex<customers::LetterSender>,
     /// Locked while the recovery info is refreshed. A turn never takes this lock.
@@ -211,7 +211,7 @@ impl Reconciler {
             patches: Default::default(),
             fleet_records: FleetRecords::default(),
             change_watch: Default::default(),
-            log_reader: Default::default(),
+            migration_logs: Default::default(),
             reasons: Default::default(),
             heartbeat: Default::default(),
             store_cache: Default::default(),
@@ -273,7 +273,7 @@ impl Reconciler {
         Box::pin(async move {
             let inputs = self.current_inputs();
             let snapshot = Arc::clone(&self.snapshot.borrow());
-            self.log_reader.lock().await.read_new_logs(&inputs.ports, &snapshot).await;
+            self.migration_logs.read_new_logs(&inputs.ports, &snapshot.state, &snapshot.observed).await;
         })
     }
 

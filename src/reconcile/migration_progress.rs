@@ -50,7 +50,7 @@ impl Reconciler {
                 if age_at(now, task.started) < PROGRESS_AFTER {
                     continue;
                 }
-                let Ok(log) = read_log_in_time(&inputs.ports, &snapshot, task).await else { continue };
+                let Ok(log) = read_log_in_time(&inputs.ports, &snapshot.state, task).await else { continue };
                 let Some(mut progress) = parse_transfer_progress(&log) else { continue };
                 // A stalled migration may log nothing, so its last lines still show the earlier rate.
                 if snapshot.transfers.get(&task.upid).is_some_and(|earlier| earlier.sent_bytes == progress.sent_bytes) {

@@ -47,7 +47,7 @@ pub(super) async fn refresh_stale_software_readings(
     all
 }
 
-pub(super) async fn read_node_software(ports: &Ports, node: &NodeName) -> Seen<NodeSoftware> {
+async fn read_node_software(ports: &Ports, node: &NodeName) -> Seen<NodeSoftware> {
     let Some(helper) = &ports.helper else {
         return PortError::NotConfigured("no root helper is configured".to_owned()).into();
     };

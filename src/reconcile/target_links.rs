@@ -1,4 +1,4 @@
-//! Adds the links of the members to the surveys. Each reading runs apt on the node, so a member is asked once for each
+//! Adds the links of the members to the surveys. Each reading needs a login as root, so a member is asked once for each
 //! survey, and again only while one of its bridges has no link.
 
 use std::collections::{BTreeMap, BTreeSet};

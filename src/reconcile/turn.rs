@@ -190,6 +190,7 @@ impl Reconciler {
         observed.stop_calls = self.stop_reports.lock_ignoring_poison().clone();
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
         self.reasons.lock().await.explain_failed_tasks(ports, state, &mut observed).await;
+        self.migration_logs.add_measurements(ports, state, &mut observed).await;
         Ok(observed)
     }
 

@@ -23,13 +23,15 @@ pub(crate) use drill::DrillSignal;
 pub(crate) use logging::{LogLineFormat, init_logging};
 use pitlane_model::api::views::ActiveConfig;
 use pitlane_model::case::PhaseName;
+use pitlane_model::observed::GuestKind;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::StepOutcome;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::ReadingSource;
 use pitlane_ports::{IngestCounts, LoopMetrics};
 use prometheus::{
-    Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
+    Gauge, GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
+    Registry,
 };
 
 /// The outcome of an alert webhook delivery.
@@ -53,6 +55,7 @@ pub struct ServiceMetrics {
     registry: Registry,
     turns: IntCounter,
     turn_seconds: Histogram,
+    pause_seconds: HistogramVec,
     last_turn: Gauge,
     leads: IntGauge,
     blind: IntGauge,
@@ -150,6 +153,15 @@ impl ServiceMetrics {
             .buckets(vec![0.01, 0.05, 0.1, 0.5, 1.0, 2.5, 5.0, 10.0, 20.0, 60.0]),
         )?;
         registry.register(Box::new(turn_seconds.clone()))?;
+        let pause_seconds = HistogramVec::new(
+            HistogramOpts::new(
+                "pitlane_guest_pause_seconds",
+                "How long a move paused a VM or stopped a container, by the task's log.",
+            )
+            .buckets(vec![0.01, 0.03, 0.1, 0.3, 1.0, 3.0, 10.0, 30.0, 100.0, 300.0]),
+            &["kind"],
+        )?;
+        registry.register(Box::new(pause_seconds.clone()))?;
         let last_turn =
             Gauge::new("pitlane_last_turn_timestamp_seconds", "When the last poll cycle ended, seconds since 1970.")?;
         registry.register(Box::new(last_turn.clone()))?;
@@ -161,6 +173,7 @@ impl ServiceMetrics {
         let metrics = Self {
             turns: counter("pitlane_turns_total", "Poll cycles of the control loop.")?,
             turn_seconds,
+            pause_seconds,
             last_turn,
             leads: gauge(
                 "pitlane_leads",
@@ -377,6 +390,11 @@ impl LoopMetrics for ServiceMetrics {
         self.turn_seconds.observe(took.as_secs_f64());
         self.last_turn.set(snapshot.turn_at.as_millisecond() as f64 / 1000.0);
         self.update_gauges(snapshot);
+
+        for (kind, millis) in &snapshot.display.new_pauses {
+            let label = if *kind == GuestKind::Qemu { "vm" } else { "container" };
+            self.pause_seconds.with_label_values(&[label]).observe(*millis as f64 / 1000.0);
+        }
     }
 
     fn record_read(&self, source: ReadingSource, outcome: Result<(), &PortError>) {

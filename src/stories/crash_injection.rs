@@ -13,6 +13,7 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{CaseId, GuestId, HostName, NodeName, TicketRef, Upid};
 use pitlane_model::notice::Notice;
+use pitlane_model::observed::description::NodeLinks;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::software::NodeSoftware;
@@ -200,6 +201,16 @@ impl PvePort for CrashingPorts {
         self.ports.read_guests(cluster, guests, avoid).await
     }
 
+    async fn read_guest_status(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<pitlane_model::observed::GuestLiveState, PortError> {
+        self.ports.read_guest_status(guest, kind, node, avoid).await
+    }
+
     async fn read_active_tasks(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
         self.ports.read_active_tasks(node, avoid).await
     }
@@ -298,6 +309,10 @@ impl HelperPort for CrashingPorts {
         timeout: std::time::Duration,
     ) -> Result<Vec<pitlane_model::observed::GuestBackup>, PortError> {
         self.ports.list_backups(storage, nodes, timeout).await
+    }
+
+    async fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
+        self.ports.read_links(node).await
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

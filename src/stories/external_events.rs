@@ -149,8 +149,7 @@ pub(crate) fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Re
         ["hook", id, to @ ("missing" | "there"), "on", node] => {
             world.set_hook_script_missing(guest(id)?, &(*node).into(), *to == "missing");
         }
-        ["guest", id, "crashes"] => world.guest_crashes(guest(id)?),
-        ["guest", id, "hangs"] => world.guest_hangs(guest(id)?),
+        ["guest", id, rest @ ..] => crate::guest_life_commands::apply_guest_life_command(world, guest(id)?, rest)?,
         ["unlisted", id] => drop(world.unlisted.insert(guest(id)?)),
         ["listed", id] => drop(world.unlisted.remove(&guest(id)?)),
         ["lock", id, lock] => world.set_lock(guest(id)?, Some(lock)),

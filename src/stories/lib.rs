@@ -16,6 +16,7 @@ mod customers;
 pub mod events;
 mod external_events;
 mod guest_change_commands;
+mod guest_life_commands;
 mod guest_programs;
 mod ha_commands;
 mod hardware_events;

@@ -2,7 +2,8 @@
 //!
 //! - `interface all vmbr1 bonded`: a bridge for all VLANs on `bond0`, which has the ports `ens1f0` and `ens1f1`.
 //! - `interface pve2 vmbr8 bridge`: a bridge that is not VLAN-aware.
-//! - `interface pve2 bond0 down`; also `up`, and for a port `unplugged` and `plugged`, which the API does not show.
+//! - `interface pve2 bond0 down`; also `up`, and for a port `unplugged`, `miswired`, `plugged` and `speed 1000`, which the
+//!   API does not show.
 //! - `interface pve2 vmbr1 vlans 100-199,310`; with `vlans none` the bridge is not VLAN-aware.
 //! - `interface pve2 vmbr1 mtu 9000`
 //! - `virtualization pve2 off`; also `on`.
@@ -71,6 +72,8 @@ fn parse_interface_change(words: &[&str]) -> Result<SimInterfaceChange, String> 
         ["bonded"] => SimInterfaceChange::CreateBondedBridge,
         [state @ ("up" | "down")] => SimInterfaceChange::Active(*state == "up"),
         ["unplugged"] => SimInterfaceChange::Unplug,
+        ["miswired"] => SimInterfaceChange::Miswire,
+        ["speed", mbit] => SimInterfaceChange::SpeedMbit(parse_number(mbit)? as u32),
         ["plugged"] => SimInterfaceChange::PlugIn,
         ["vlans", "none"] => SimInterfaceChange::Vlans(None),
         ["vlans", list] => SimInterfaceChange::Vlans(Some(VlanSet::parse(list).ok_or("no list of VLANs")?)),

@@ -32,20 +32,17 @@ use pitlane_model::request::{OperatorRequest, RequestKind};
 use pitlane_model::rules::recovery::{DeclaredRate, RecoveryRules};
 use pitlane_model::status_page::{DayObservation, StatusPost};
 use pitlane_model::text::words::format_list;
-use pitlane_model::time::{Period, time_after};
+use pitlane_model::time::time_after;
 use pitlane_ports::{LiveQueries as _, RecordPort};
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::{GIB, InjectedFailure, PortCall};
 
 use crate::harness::StoryRunner;
+use crate::rounds::parse_period;
 use crate::setup::parse_number;
 
 pub(crate) fn parse_guest_id(word: &str) -> Result<GuestId, String> {
     parse_number(word).map(|id| GuestId(id as u32))
-}
-
-fn parse_period(word: &str) -> Result<Period, String> {
-    word.parse().map_err(|why| format!("{why}"))
 }
 
 pub(crate) fn apply_recovery_rule(words: &[&str], rules: &mut RecoveryRules) -> Result<(), String> {

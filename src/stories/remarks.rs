@@ -1,6 +1,9 @@
 //! Script events that add what pitlane displays to the story's history: pages, verdicts, reports and work orders.
 
+use pitlane_model::guest_watch::GuestWatch;
 use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::record::RecordFilter;
+use pitlane_model::report::CaseReport;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::Clock as _;
@@ -98,13 +101,20 @@ impl StoryRunner {
         Ok(())
     }
 
+    pub async fn build_case_report(&self, id: CaseId, node: NodeName) -> Result<CaseReport, String> {
+        let entries = self.store.read_journal(Some(id), 0, 10_000).await.map_err(|why| why.to_string())?;
+        let entries: Vec<_> = entries.into_iter().map(|(_, entry)| entry).collect();
+        let watches: Vec<GuestWatch> = self.read_stored_records(RecordFilter::OfCase(id)).await?;
+
+        let moved_guests = watches.iter().flat_map(GuestWatch::list_moved_guests).collect();
+        Ok(CaseReport::from_journal(id, node, &entries, self.now()).with_moved_guests(moved_guests))
+    }
+
     /// Adds the case's report to the history, without the section that repeats the journal.
     pub(super) async fn remark_report(&mut self, id: CaseId) -> Result<(), String> {
         let now = self.now();
         let case = self.find_case(id).await?.ok_or("no such case")?;
-        let entries = self.store.read_journal(Some(id), 0, 10_000).await.map_err(|t| t.to_string())?;
-        let entries: Vec<_> = entries.into_iter().map(|(_, entry)| entry).collect();
-        let report = pitlane_model::report::CaseReport::from_journal(id, case.node, &entries, now).to_string();
+        let report = self.build_case_report(id, case.node).await?.to_string();
         let head = report.split("## What happened").next().unwrap_or_default();
         let lines = head.lines().filter(|line| !line.is_empty());
         // Number the lines, because remarks with the same time are sorted alphabetically.

@@ -20,7 +20,7 @@ use pitlane_model::api::rounds::RoundView;
 use pitlane_model::ids::{NodeName, RequestId};
 use pitlane_model::journal::{CaseEvent, JournalEvent, UpdateEvent};
 use pitlane_model::record::RecordFilter;
-use pitlane_model::report::{CaseReport, RoundReport};
+use pitlane_model::report::RoundReport;
 use pitlane_model::request::{OperatorRequest, RequestKind};
 use pitlane_model::rounds::{Round, RoundEnding, RoundNode, RoundRequest};
 use pitlane_model::rules::Rules;
@@ -109,7 +109,7 @@ pub(crate) fn apply_system_command(world: &mut SimCluster, which: &str, words: &
     Ok(())
 }
 
-fn parse_period(text: &str) -> Result<Period, String> {
+pub(crate) fn parse_period(text: &str) -> Result<Period, String> {
     text.parse().map_err(|_| format!("{text} is no duration"))
 }
 
@@ -263,9 +263,7 @@ impl StoryRunner {
     async fn round_report(&self, round: &Round) -> Result<RoundReport, String> {
         let mut cases = Vec::new();
         for (node, id) in round.nodes.iter().flat_map(|entry| entry.cases.iter().map(|id| (&entry.node, *id))) {
-            let entries = self.store.read_journal(Some(id), 0, 10_000).await.map_err(|why| why.to_string())?;
-            let entries: Vec<_> = entries.into_iter().map(|(_, note)| note).collect();
-            cases.push(CaseReport::from_journal(id, node.clone(), &entries, self.now()));
+            cases.push(self.build_case_report(id, node.clone()).await?);
         }
         Ok(RoundReport::from_round(round, self.round_view(round), &cases))
     }

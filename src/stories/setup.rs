@@ -365,6 +365,8 @@ fn add_guest(
             "ha" => ha = true,
             "noboot" => changes.push(Box::new(|g| g.onboot = false)),
             "template" => changes.push(Box::new(|g| g.template = true)),
+            "heartbeat" => changes.push(Box::new(|g| g.life.has_balloon_driver = true)),
+            "busy" => changes.push(Box::new(|g| g.life.is_busy = true)),
             "deaf" => changes.push(Box::new(|g| g.ignores_shutdown = true)),
             "gib" => {
                 let gib = parse_number(next()?)?;

@@ -13,6 +13,7 @@ use pitlane_model::api::views::{
 };
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::Fault;
+use pitlane_model::guest_watch::{GuestWatch, MovedGuest};
 use pitlane_model::ids::{CaseId, GuestId, NodeName};
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::recovery::CardColour;
@@ -200,6 +201,7 @@ pub(crate) async fn get_case(
     wait_for_letter_drafts(&web_state, &case).await;
     let journal = web_state.archive.read_journal(Some(CaseId(id)), page.after, page.capped_limit()).await?;
     let mut case_view = build_case_view(&web_state, case, journal);
+    case_view.moved_guests = load_moved_guests(&web_state, CaseId(id)).await?;
     case_view.objections = crate::customers::objections::load_objections(&web_state, &caller, CaseId(id)).await;
     case_view.sheet_link = crate::conversation::api::sheet_link_for_caller(&web_state, &caller, &case_view.case);
     if crate::conversation::has_job_sheet(&case_view.case) {
@@ -233,7 +235,12 @@ async fn load_checklist(web_state: &WebState, id: CaseId) -> Result<Vec<Checklis
 pub(crate) async fn load_case_view(web_state: &WebState, id: CaseId) -> Result<CaseView, HttpRefusal> {
     let case = load_case(web_state, id).await?;
     let journal = load_case_journal(web_state, id).await?;
-    Ok(build_case_view(web_state, case, journal))
+    Ok(CaseView { moved_guests: load_moved_guests(web_state, id).await?, ..build_case_view(web_state, case, journal) })
+}
+
+pub(crate) async fn load_moved_guests(web_state: &WebState, id: CaseId) -> Result<Vec<MovedGuest>, HttpRefusal> {
+    let watch: Option<GuestWatch> = web_state.records.find_record(id.to_string()).await?;
+    Ok(watch.map(|watch| watch.list_moved_guests()).unwrap_or_default())
 }
 
 pub(crate) async fn load_case_journal(
@@ -287,6 +294,7 @@ fn build_case_view(web_state: &WebState, case: Case, journal: Vec<(u64, JournalE
         safe_to_pull: snapshot.disk_pull_clearance_time_or_refusal(id, latest).filter(|_| case.is_open()),
         moves,
         running_migrations: snapshot.running_migrations(&case, now),
+        moved_guests: Vec::new(),
         sheet_link: None,
         checklist: Vec::new(),
         story: journal,

@@ -11,7 +11,7 @@ use pitlane_model::typed_time::read_duration;
 use serde::Deserialize;
 
 use super::WebState;
-use super::api::{LIST_MAX, load_case_journal};
+use super::api::{LIST_MAX, load_case_journal, load_moved_guests};
 use super::error::HttpRefusal;
 use super::extract::{Path, Query};
 use crate::json::Json;
@@ -78,5 +78,6 @@ pub(crate) async fn load_period_reports(
 async fn build_case_report(web_state: &WebState, case: &Case) -> Result<CaseReport, HttpRefusal> {
     let journal = load_case_journal(web_state, case.id).await?;
     let entries: Vec<JournalEntry> = journal.into_iter().map(|(_, entry)| entry).collect();
-    Ok(CaseReport::from_journal(case.id, case.node.clone(), &entries, web_state.clock.now()))
+    let report = CaseReport::from_journal(case.id, case.node.clone(), &entries, web_state.clock.now());
+    Ok(report.with_moved_guests(load_moved_guests(web_state, case.id).await?))
 }

@@ -106,6 +106,18 @@ fn a_simulated_log_has_the_recorded_lines_in_the_recorded_order() {
 }
 
 #[test]
+fn each_recorded_pause_is_that_of_its_log() {
+    for name in ["task-log-migrate-online", "get-nodes-tasks-log-migrate-online", "task-log-migrate-cloudinit-local"] {
+        let lines = log_lines_of(recorded_reply(name));
+        let logged = lines.iter().find_map(|line| line.split_once(" - downtime ")?.1.strip_suffix(" ms")?.parse().ok());
+        assert!(logged.is_some(), "{name}");
+
+        let measured = learning::measure_migration(&successful_task(), &TaskLog { lines, cut: false }, None);
+        assert_eq!(measured.expect(name).downtime_ms, logged, "{name}");
+    }
+}
+
+#[test]
 fn measurements_from_a_simulated_log_match_the_simulation() {
     let quiet = |g: &mut pitlane::sim::world::SimGuest| {
         g.memory_used = 16 * GIB;

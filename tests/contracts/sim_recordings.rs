@@ -19,6 +19,10 @@ const ACCEPTED_DIFFERENCES: &[(&str, &str)] = &[
     ("/nodes/{node}/lxc missing data[stopped].tags", TAGS_REASON),
     ("/nodes/{node}/lxc/{vmid}/status/current missing data.tags", TAGS_REASON),
     ("/nodes/{node}/qemu extra data[stopped].lock", "no locked guest was off when a node was asked for its list"),
+    (
+        "/nodes/{node}/qemu/{vmid}/status/current extra data.diskwrite",
+        "it comes from QEMU's block statistics, which these recordings lack",
+    ),
     ("/nodes/{node}/ceph/status missing data.pgmap.unknown_pgs_ratio", "recorded a minute after Ceph was made"),
     ("/nodes/{node}/disks/list data[].osdid-list: array, seen as {\"null\"}", DISKS_REASON),
     ("/nodes/{node}/disks/list data[].wearout: number, seen as {\"string\"}", DISKS_REASON),

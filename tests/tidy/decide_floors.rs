@@ -10,8 +10,8 @@ const ORDERED_FOLDERS: [(&str, &str); 3] = [
     ("src/decide", "view rules gate features turn"),
     (
         FEATURES,
-        "case_context notices cluster_stop status_page customers recovery preflight cases rounds monitor fan_watch \
-         patches learning",
+        "case_context notices guest_watch cluster_stop status_page customers recovery preflight cases rounds monitor \
+         fan_watch patches learning",
     ),
     (
         "src/decide/features/recovery",

@@ -8,6 +8,7 @@
 //! The script itself is `src/adapters/helper/pitlane-hand`; its header lists the verbs and the exit codes.
 
 mod backups;
+mod links;
 mod released_reports;
 mod restore;
 mod rounds;
@@ -20,6 +21,7 @@ pub use backups::parse_helper_backup_list;
 use futures::stream::{self, StreamExt as _};
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
+use pitlane_model::observed::description::NodeLinks;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{GuestBackup, HelperVersion, HelperView};
 use pitlane_model::on_off::OnOff;
@@ -242,6 +244,10 @@ impl HelperPort for SshHelper {
         timeout: std::time::Duration,
     ) -> Result<Vec<GuestBackup>, PortError> {
         backups::list_backups(&self.config, storage, nodes, timeout).await
+    }
+
+    async fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
+        self.read_links_of(node).await
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

@@ -26,6 +26,8 @@ pub(crate) enum HelperVerb<'a> {
         name: &'a str,
         id: Option<&'a str>,
     },
+    /// Reads the links of the called node.
+    ReadLinks,
     /// Lists the backups on a storage, as the called node sees it.
     ListBackups(&'a str),
     /// Ends the backup job of the called node, which must have this name.
@@ -70,6 +72,7 @@ impl<'a> HelperVerb<'a> {
             Self::CephRead(names) => once("ceph-read").chain(names.iter().map(String::as_str)).collect(),
             Self::OkToStop(ids) => once("ok-to-stop").chain(ids.iter().map(String::as_str)).collect(),
             Self::IpmiRead { node, name, id } => ["ipmi-read", node, name].into_iter().chain(id).collect(),
+            Self::ReadLinks => vec!["links"],
             Self::ListBackups(storage) => vec!["backups", storage],
             Self::EndBackup(node) => vec!["backup-stop", node],
             Self::ReadSoftware => vec!["work-look"],
@@ -93,6 +96,7 @@ impl<'a> HelperVerb<'a> {
             | Self::CephRead(_)
             | Self::OkToStop(_)
             | Self::IpmiRead { .. }
+            | Self::ReadLinks
             | Self::ListBackups(_)
             | Self::EndBackup(_) => false,
             Self::ReadSoftware
@@ -111,6 +115,7 @@ impl<'a> HelperVerb<'a> {
             | Self::CephRead(_)
             | Self::OkToStop(_)
             | Self::IpmiRead { .. }
+            | Self::ReadLinks
             | Self::ListBackups(_)
             | Self::ReadSoftware => CallEffect::Read,
             _ => CallEffect::Change,
@@ -134,6 +139,7 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::CephRead(&names),
             HelperVerb::OkToStop(&ids),
             HelperVerb::IpmiRead { node: "NODE", name: "NAME", id: Some("[ID]") },
+            HelperVerb::ReadLinks,
             HelperVerb::ListBackups("STORAGE"),
             HelperVerb::EndBackup("NODE"),
             HelperVerb::ReadSoftware,

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::description::is_optional_service;
 use pitlane_model::observed::{
-    GuestDetail, GuestKind, GuestLiveState, NodeDetail, PowerState, PveTask, ShutdownState, StorageStatus, TaskEnd,
+    GuestDetail, GuestKind, GuestLiveState, GuestVitals, NodeDetail, PowerState, PveTask, ShutdownState, StorageStatus,
+    TaskEnd,
 };
 use pitlane_model::time::Time;
 
@@ -99,6 +100,18 @@ pub(crate) fn live_state(kind: GuestKind, row: &wire::GuestRow) -> GuestLiveStat
         qemu: (kind == GuestKind::Qemu).then(|| owned(&row.qmpstatus)).flatten(),
         lock: owned(&row.lock),
         machine: owned(&row.running_machine),
+        vitals: (kind == GuestKind::Lxc).then(|| read_vitals(row)),
+    }
+}
+
+pub(crate) fn read_vitals(row: &wire::GuestRow) -> GuestVitals {
+    let count = |stat: wire::PerlStat| stat.0.filter(|value| *value >= 0.0).map(|value| value as u64);
+    GuestVitals {
+        uptime_secs: count(row.uptime).unwrap_or(0),
+        // QEMU has zero until the first report.
+        heartbeat: row.ballooninfo.as_ref().and_then(|info| count(*info.get("last_update")?)).filter(|secs| *secs > 0),
+        sent_bytes: count(row.netout),
+        written_bytes: count(row.diskwrite),
     }
 }
 

@@ -271,7 +271,7 @@ impl ObservationReader<'_> {
         Ok(((detail, restrictions), at))
     }
 
-    async fn read_state_unless_listed(
+    pub(super) async fn read_state_unless_listed(
         &self,
         guest: GuestOnNode<'_>,
         listed: Option<GuestLiveState>,
@@ -280,7 +280,7 @@ impl ObservationReader<'_> {
             return Ok(state);
         }
         let status = self.call_before_deadline(calls::guest_status(guest), &self.route).await?.value;
-        Ok(detail::live_state(guest.kind, &status))
+        Ok(GuestLiveState { vitals: Some(detail::read_vitals(&status)), ..detail::live_state(guest.kind, &status) })
     }
 
     async fn read_replication_jobs(&self, node: &NodeName) -> Result<Vec<ReplicationJobRow>, PortError> {

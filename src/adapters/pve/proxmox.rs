@@ -13,8 +13,8 @@ use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, HaView, NetworkAndServices, NodeActivity,
-    NodeCapabilities, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
+    BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, GuestSetup, HaView, NetworkAndServices,
+    NodeActivity, NodeCapabilities, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
@@ -196,6 +196,17 @@ impl PvePort for ProxmoxAdapter {
         avoid: &BTreeSet<NodeName>,
     ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
         super::observe::ObservationReader::new(self, avoid).read_guests_alone(cluster, guests).await
+    }
+
+    async fn read_guest_status(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<GuestLiveState, PortError> {
+        let at_node = super::calls::GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
+        Ok(super::observe::ObservationReader::new(self, avoid).read_state_unless_listed(at_node, None).await?)
     }
 
     fn skip_reasons_by_member(&self) -> BTreeMap<NodeName, String> {

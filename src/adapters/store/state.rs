@@ -10,6 +10,7 @@ use pitlane_model::cluster_stop::{ClusterStop, StopOrder};
 use pitlane_model::customers::{CustomerLetter, RoundOwnerHints};
 use pitlane_model::fan_watch::KnownFanSource;
 use pitlane_model::fault::FaultKey;
+use pitlane_model::guest_watch::GuestWatch;
 use pitlane_model::ids::CaseId;
 use pitlane_model::need::PagedNeed;
 use pitlane_model::patches::ClusterPatchState;
@@ -88,6 +89,7 @@ pub(super) fn load_state(
         records::open_work_records_query(),
         records::pending_records_query(RoundOwnerHints::KIND),
         records::pending_records_query(Round::KIND),
+        records::pending_records_query(GuestWatch::KIND),
         records::records_of_kinds_query([
             Outage::KIND,
             PagedNeed::KIND,
@@ -104,7 +106,7 @@ pub(super) fn load_state(
             Attendance::KIND,
         ]),
     ])?;
-    let [meta, open, closed, earlier, unanswered, steps, known, failing, records, hints, round, recovery] =
+    let [meta, open, closed, earlier, unanswered, steps, known, failing, records, hints, round, watches, recovery] =
         &answers[..]
     else {
         return Err(StoreError::ThreadEnded);
@@ -125,6 +127,7 @@ pub(super) fn load_state(
         needs: records::parse_records(recovery)?,
         reported_access_losses: records::parse_records(recovery)?,
         known_fan_sources: records::parse_records(recovery)?,
+        guest_watches: records::parse_cached_records(watches, cache)?,
         silent: notices::parse_failing_deliveries(failing)?,
         rates: MigrationRates::default(),
         maintenances: records::parse_records(records)?,

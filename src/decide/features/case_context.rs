@@ -2,9 +2,11 @@
 //! it.
 
 use std::collections::BTreeSet;
+use std::rc::Rc;
 use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseCancellation, CaseEnding, Handover, Phase};
+use pitlane_model::guest_watch::{GuestWatch, WatchedGuest};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent};
 use pitlane_model::notice::next_retry_time;
@@ -37,6 +39,8 @@ pub(crate) struct CaseContext<'a> {
     pub reason_not_to_start: Option<Wait>,
     /// The guests that have not recovered yet, while the node or one of its storages is down.
     pub guests_down_in_ongoing_outage: Option<BTreeSet<GuestId>>,
+    /// The watches of all cases, with this turn's readings.
+    pub guest_watches: Rc<[GuestWatch]>,
 }
 
 impl<'a> CaseContext<'a> {
@@ -55,7 +59,16 @@ impl<'a> CaseContext<'a> {
             approved: false,
             reason_not_to_start: None,
             guests_down_in_ongoing_outage: None,
+            guest_watches: Rc::default(),
         }
+    }
+
+    pub(crate) fn guest_watch(&self) -> Option<&GuestWatch> {
+        self.guest_watches.iter().find(|watch| watch.case == self.case.id)
+    }
+
+    pub(crate) fn watched_guest(&self, id: GuestId) -> Option<&WatchedGuest> {
+        self.guest_watch()?.guests.get(&id)
     }
 
     /// Returns a `GivingBack` phase that begins in this turn.

@@ -6,6 +6,7 @@ pub(crate) mod cases;
 pub(crate) mod cluster_stop;
 pub(crate) mod customers;
 pub(crate) mod fan_watch;
+pub(crate) mod guest_watch;
 pub mod learning;
 pub mod monitor;
 pub(crate) mod notices;

@@ -1,6 +1,7 @@
 //! The steps of [`crate::decide`], in their order, and the working state that they share.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use pitlane_model::attendance::WorkKey;
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
@@ -12,7 +13,7 @@ use pitlane_model::time::Period;
 
 use super::attendance::save_attendance;
 use super::display_state::fill_display_state;
-use super::requests::apply_request;
+use super::requests::{RequestTargets, apply_request};
 use super::turn_interval::next_turn_interval;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{
@@ -23,11 +24,12 @@ use crate::features::cases::{
     warn_of_missed_backups, withdraw_approval_from_trial, withdraw_case_approval_if_old,
 };
 use crate::features::customers::inform_customers;
+use crate::features::guest_watch::GuestWatches;
 use crate::features::notices::{add_fault_notices, add_quorum_notices, add_self_health_notices, save_needs};
 use crate::features::recovery::{OutageTracker, advance_restore_tests, is_test_waiting_for_backups};
 use crate::features::rounds::{
-    RoundSet, advance_schedules, announce_round, run_helper_phase, save_schedule_ledger, update_round_from_case,
-    wait_if_overtaken,
+    RoundSet, advance_schedules, announce_round, halt_for_failed_guest, run_helper_phase, save_schedule_ledger,
+    update_round_from_case, wait_if_overtaken,
 };
 use crate::gate::ClearedActions;
 use crate::rules::part_places::record_part_places;
@@ -47,6 +49,7 @@ pub(crate) struct ClusterTurn<'a> {
     next_case: u64,
     rounds: RoundSet<'a>,
     outages: OutageTracker<'a>,
+    watches: GuestWatches<'a>,
     decision: TurnDecision,
     actions: ClearedActions,
     /// The work whose approval this turn has found recent, or has withdrawn.
@@ -64,6 +67,7 @@ impl<'a> ClusterTurn<'a> {
             next_case: view.state.next_case,
             rounds: RoundSet::from_view(view),
             outages: OutageTracker::from_observation(view, &mut decision),
+            watches: GuestWatches::from_view(view),
             decision,
             actions: ClearedActions::default(),
             attended: BTreeSet::new(),
@@ -118,10 +122,11 @@ impl<'a> ClusterTurn<'a> {
 
     /// Applies or refuses each request of an operator, oldest first.
     pub(crate) fn apply_requests(&mut self) {
-        let Self { view, cases, next_case, rounds, outages, decision, .. } = self;
+        let Self { view, cases, next_case, rounds, outages, watches, decision, .. } = self;
         cases.iter_mut().for_each(withdraw_approval_from_trial);
         for request in view.state.requests.iter().filter(|request| !is_test_waiting_for_backups(request, view)) {
-            apply_request(request, cases, rounds, outages, next_case, view, decision);
+            let targets = RequestTargets { contexts: cases, round_set: rounds, outages, watches };
+            apply_request(request, targets, next_case, view, decision);
             // A drain with `--yes` is accepted in mode observe, but its yes is never stored.
             cases.iter_mut().for_each(withdraw_approval_from_trial);
         }
@@ -183,6 +188,21 @@ impl<'a> ClusterTurn<'a> {
         }
     }
 
+    pub(crate) fn watch_moved_guests(&mut self) {
+        let watches = self.watches.observe_guests(&mut self.decision);
+        for context in &mut self.cases {
+            context.guest_watches = Rc::clone(&watches);
+        }
+    }
+
+    pub(crate) fn report_watched_guests(&mut self) {
+        for failure in self.watches.report_findings(&self.cases, &mut self.decision) {
+            if let Some(round) = &mut self.rounds.running {
+                halt_for_failed_guest(round, &failure);
+            }
+        }
+    }
+
     /// Advances the cases, oldest first. Each case takes into account the drain and the migrations that earlier cases
     /// begin in this turn.
     pub(crate) fn advance_cases(&mut self, may_advance: impl Fn(&Case) -> bool) {
@@ -231,10 +251,11 @@ impl<'a> ClusterTurn<'a> {
     pub(crate) fn into_decision(mut self) -> DecidedTurn {
         save_attendance(self.list_approved_work(), &self.attended, self.view, &mut self.decision);
 
-        let Self { view, mut cases, mut rounds, outages, mut decision, mut actions, is_service, .. } = self;
+        let Self { view, mut cases, mut rounds, outages, watches, mut decision, mut actions, is_service, .. } = self;
         // A command that only looks advances no case, and shows the guests too.
         cases.iter_mut().for_each(record_guests_found_elsewhere);
         fill_display_state(&cases, view, &mut decision);
+        let watch_pace = watches.finish_turn(&cases, &mut decision);
         let stored_cases: BTreeMap<CaseId, &Case> = view.state.cases.iter().map(|case| (case.id, case)).collect();
         for context in cases {
             let stored = stored_cases.get(&context.case.id).copied();
@@ -256,7 +277,10 @@ impl<'a> ClusterTurn<'a> {
         save_needs(view, &mut decision);
         decision.places = wanted_budget_slots(&decision, view);
 
-        decision.pace = test_pace.into_iter().chain(quorum_pace).fold(next_turn_interval(&decision, view), Period::min);
+        decision.pace = [test_pace, quorum_pace, watch_pace]
+            .into_iter()
+            .flatten()
+            .fold(next_turn_interval(&decision, view), Period::min);
         if round_is_busy || guests_are_down {
             decision.pace = decision.pace.min(view.rules.limits.turn_busy);
         }

@@ -84,12 +84,15 @@ pub fn decide_for_command(
         turn.apply_requests();
     }
     turn.advance_outages();
+    turn.watch_moved_guests();
     // The other scopes must change nothing in the cluster, so their actions are dropped.
     if !matches!(scope, CommandScope::Node(_)) {
+        turn.report_watched_guests();
         let decision = turn.into_decision().decision;
         return DecidedTurn { decision, actions: ClearedActions::default() };
     }
     turn.advance_cases(is_in_scope);
+    turn.report_watched_guests();
     turn.into_decision()
 }
 

@@ -16,7 +16,7 @@ use pitlane_model::rules::Rules;
 use pitlane_model::state::StoredState;
 use pitlane_model::step::{StepAction, StepId};
 use pitlane_model::step_key::StepKey;
-use pitlane_model::wait::{DrainWait, FlagWait, MaintenanceWait, RepairWait, Wait};
+use pitlane_model::wait::{DrainWait, FlagWait, GuestWait, MaintenanceWait, RepairWait, Wait};
 
 use super::DecidedTurn;
 use crate::gate::ClearedActions;
@@ -232,6 +232,7 @@ fn is_only_migrating(case: &Case) -> bool {
                     | DrainWait::GuestsNotHome { .. }
             ) | Wait::Maintenance(MaintenanceWait::MaintenancePending | MaintenanceWait::MaintenanceStillOn)
                 | Wait::Flag(FlagWait::NooutPending { .. })
+                | Wait::Guest(GuestWait::SignOfLifeAwaited { .. })
         )
     );
     is_ordinary_wait

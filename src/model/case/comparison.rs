@@ -24,6 +24,9 @@ pub struct NodeComparison {
     pub open: BTreeSet<String>,
     pub differs_since: Option<Time>,
     pub accepted: BTreeMap<String, AcceptedDifference>,
+    /// The technician was called back for something that an operator can accept instead.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub may_accept_end_call_back: bool,
     /// The bridges that the node's running guests use.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub guest_bridges: BTreeSet<String>,

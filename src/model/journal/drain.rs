@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::guest_watch::GuestTrouble;
 use crate::ids::{GuestId, NodeName, Person, PolicyName};
 use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::observed::PartSource;
@@ -90,6 +91,31 @@ pub enum DrainEvent {
     #[serde(rename = "ill")]
     GuestUnhealthy {
         wait: Wait,
+    },
+    /// The watch has found this of a guest that its case does not owe, or that QEMU still runs.
+    TroubleAfterMove {
+        guest: GuestId,
+        name: String,
+        from: NodeName,
+        to: NodeName,
+        trouble: GuestTrouble,
+    },
+    /// The guest stopped without a task, and was running again before anything else was done about it.
+    RestartedAfterMove {
+        guest: GuestId,
+        name: String,
+        from: NodeName,
+        to: NodeName,
+    },
+    /// The work goes on although these guests are silent.
+    SilenceAccepted {
+        by: Person,
+        guests: Vec<GuestId>,
+    },
+    /// A guest that was silent shows signs of life.
+    AnswersAgain {
+        guest: GuestId,
+        name: String,
     },
     #[serde(rename = "woken")]
     GuestResumed {
@@ -194,6 +220,18 @@ impl ToMessage for DrainEvent {
                 message!("Guest {guest} ({name}) is not retried automatically after {tries} tries: {error}.")
             }
             Self::GuestUnhealthy { wait } => wait.message().capitalized() + ".",
+            Self::TroubleAfterMove { guest, name, from, to, trouble } => {
+                message!("Guest {guest} ({name}) {} after its move from {from}.", trouble.describe_on(to))
+            }
+            Self::RestartedAfterMove { guest, name, from, to } => {
+                message!(
+                    "Guest {guest} ({name}) crashed or shut itself down on {to} after its move from {from}, and was restarted."
+                )
+            }
+            Self::SilenceAccepted { by, guests } => {
+                message!("{by} lets the work go on without a sign of life of {}.", format_guest_ids(guests))
+            }
+            Self::AnswersAgain { guest, name } => message!("Guest {guest} ({name}) shows signs of life again."),
             Self::GuestResumed { guest, name, node } => {
                 message!("Guest {guest} ({name}) is paused on {node} and not locked; it is resumed.")
             }

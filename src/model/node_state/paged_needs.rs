@@ -48,6 +48,10 @@ impl PagedNeed {
         state.cases.iter().find(|case| Some(case.id) == self.case)
     }
 
+    fn has_watched_guest_in_trouble(&self, state: &StoredState) -> bool {
+        state.guest_watches.iter().any(|watch| Some(watch.case) == self.case && watch.has_reported_trouble())
+    }
+
     /// Whether the need is still open, as far as the stored state and the observation tell.
     pub fn lasts(&self, state: &StoredState, observed: &Observed) -> bool {
         let is_node = |node: &NodeName| self.node.as_ref() == Some(node);
@@ -69,6 +73,7 @@ impl PagedNeed {
             PageCause::GuestDown if self.case.is_none() => {
                 age_at(observed.at, self.since) < REMINDER_AGE_MAX && is_guest_off_after_cluster_start(state, observed)
             }
+            PageCause::GuestDown if self.has_watched_guest_in_trouble(state) => true,
             _ => self.case.is_none() || self.find_case(state).is_some_and(|case| self.lasts_in_case(case)),
         }
     }

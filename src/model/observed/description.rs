@@ -1,6 +1,6 @@
 //! What the health checks read of a node: its capabilities from Proxmox, and its links from the node itself.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -15,13 +15,19 @@ pub struct DescriptionReading {
     pub links: Seen<NodeLinks>,
 }
 
-/// The interfaces with a carrier, as `pitlane-work` lists them. Proxmox shows a port without a cable as active.
+/// The interfaces with a carrier, as the helper lists them. Proxmox shows a port without a cable as active.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct NodeLinks {
     pub bridges: BTreeSet<String>,
     /// `None` if the node's script is too old to list them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ports: Option<BTreeSet<String>>,
+    /// Of those ports whose driver reports a speed.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub speeds_mbit: BTreeMap<String, u32>,
+    /// The ports that work in each Linux bond.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub bonds: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// The links of a possible target.

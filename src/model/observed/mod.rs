@@ -55,8 +55,9 @@ pub use layout::{AddressSet, CephStorage, ClusterLayout, GuestStorages, StorageR
 pub use memory_use::MemoryUse;
 pub use network::{DEFAULT_MTU, InterfaceKind, NetworkInterface, NodeNetwork, StagedSetting, VnetDetail, ZoneExits};
 pub use pve::{
-    ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, NodeCapacity, NodeDetail, NodeStatus, PowerState,
-    PveTask, PveView, ShutdownState, StorageStatus, TaskEnd, TaskLog, TokenPrivileges, is_task_time_at_or_after,
+    ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, GuestVitals, NodeCapacity, NodeDetail, NodeStatus,
+    PowerState, PveTask, PveView, ShutdownState, StorageStatus, TaskEnd, TaskLog, TokenPrivileges,
+    is_task_time_at_or_after,
 };
 pub use requirements::{FileRole, GuestRequirements, NetworkCard, ResourceMapping};
 use serde::{Deserialize, Serialize};

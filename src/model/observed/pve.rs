@@ -317,6 +317,29 @@ pub struct GuestLiveState {
     /// The QEMU machine version with which the guest was started, if its node reports it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<String>,
+    /// `None` for a VM's row in its node's list, which does not ask QEMU.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub vitals: Option<GuestVitals>,
+}
+
+impl GuestLiveState {
+    /// QEMU's run state, if it has stopped the guest because of an error.
+    pub fn error_state(&self) -> Option<&str> {
+        self.qemu
+            .as_deref()
+            .filter(|state| matches!(*state, "internal-error" | "io-error" | "guest-panicked" | "watchdog"))
+    }
+}
+
+/// The figures of a guest's status that change while it is alive. All start afresh on a migration's target.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuestVitals {
+    pub uptime_secs: u64,
+    /// The host's clock at the last report of the VM's balloon driver, which comes every two seconds. It is missing
+    /// without that driver, and when QEMU answers late.
+    pub heartbeat: Option<u64>,
+    pub sent_bytes: Option<u64>,
+    pub written_bytes: Option<u64>,
 }
 
 impl TokenPrivileges {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::period_between;
+use crate::guest_watch::GuestTrouble;
 use crate::ids::GuestId;
 use crate::journal::{CaseEvent, DrainEvent, JournalEntry, JournalEvent, ReturnEvent};
 use crate::plan::MoveMethod;
@@ -196,6 +197,11 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
         }
         JournalEvent::Drain(DrainEvent::GuestUnhealthy {
             wait: Wait::Guest(GuestWait::GuestFrozen { guest, .. } | GuestWait::GuestDown { guest, .. }),
+        })
+        | JournalEvent::Drain(DrainEvent::TroubleAfterMove {
+            guest,
+            trouble: GuestTrouble::Off | GuestTrouble::Hung(_),
+            ..
         }) => (*guest, None, ImpactChange::Begins(Interruption::Off)),
         JournalEvent::Drain(
             DrainEvent::GuestArrived { guest, name, .. } | DrainEvent::GuestBackOnNode { guest, name },
@@ -213,16 +219,16 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
 }
 
 impl GuestImpact {
-    fn total_downtime(&self) -> Duration {
+    pub fn total_downtime(&self) -> Duration {
         self.restarting.0 + self.off.0
     }
 }
 
 impl fmt::Display for GuestImpact {
-    /// Formats the impact, for example: `101 (web): off 2h, locked while it moved 3m5s`.
+    /// For example: `101 (web): off 2h, restarting 30s`. A lock interrupts nothing, and is left out.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ({}): ", self.guest, self.name)?;
-        let all = [("off", self.off), ("restarting", self.restarting), ("locked while it moved", self.locked)];
+        let all = [("off", self.off), ("restarting", self.restarting)];
         let counts: Vec<String> =
             all.iter().filter(|(_, took)| !took.0.is_zero()).map(|(what, took)| format!("{what} {took}")).collect();
         f.write_str(&counts.join(", "))

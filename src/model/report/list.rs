@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{CaseReport, OutageSummary, PromisedDuration};
+use crate::guest_watch::MoveSummary;
 use crate::ids::{CaseId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::text::sanitize::escape_markdown;
@@ -44,6 +45,8 @@ pub struct CaseSummary {
     pub restarted: usize,
     pub shut_down: usize,
     pub stay: usize,
+    #[serde(default, skip_serializing_if = "MoveSummary::is_empty")]
+    pub measured: MoveSummary,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<OutageSummary>,
 }
@@ -80,8 +83,15 @@ impl CaseSummary {
             restarted: report.guests.restarted,
             shut_down: report.guests.shut_down,
             stay: report.guests.stay,
+            measured: report.summarize_moves(),
             outage: report.summarize_outage(),
         }
+    }
+}
+
+impl CaseReportList {
+    pub fn summarize_moves(&self) -> MoveSummary {
+        self.cases.iter().map(|case| case.measured).fold(MoveSummary::default(), MoveSummary::combined_with)
     }
 }
 
@@ -104,6 +114,7 @@ impl ToMessage for CaseReportList {
             sum(|c| c.shut_down),
             sum(|c| c.stay)
         ));
+        out.extend(self.summarize_moves().to_sentence().map(|summary| message!("{summary}\n\n")));
         if self.cases.is_empty() {
             return out;
         }

@@ -1,9 +1,11 @@
 //! The report of one case: what happened, the promised and actual durations, what blocked it, and what was held and
-//! released. It is built from the journal alone, so it works for cases of any age.
+//! released. It is built from the journal, so it works for cases of any age. Only the measurements of the moves
+//! come from a record.
 
 mod guest_impact;
 mod held_items;
 mod list;
+mod moves;
 mod outage;
 mod people;
 mod post_mortem;
@@ -25,6 +27,7 @@ pub use rounds::RoundReport;
 use serde::{Deserialize, Serialize};
 
 use super::case::PhaseName;
+use super::guest_watch::MovedGuest;
 use super::ids::{CaseId, NodeName};
 use super::journal::{JournalEntry, JournalEvent};
 use super::recovery::{FailbackEvent, GuestOutcome};
@@ -62,6 +65,9 @@ pub struct CaseReport {
     /// The impact on each guest, longest interruption first.
     #[serde(default)]
     pub touched: Vec<GuestImpact>,
+    /// The pause and the sign of life of each move.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub moved_guests: Vec<MovedGuest>,
     /// Set if guests were down because the node or its storage failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<OutagePeriod>,
@@ -171,6 +177,7 @@ impl CaseReport {
             held: held_items::collect_held_items(entries),
             guests: count_guests(entries),
             touched: guest_impact::collect_guest_impacts(entries, end),
+            moved_guests: Vec::new(),
             outage: recovery::outage_period(entries),
             recovered: recovery::guest_outcomes(entries),
             milestones: outage::collect_outage_milestones(entries),
@@ -374,6 +381,7 @@ fn is_end_of_wait(event: &JournalEvent, wait: &Wait) -> bool {
                     | NoticeEvent::MachineClockRight
             )
             | JournalEvent::Case(CaseEvent::FaultJoined { .. })
+            | JournalEvent::Drain(DrainEvent::TroubleAfterMove { .. } | DrainEvent::RestartedAfterMove { .. })
             | JournalEvent::Repair(
                 RepairEvent::TimeBoxOverrun { .. }
                     | RepairEvent::LastSafeAbort { .. }

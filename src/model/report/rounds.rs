@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{CaseReport, GuestImpact};
 use crate::api::rounds::RoundView;
+use crate::guest_watch::MoveSummary;
 use crate::ids::{GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::rounds::{Round, RoundSummaryLine};
@@ -22,6 +23,8 @@ pub struct RoundReport {
     pub packages: BTreeMap<String, Vec<NodeName>>,
     /// The impact on each guest, longest interruption first.
     pub guests: Vec<GuestImpact>,
+    #[serde(default, skip_serializing_if = "MoveSummary::is_empty")]
+    pub measured: MoveSummary,
     /// Refusals of the plan, and what the nodes' cases waited for.
     pub refused: Vec<String>,
     #[serde(default)]
@@ -50,6 +53,7 @@ impl RoundReport {
             out,
             packages,
             guests: sum_guest_impacts(case_reports),
+            measured: MoveSummary::of_guests(case_reports.iter().flat_map(|case| &case.moved_guests)),
             refused,
             summary: round.summarize_result(),
         }
@@ -88,10 +92,12 @@ impl ToMessage for RoundReport {
             format!("{package}{} on {}", old.map(|old| format!(" (was {old})")).unwrap_or_default(), format_list(nodes))
         });
         let journal = self.round.story.iter().map(|line| format!("{} {}", format_timestamp(line.at), line.text));
+        let interrupted = self.guests.iter().filter(|one| !one.total_downtime().is_zero());
+        let guests = self.measured.to_sentence().into_iter().chain(interrupted.map(GuestImpact::to_string));
         let parts: [(&str, Vec<String>); 6] = [
             ("Summary", summary.collect()),
             ("Nodes", nodes.collect()),
-            ("Guests", self.guests.iter().map(GuestImpact::to_string).collect()),
+            ("Guests", guests.collect()),
             ("Refused or delayed", self.refused.clone()),
             ("Packages", packages.collect()),
             ("What happened", journal.collect()),

@@ -283,8 +283,9 @@ fn interruptions_are_summed_per_guest() {
         journal_entry(310, arrived(4)),
     ];
     let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(400));
-    let touched: Vec<String> = report.touched.iter().map(ToString::to_string).collect();
-    assert_eq!(touched, ["3 (c): off 3m1s", "2 (c): restarting 30s", "1 (c): locked while it moved 1m5s"]);
+    let touched: Vec<String> = report.interrupted_guests().map(ToString::to_string).collect();
+    assert_eq!(touched, ["3 (c): off 3m1s", "2 (c): restarting 30s"]);
+    assert_eq!(report.touched[2].locked, Period::secs(65));
 }
 
 #[test]

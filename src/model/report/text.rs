@@ -123,11 +123,17 @@ impl CaseReport {
         for one in &self.recovered {
             out.push(message!("- {}\n", Message::from_stored(&escape_markdown(&one.to_string()))));
         }
-        if !self.touched.is_empty() {
-            out.push(message!("\n### Each guest, the longest interruption first\n\n"));
+        if self.interrupted_guests().next().is_some() {
+            out.push(message!("\n### Interruptions, the longest first\n\n"));
         }
-        for one in &self.touched {
+        for one in self.interrupted_guests() {
             out.push(message!("- {}\n", Message::from_stored(&escape_markdown(&one.to_string()))));
+        }
+        if let Some(summary) = self.summarize_moves().to_sentence() {
+            out.push(message!("\n### What was measured\n\n{summary}\n\n"));
+        }
+        for one in &self.moved_guests {
+            out.push(message!("- {}\n", escape_markdown(&one.to_string())));
         }
         out.push("\n");
         out

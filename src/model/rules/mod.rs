@@ -286,7 +286,7 @@ pub struct LoopLimits {
     /// How often a guest's migration is attempted before a person is asked.
     #[schemars(range(min = 1))]
     pub migration_tries_max: u32,
-    /// How long health checks may keep failing after the work is reported done, before the work order is reopened.
+    /// How long a health check that can pass by itself may fail after the work, before the work order is reopened.
     pub proof_patience: Period,
     /// The poll interval while a case is open.
     #[schemars(extend("formatMinimum" = "1s"))]

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::reason::{CaseArgument, Reason};
+use super::shared_texts::NOTHING_TO_DO;
 use super::{CephWait, GuestDownCause, ResolvedBy, TargetWait, Wait};
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message, name_guests};
@@ -55,6 +56,15 @@ pub enum GuestWait {
         guest: GuestId,
         node: NodeName,
     },
+    /// The VM has lost its heartbeat after its move to `node`. It stays there, and no other guest follows it.
+    GuestSilent {
+        guest: GuestId,
+        node: NodeName,
+    },
+    /// The guest has just moved, and is read a second time.
+    SignOfLifeAwaited {
+        guest: GuestId,
+    },
     /// Somebody has restored the guest as `copy`, so a recovery would start a second server with its addresses.
     RestoredUnderOtherId {
         guest: GuestId,
@@ -101,6 +111,10 @@ impl ToMessage for GuestWait {
             Self::ArrivalFailed { guest, node } => {
                 message!("guest {guest} did not arrive running on {node}, so no further guest is sent there")
             }
+            Self::GuestSilent { guest, node } => {
+                message!("guest {guest} shows no sign of life on {node}, so it stays there and no guest follows it")
+            }
+            Self::SignOfLifeAwaited { guest } => message!("pitlane looks for a sign of life of guest {guest}"),
             Self::GuestDown { guest, node, why: why @ GuestDownCause::Hung(_), .. } => {
                 message!("guest {guest} ran before and hangs on {node}: {why}")
             }
@@ -144,6 +158,12 @@ impl Reason for GuestWait {
             Self::ArrivalFailed { guest, .. } => {
                 message!("read the task logs of guest {guest} and fix the cause, then [pitlane retry {case}]")
             }
+            Self::GuestSilent { guest, .. } => {
+                message!(
+                    "look at the console of guest {guest}, and restart it if it hangs; or go on: [pitlane retry {case}]"
+                )
+            }
+            Self::SignOfLifeAwaited { .. } => NOTHING_TO_DO.into(),
             Self::GuestDown { guest, node, why: GuestDownCause::Hung(_), .. } => message!(
                 "fix the cause, then [$ qm resume {guest}], or [$ qm stop {guest}] and [$ qm start {guest}], as root on {node}"
             ),
@@ -174,12 +194,14 @@ impl Reason for GuestWait {
     fn resolved_by(&self) -> ResolvedBy {
         match self {
             Self::BackupRunning { .. } | Self::ForeignMove { .. } => ResolvedBy::Time,
+            Self::SignOfLifeAwaited { .. } => ResolvedBy::Itself,
             Self::Unmovable { .. }
             | Self::GuestLocked { .. }
             | Self::LockLeftBehind { .. }
             | Self::GuestFrozen { .. }
             | Self::GuestDown { .. }
             | Self::ArrivalFailed { .. }
+            | Self::GuestSilent { .. }
             | Self::RestoredUnderOtherId { .. }
             | Self::ForeignMoves { .. }
             | Self::MovedHere { .. }
@@ -199,11 +221,16 @@ impl Reason for GuestWait {
             | Self::GuestFrozen { guest, .. }
             | Self::GuestDown { guest, .. }
             | Self::ArrivalFailed { guest, .. }
+            | Self::GuestSilent { guest, .. }
             | Self::RestoredUnderOtherId { guest, .. }
             | Self::MovedHere { guest, .. } => Some(guest.to_string()),
             Self::BackupRunning { node } => Some(node.to_string()),
-            Self::ForeignMoves { .. } => None,
+            Self::ForeignMoves { .. } | Self::SignOfLifeAwaited { .. } => None,
         }
+    }
+
+    fn is_omitted_from_journal(&self) -> bool {
+        matches!(self, Self::SignOfLifeAwaited { .. })
     }
 
     fn prevented_harm(&self) -> Option<&'static str> {

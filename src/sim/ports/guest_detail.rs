@@ -5,14 +5,63 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, GuestDetail, GuestKind, GuestLiveState};
-use pitlane_model::seen::PortError;
+use pitlane_model::seen::{PortError, Seen};
 
-use crate::world::SimCluster;
+use super::SimulatedPorts;
 use crate::world::build::{CD_DRIVE, DEFAULT_BRIDGE};
 use crate::world::guest_settings::SimConfigVersion;
 use crate::world::migrate::SimTargetObstacle;
+use crate::world::{PortCall, SimCluster, SimGuest};
 
-pub(super) fn read_guest_detail(
+impl SimulatedPorts {
+    /// Reads the details of `guests`, and of the guests that the first snapshot places on `nodes`.
+    pub(super) fn read_guest_details(
+        &self,
+        snapshot: &ClusterSnapshot,
+        called_member: &NodeName,
+        nodes: &BTreeSet<NodeName>,
+        guests: &BTreeSet<GuestId>,
+    ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
+        let mut found: BTreeMap<GuestId, Seen<GuestDetail>> = snapshot
+            .guests
+            .iter()
+            .filter(|(id, row)| guests.contains(id) || nodes.contains(&row.node))
+            .map(|(id, row)| {
+                let is_in_read_list = row.kind == GuestKind::Qemu && nodes.contains(&row.node);
+                let read = |world: &SimCluster| {
+                    let mut detail = read_guest_detail(world, called_member, &row.node, *id)?;
+                    // The adapter takes a VM's vitals only from its own status, which it then does not ask for.
+                    if let Some(live) = detail.live.as_mut().filter(|_| is_in_read_list) {
+                        live.vitals = None;
+                    }
+                    Ok(detail)
+                };
+                (*id, self.run_timestamped_query(PortCall::PveGuest, read))
+            })
+            .collect();
+        for id in guests.iter().filter(|id| !snapshot.guests.contains_key(id)) {
+            let answer =
+                self.run_query(PortCall::PveGuest, |world| confirm_guest_absent(world, snapshot, called_member, *id));
+            found.insert(
+                *id,
+                answer.err().unwrap_or_else(|| PortError::NotFound(format!("no member lists guest {id}"))).into(),
+            );
+        }
+        found
+    }
+}
+
+pub(super) fn read_live_state(world: &SimCluster, guest: &SimGuest) -> GuestLiveState {
+    GuestLiveState {
+        power: guest.power_state(),
+        qemu: (guest.kind == GuestKind::Qemu).then(|| guest.run.qemu_status().to_owned()),
+        lock: guest.lock.clone(),
+        machine: guest.machine.clone().filter(|_| guest.is_active()),
+        vitals: Some(world.read_vitals(guest)),
+    }
+}
+
+fn read_guest_detail(
     world: &SimCluster,
     called_member: &NodeName,
     node: &NodeName,
@@ -26,12 +75,7 @@ pub(super) fn read_guest_detail(
     let is_qemu = guest.kind == GuestKind::Qemu;
     let setup = world.guest_setup(id, guest);
     let mut detail = GuestDetail {
-        live: Some(GuestLiveState {
-            power: guest.power_state(),
-            qemu: is_qemu.then(|| guest.run.qemu_status().to_owned()),
-            lock: guest.lock.clone(),
-            machine: guest.machine.clone().filter(|_| guest.is_active()),
-        }),
+        live: Some(read_live_state(world, guest)),
         onboot: guest.onboot,
         devices: devices_preventing_migration(world, id, guest),
         local_disks: guest.local_disks.clone(),
@@ -87,7 +131,7 @@ fn devices_preventing_migration(world: &SimCluster, id: GuestId, guest: &crate::
 }
 
 /// Succeeds only if every online member can be asked and none of them lists the guest.
-pub(super) fn confirm_guest_absent(
+fn confirm_guest_absent(
     world: &SimCluster,
     snapshot: &ClusterSnapshot,
     called_member: &NodeName,

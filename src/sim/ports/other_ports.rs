@@ -8,6 +8,7 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{CaseId, HostName, NodeName, OsdId, TicketRef};
 use pitlane_model::notice::Notice;
+use pitlane_model::observed::description::NodeLinks;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{
     AlarmsView, BmcView, CephView, GuestBackup, HelperView, LocateTarget, OkToStop, PartInventory, SensorReading,
@@ -85,6 +86,10 @@ impl HelperPort for SimulatedPorts {
                 Ok(world.all_backups_on(storage, &member))
             }
         })
+    }
+
+    async fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
+        self.run_query(PortCall::HelperLinks, |world| world.read_links(node))
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

@@ -22,7 +22,7 @@ use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
 use super::cluster_tasks::{drop_unread_targets, read_cluster_tasks};
 use super::failed_view::view_with_all_readings_failed;
-use super::guest_detail::{confirm_guest_absent, read_guest_detail};
+use super::guest_detail::read_live_state;
 use super::node_detail::{read_node_activity, read_node_detail, read_qemu_states, to_observed_task};
 use super::{SimulatedPorts, pick_reachable_member};
 use crate::world::{PortCall, SimActor, SimCluster, SimMigrateCall};
@@ -281,6 +281,19 @@ impl PvePort for SimulatedPorts {
         self.read_guest_details(cluster, &cluster.member, &BTreeSet::new(), guests)
     }
 
+    async fn read_guest_status(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<observed::GuestLiveState, PortError> {
+        self.run_query(PortCall::PveGuestStatus, |world| {
+            world.proxy_to_node(pick_reachable_member(world, |name| avoid.contains(name))?, node)?;
+            Ok(read_live_state(world, world.find_guest_on(node, guest, Some(kind))?))
+        })
+    }
+
     async fn read_active_tasks(
         &self,
         node: &NodeName,
@@ -417,7 +430,7 @@ impl PvePort for SimulatedPorts {
 }
 
 impl SimulatedPorts {
-    fn run_timestamped_query<T>(
+    pub(super) fn run_timestamped_query<T>(
         &self,
         call: PortCall,
         query: impl FnOnce(&SimCluster) -> Result<T, PortError>,
@@ -426,38 +439,6 @@ impl SimulatedPorts {
             Ok((value, at)) => Seen::known(value, at),
             Err(why) => why.into(),
         }
-    }
-
-    /// Reads the details of `guests`, and of the guests that the first snapshot places on `nodes`.
-    fn read_guest_details(
-        &self,
-        snapshot: &ClusterSnapshot,
-        called_member: &NodeName,
-        nodes: &BTreeSet<NodeName>,
-        guests: &BTreeSet<GuestId>,
-    ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
-        let mut found: BTreeMap<GuestId, Seen<GuestDetail>> = snapshot
-            .guests
-            .iter()
-            .filter(|(id, row)| guests.contains(id) || nodes.contains(&row.node))
-            .map(|(id, row)| {
-                (
-                    *id,
-                    self.run_timestamped_query(PortCall::PveGuest, |w| {
-                        read_guest_detail(w, called_member, &row.node, *id)
-                    }),
-                )
-            })
-            .collect();
-        for id in guests.iter().filter(|id| !snapshot.guests.contains_key(id)) {
-            let answer =
-                self.run_query(PortCall::PveGuest, |world| confirm_guest_absent(world, snapshot, called_member, *id));
-            found.insert(
-                *id,
-                answer.err().unwrap_or_else(|| PortError::NotFound(format!("no member lists guest {id}"))).into(),
-            );
-        }
-        found
     }
 }
 

@@ -200,6 +200,7 @@ impl SimGuest {
             memory_used: 2 * GIB,
             cpus: 2,
             hardware: Default::default(),
+            life: Default::default(),
             lock: None,
             template: false,
             onboot: true,

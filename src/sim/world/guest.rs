@@ -29,6 +29,8 @@ pub struct SimGuest {
     pub cpus: u32,
     #[serde(default)]
     pub hardware: SimGuestHardware,
+    #[serde(default)]
+    pub life: super::guest_life::SimGuestLife,
     pub lock: Option<String>,
     pub template: bool,
     pub onboot: bool,
@@ -272,6 +274,7 @@ impl SimCluster {
             g.listed = Some((g.current_status(), until));
             if run_state == SimRunState::Running && g.run == SimRunState::Stopped {
                 g.started = Some(now);
+                g.life.record_start();
                 g.hardware.started_on = Some(g.node.clone());
             }
             g.run = run_state;
@@ -317,16 +320,6 @@ impl SimCluster {
             Some(guest),
             TimedTask { kind, secs: 1, status: "OK", then: TaskEndAction::Stop },
         );
-    }
-
-    /// QEMU stops executing the guest after an error. No task shows that.
-    pub fn guest_hangs(&mut self, guest: GuestId) {
-        self.set_run_state(guest, SimRunState::InternalError);
-    }
-
-    /// The guest's process ends. No task shows that.
-    pub fn guest_crashes(&mut self, guest: GuestId) {
-        self.set_run_state(guest, SimRunState::Stopped);
     }
 
     pub fn human_pauses_guest(&mut self, guest: GuestId) {

@@ -39,6 +39,9 @@ impl SimCluster {
         if let Some(guest) = self.guests.get_mut(&id) {
             guest.hardware.has_uid = self.nodes[&call.target].has_guest_uids();
         }
+        if migration.was_running {
+            self.record_guest_arrival(id);
+        }
         if migration.fault == Some(MigrationFault::StoppedAtTarget) {
             self.set_run_state(id, SimRunState::Stopped);
             self.set_lock(id, None);

@@ -16,6 +16,7 @@ pub mod disk_health;
 pub mod effects;
 pub mod guest;
 pub mod guest_disks;
+pub mod guest_life;
 mod guest_power;
 pub mod guest_programs;
 pub mod guest_settings;
@@ -279,6 +280,7 @@ impl SimCluster {
         self.tick_cold_boots();
         self.tick_tasks();
         self.tick_slow_shutdowns();
+        self.tick_guest_mishaps();
         self.tick_backup_runs();
         self.tick_node_shutdowns();
         self.tick_restore_jobs();

@@ -19,6 +19,12 @@ pub struct SimNetwork {
     pub interfaces: BTreeMap<String, NetworkInterface>,
     /// The ports without a cable. The API shows them as active.
     pub unplugged: BTreeSet<String>,
+    /// The ports that do not run at 10 Gbit/s.
+    #[serde(default)]
+    pub speeds_mbit: BTreeMap<String, u32>,
+    /// The ports of a bond that have a link, but to the wrong socket of the switch.
+    #[serde(default)]
+    pub miswired: BTreeSet<String>,
     /// The changes that the API already shows and that the next boot applies.
     pub staged: Vec<(String, SimInterfaceChange)>,
     pub changed_at: Option<Time>,
@@ -26,8 +32,14 @@ pub struct SimNetwork {
 
 impl Default for SimNetwork {
     fn default() -> Self {
-        let mut network =
-            Self { interfaces: BTreeMap::new(), unplugged: BTreeSet::new(), staged: Vec::new(), changed_at: None };
+        let mut network = Self {
+            interfaces: BTreeMap::new(),
+            unplugged: BTreeSet::new(),
+            speeds_mbit: BTreeMap::new(),
+            miswired: BTreeSet::new(),
+            staged: Vec::new(),
+            changed_at: None,
+        };
         network.add_plain_bridge(DEFAULT_BRIDGE);
         network
     }

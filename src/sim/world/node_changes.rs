@@ -23,6 +23,8 @@ pub enum SimInterfaceChange {
     Active(bool),
     Unplug,
     PlugIn,
+    SpeedMbit(u32),
+    Miswire,
     /// With `None` the bridge is not VLAN-aware.
     Vlans(Option<VlanSet>),
     Mtu(u32),
@@ -34,7 +36,12 @@ impl SimInterfaceChange {
             Self::Vlans(_) => Some(StagedSetting::Vlans),
             Self::Mtu(_) => Some(StagedSetting::Mtu),
             Self::CreateBondedBridge => Some(StagedSetting::VlanAwareness),
-            Self::CreatePlainBridge | Self::Active(_) | Self::Unplug | Self::PlugIn => None,
+            Self::CreatePlainBridge
+            | Self::Active(_)
+            | Self::Unplug
+            | Self::PlugIn
+            | Self::SpeedMbit(_)
+            | Self::Miswire => None,
         }
     }
 }
@@ -47,7 +54,12 @@ impl SimNetwork {
             SimInterfaceChange::CreatePlainBridge => self.add_plain_bridge(name),
             SimInterfaceChange::Active(is_active) => interface.is_active = *is_active,
             SimInterfaceChange::Unplug => self.unplugged.extend([name.to_owned()]),
-            SimInterfaceChange::PlugIn => self.unplugged.retain(|port| port != name),
+            SimInterfaceChange::PlugIn => {
+                self.unplugged.remove(name);
+                self.miswired.remove(name);
+            }
+            SimInterfaceChange::SpeedMbit(speed) => self.speeds_mbit.extend([(name.to_owned(), *speed)]),
+            SimInterfaceChange::Miswire => self.miswired.extend([name.to_owned()]),
             SimInterfaceChange::Vlans(vlans) => {
                 interface.is_vlan_aware = vlans.is_some();
                 interface.vlans.clone_from(vlans);

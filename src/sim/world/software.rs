@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::debian_version::compare_debian_versions;
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
+use pitlane_model::observed::InterfaceKind;
+use pitlane_model::observed::description::NodeLinks;
 use pitlane_model::observed::kept_back::{KeptBackPackage, KeptBackPackages, KeptBackReason};
 use pitlane_model::observed::software::{
     CEPH_PACKAGE, JobReport, JobState, NodeSoftware, PROXMOX_PACKAGE, PackageVersions, PendingUpgrade, kernel_release,
@@ -243,6 +245,26 @@ impl SimCluster {
             node: Some(node.to_string()),
             guests: Some(self.guests_running_on(node).map(|(id, _)| *id).collect()),
             ..system.describe_software(self.now)
+        })
+    }
+
+    /// Simulates the helper's `links`.
+    pub(crate) fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
+        let NodeSoftware { bridges, linked_ports, .. } = self.read_software(node)?;
+        let network = &self.nodes[node].network;
+        let linked = || linked_ports.iter().flatten();
+
+        let speed_of = |port: &String| (port.clone(), network.speeds_mbit.get(port).copied().unwrap_or(10_000));
+        let bonds = network.interfaces.iter().filter(|(_, interface)| interface.kind == InterfaceKind::Bond);
+        let bonds = bonds.map(|(name, bond)| {
+            let working = linked().filter(|port| bond.uplinks.contains(*port) && !network.miswired.contains(*port));
+            (name.clone(), working.cloned().collect())
+        });
+        Ok(NodeLinks {
+            bridges,
+            speeds_mbit: linked().map(speed_of).collect(),
+            bonds: bonds.collect(),
+            ports: linked_ports,
         })
     }
 

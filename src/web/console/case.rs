@@ -4,6 +4,7 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
+use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::plan::Plan;
@@ -75,6 +76,7 @@ async fn render_case_page(
                 (conversation.render_card())
                 @if approval { div.cards data-live="plan" { (render_plan_for_approval(case, plan, &last, now)) } }
                 section.card data-live="run" { (render_case_timeline(&case_view, now)) }
+                @if !case_view.moved_guests.is_empty() { section.card data-live="measured" { h2 { "What the guests noticed" } (super::moves::render_measured_moves(&case_view.moved_guests)) } }
                 @if let Some(time_box) = &case_view.time_box { section.card data-live="box" { (case_work::render_time_left(case, time_box, now)) } }
                 @if !undecided { (evidence) }
             }
@@ -96,7 +98,7 @@ async fn render_case_page(
     let planned = plan.is_some();
     let dated = case.schedule.date.is_some();
     let form_set_id = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
-    let form_set_id = format!("{form_set_id} {} {}", describe_plan_and_cards(case), conversation.form_set_id());
+    let form_set_id = format!("{form_set_id} {} {}", describe_plan_and_cards(&case_view), conversation.form_set_id());
     // A tab in the background shows only its title, so the title says when somebody is needed.
     let heading = words::truncate_line(&words::case_heading(case), 70);
     let title = match case_banner::banner_mark_title_and_text(caller, &case_view, plan, now) {
@@ -116,13 +118,14 @@ async fn render_case_page(
 
 /// The part of the page's form set ID that changes with the plan to approve, and with the cards and forms that come and go
 /// within one phase.
-fn describe_plan_and_cards(case: &Case) -> String {
+fn describe_plan_and_cards(CaseView { case, moved_guests, .. }: &CaseView) -> String {
     let plan = case.approvable_plan().map(|hash| hash.short_form().to_owned()).unwrap_or_default();
     let claimed = matches!(case.phase, Phase::HandedOver { claim: Some(_), .. });
     let troubled: Vec<String> = case_actions::describe_troubled_guests(case).keys().map(ToString::to_string).collect();
     let shutdowns = case.wait.as_ref().and_then(|wait| wait.shutdown_offer()).map(|offer| &offer.guests);
     format!(
-        "{plan} {claimed} {shutdowns:?} {} {} {}",
+        "{plan} {claimed} {shutdowns:?} {} {} {} {}",
+        moved_guests.is_empty(),
         case.owed.is_settled(),
         case.owed.work_order.is_some(),
         troubled.join(",")

@@ -11,7 +11,7 @@ use pitlane_model::owed::GuestLocation;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::SiteFeatures;
 use pitlane_model::text::words::{format_count, format_guest_ids};
-use pitlane_model::wait::{Wait, WorkWait};
+use pitlane_model::wait::{GuestWait, Wait, WorkWait};
 
 use super::forms::{render_decision_form, render_idempotency_key_field, render_revision_field};
 use super::roles::render_who_must_act;
@@ -114,7 +114,16 @@ pub(crate) fn describe_troubled_guests(case: &Case) -> BTreeMap<GuestId, &str> {
     });
     let failed = case.owed.tries.iter().filter(|(_, tries)| tries.phase == case.phase.since());
     let crashed = case.owed.unanswered_failed_arrivals().map(|(guest, _)| (guest, "it stopped running in its move"));
-    crashed.chain(unhealthy).chain(stranded).chain(failed.map(|(guest, tries)| (*guest, tries.why.as_str()))).collect()
+    let silent = match &case.wait {
+        Some(Wait::Guest(GuestWait::GuestSilent { guest, .. })) => Some((*guest, "it shows no sign of life")),
+        _ => None,
+    };
+    crashed
+        .chain(silent)
+        .chain(unhealthy)
+        .chain(stranded)
+        .chain(failed.map(|(guest, tries)| (*guest, tries.why.as_str())))
+        .collect()
 }
 
 /// Lists the guests in trouble, with a button for each and one for all.

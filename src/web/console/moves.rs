@@ -2,9 +2,12 @@
 
 use maud::{Markup, html};
 use pitlane_model::api::views::GuestMove;
+use pitlane_model::guest_watch::{MoveSummary, MovedGuest};
+use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::{Time, age_at};
 
 use super::formatting;
+use super::marks::StatusMark;
 
 /// Renders the Gantt chart of the guest moves in one phase. `until` is the end of that phase, or `None` while it is
 /// running.
@@ -34,6 +37,21 @@ pub(crate) fn render_moves_chart(moves: &[GuestMove], since: Time, until: Option
             } }
             li.axis aria-hidden="true" { span {} svg { text x="0%" y="13" { (formatting::format_time_of_day(since)) } text x="100%" y="13" text-anchor="end" { (formatting::format_time_of_day(end)) } } } }
         }
+    }
+}
+
+/// One sentence for all guests, with the guests in trouble below it. Each guest's moves are folded.
+pub(crate) fn render_measured_moves(guests: &[MovedGuest]) -> Markup {
+    let Some(summary) = MoveSummary::of_guests(guests).to_sentence() else { return html! {} };
+    html! {
+        p { (summary) }
+        @for trouble in guests.iter().filter_map(MovedGuest::describe_trouble) {
+            p { (StatusMark::Stop.render_inline(&capitalize_first(&trouble))) }
+        }
+        details.fold { summary { "Each guest " small { (guests.len()) } } ul.list { @for guest in guests { li {
+            b { (guest.name) }
+            @for one in &guest.moves { br; small { (guest.describe_move(one)) } }
+        } } } }
     }
 }
 

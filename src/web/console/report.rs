@@ -221,11 +221,14 @@ fn render_promised_durations_table(promises: &[PromisedDuration], now: Time) -> 
 
 fn render_guest_downtime(report: &CaseReport) -> Markup {
     let died = report.guests.aboard_when_it_died;
-    let was_any_off = died > 0 || report.touched.iter().any(|one| secs_off(one) > 0);
+    let measured = report.summarize_moves();
+    let was_any_off =
+        died > 0 || measured.failed > 0 || report.guests.restarted > 0 || report.interrupted_guests().next().is_some();
     html! {
         @if died > 0 { p { (StatusMark::Warning.render_inline(&format_count(died, "guest"))) " stopped when the node or its storage failed." } }
-        @if !was_any_off { p { (StatusMark::Good.render_inline("Nothing.")) " No guest was off." } }
+        @if !was_any_off { p { (StatusMark::Good.render_inline("No guest was off.")) } }
         (render_interrupted_guests(report))
+        (super::moves::render_measured_moves(&report.moved_guests))
     }
 }
 
@@ -235,7 +238,7 @@ fn secs_off(guest: &GuestImpact) -> u64 {
 
 /// Lists the guests that were off, each with its downtime. Guests that only migrated live are left out.
 fn render_interrupted_guests(report: &CaseReport) -> Markup {
-    let all: Vec<&GuestImpact> = report.touched.iter().filter(|one| secs_off(one) > 0).collect();
+    let all: Vec<&GuestImpact> = report.interrupted_guests().collect();
     html! { @if !all.is_empty() { ul.list { @for one in all {
         li.head { b { (one.name) } span { "off for " (formatting::format_duration(secs_off(one))) } }
     } } } }
@@ -259,7 +262,8 @@ fn render_report_list(base_path: &str, reports: &CaseReportList, selected_period
                 div { dt { "guests moved" } dd.big { (sum(|case| case.moved)) } }
                 div { dt { "restarted" } dd.big { (sum(|case| case.restarted)) } }
                 div { dt { "durations as expected" } dd.big { (kept) " of " (promised) } }
-            } }
+            }
+            @if let Some(summary) = reports.summarize_moves().to_sentence() { p { (summary) } } }
         section.card {
             @if reports.cases.is_empty() { p.dim { "No node was out of service." } }
             @else { table.stack {

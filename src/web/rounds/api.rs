@@ -102,7 +102,8 @@ pub(crate) async fn build_round_report(web_state: &WebState, round: &Round) -> R
     for entry in &round.nodes {
         for id in &entry.cases {
             let entries: Vec<_> = load_case_journal(web_state, *id).await?.into_iter().map(|(_, note)| note).collect();
-            cases.push(CaseReport::from_journal(*id, entry.node.clone(), &entries, web_state.clock.now()));
+            let report = CaseReport::from_journal(*id, entry.node.clone(), &entries, web_state.clock.now());
+            cases.push(report.with_moved_guests(crate::api::load_moved_guests(web_state, *id).await?));
         }
     }
     Ok(RoundReport::from_round(round, build_round_view(web_state, round), &cases))

@@ -24,6 +24,7 @@ pub(crate) enum TrialOutcome {
     Recovered,
     Updated,
     NoGreenCard,
+    FailuresReported,
     /// Has an entry for each time that a property was judged.
     Judged(Vec<RestoreProperty>),
 }
@@ -47,6 +48,7 @@ pub(crate) enum TrialFailureKind {
     NeedlessWarning,
     NeedlessDrain,
     NeedlessCall,
+    UnreportedFailure,
     Restore(RestoreProperty),
 }
 

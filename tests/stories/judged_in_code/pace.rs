@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use pitlane::model::api::views::VerdictWithPlan;
 use pitlane::model::ids::NodeName;
+use tokio::time::sleep;
 
 use super::pace_cluster::{DRAINED_NODE, Measurement, TimedCluster};
 use super::pace_ports::CallBehaviour;
@@ -74,6 +75,24 @@ async fn eight_verdicts_take_at_most_twice_as_long_as_one() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_moved_guest_costs_one_call_in_30_seconds_for_ten_minutes() {
+    let cluster = TimedCluster::new(&setup_with_guests(6), CallBehaviour::Normal);
+    let work = async {
+        cluster.request_drain().await;
+        cluster.wait_for_handover().await;
+        let watched = cluster.measure(sleep(Duration::from_secs(660))).await.1;
+        (watched, cluster.measure(sleep(Duration::from_secs(300))).await.1)
+    };
+    let (watched, afterwards) = cluster.run_with_loop(Box::pin(work)).await;
+
+    for id in 101..=106 {
+        let calls = watched.calls.iter().filter(|call| call.contains(&format!("/qemu/{id}/"))).count();
+        assert!((12..=21).contains(&calls), "{calls} calls for guest {id}");
+    }
+    assert_eq!(afterwards.count_calls("/status/current"), 0);
+}
+
+#[tokio::test(start_paused = true)]
 async fn only_the_verdict_lists_backups() {
     let cluster = TimedCluster::new(&setup_with_guests(4), CallBehaviour::Normal);
     let stages = measure_verdict_drain_and_return(&cluster).await;
@@ -122,7 +141,7 @@ async fn a_step_that_always_fails_does_not_make_the_loop_spin() {
 pub(super) fn setup_with_guests(count: usize) -> String {
     let mut setup = "nodes 4 gib 4096\n".to_owned();
     for (index, gib) in GUEST_GIBS.iter().cycle().take(count).enumerate() {
-        let _ = writeln!(setup, "vm {} on {DRAINED_NODE} gib {gib} cpus 1", 101 + index);
+        let _ = writeln!(setup, "vm {} on {DRAINED_NODE} gib {gib} cpus 1 heartbeat", 101 + index);
     }
     setup
 }

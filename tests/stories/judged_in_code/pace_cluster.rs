@@ -214,7 +214,7 @@ impl TimedCluster {
         self.wait_for_turn(|snapshot| is_reached(&snapshot.state.cases)).await
     }
 
-    async fn measure<T>(&self, work: impl Future<Output = T>) -> (T, Measurement) {
+    pub(super) async fn measure<T>(&self, work: impl Future<Output = T>) -> (T, Measurement) {
         self.timed_ports.take_calls();
         let began = Instant::now();
         let since = self.simulation.lock_cluster().now;

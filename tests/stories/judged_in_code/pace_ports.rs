@@ -15,6 +15,7 @@ use pitlane::adapters::pve::{HttpTransport, PveEndpoint, TransportError};
 use pitlane::model::helper_job::HelperJob;
 use pitlane::model::ids::NodeName;
 use pitlane::model::locks::MutexExt;
+use pitlane::model::observed::description::NodeLinks;
 use pitlane::model::observed::software::NodeSoftware;
 use pitlane::model::observed::{GuestBackup, HelperView};
 use pitlane::model::on_off::OnOff;
@@ -208,6 +209,11 @@ impl HelperPort for TimedPorts {
     ) -> Result<Vec<GuestBackup>, PortError> {
         self.record_and_delay("helper backups").await;
         HelperPort::list_backups(&self.simulation, storage, nodes, timeout).await
+    }
+
+    async fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
+        self.record_and_delay("helper links").await;
+        HelperPort::read_links(&self.simulation, node).await
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

@@ -1,4 +1,5 @@
 # The bridges and ports that have a link, and whether a new kernel can rename the network cards.
+# pitlane takes the links from pitlane-hand. They stay here for the releases, and the helpers, that lack its verb `links`.
 package PitlaneWork::Network;
 use v5.36;
 use Exporter qw(import);

@@ -20,6 +20,12 @@ pub struct GuestRow {
     pub uptime: PerlStat,
     #[serde(rename = "running-machine")]
     pub running_machine: Option<PerlString>,
+    #[serde(default)]
+    pub netout: PerlStat,
+    #[serde(default)]
+    pub diskwrite: PerlStat,
+    /// The answer of QEMU's `query-balloon`, which is missing with `balloon: 0`.
+    pub ballooninfo: Option<PerlMap<PerlStat>>,
 }
 
 /// The response of `/nodes/N/{qemu,lxc}/ID/config`, with every key as Proxmox writes it.

@@ -42,7 +42,7 @@ mod working;
 pub(crate) use announcement::{
     announce_round, is_request_to_proceed_for_round, plan_owner_reads, waive_missing_answers,
 };
-pub(crate) use outcome::update_round_from_case;
+pub(crate) use outcome::{halt_for_failed_guest, update_round_from_case};
 use pitlane_model::case::rounds::{NodeWork, WorkResult, WorkStage};
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, NodeName};

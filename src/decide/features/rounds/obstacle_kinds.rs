@@ -241,6 +241,8 @@ fn classify_guest_wait(reason: &GuestWait) -> ObstacleKind {
         | GuestWait::GuestFrozen { .. }
         | GuestWait::GuestDown { .. }
         | GuestWait::ArrivalFailed { .. }
+        | GuestWait::GuestSilent { .. }
+        | GuestWait::SignOfLifeAwaited { .. }
         | GuestWait::RestoredUnderOtherId { .. }
         | GuestWait::BackupRunning { .. }
         | GuestWait::ForeignMove { .. }

@@ -16,6 +16,7 @@ use pitlane_model::wait::{AlarmWait, ClusterWait, GuestWait, RepairWait, Wait, W
 use super::restarts::{detect_new_boot_id, has_restarted, sample_uptime, uptime_secs_by_member};
 use super::round_turn::RoundContext;
 use crate::features::case_context::CaseContext;
+use crate::features::guest_watch::FailureInRound;
 use crate::view::{DecisionView, Reading};
 
 /// Halts the round on a new alarm, or if a finished node goes down.
@@ -127,6 +128,19 @@ pub(crate) fn update_round_from_case(context: &mut RoundContext, case: &mut Case
 
     if let Phase::Closed { ending, .. } = &case.case.phase {
         record_closed_case(context, case, work, ending);
+    }
+}
+
+/// The case that moved the guest may have closed, and the next node's may have begun.
+pub(crate) fn halt_for_failed_guest(context: &mut RoundContext, failure: &FailureInRound) {
+    if context.round_name() != failure.round {
+        return;
+    }
+    let Some(entry) = context.round.nodes.iter_mut().find(|entry| entry.cases.contains(&failure.case)) else { return };
+    entry.guest_outcome.get_or_insert_default().disrupted.insert(failure.guest);
+
+    if context.round.file.stop_on.contains(&StopOn::StoppedGuest) {
+        context.halt_round(failure.event.to_string().trim_end_matches('.').to_owned(), None);
     }
 }
 

@@ -14,7 +14,7 @@ use open_case::apply_request_to_case;
 use pitlane_model::case::Case;
 use pitlane_model::case::schedule::find_requested_case;
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::journal::{JournalEntry, JournalEvent, PersonEvent};
+use pitlane_model::journal::{DrainEvent, JournalEntry, JournalEvent, PersonEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::pause::OperatorPause;
 use pitlane_model::plan::PlanApproval;
@@ -24,17 +24,24 @@ use revisions::RequestSubjects;
 
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{approve_plan_with_request, withdraw_approval_of_old_date};
+use crate::features::guest_watch::GuestWatches;
 use crate::features::notices::add_journal_entry;
 use crate::features::recovery::{OutageTracker, apply_recovery_request};
 use crate::features::rounds::{RoundSet, apply_round_request, is_request_to_proceed_for_round, waive_missing_answers};
 use crate::view::{DecisionView, add_pause, refusal_message_if_expired};
 
-/// Applies one request to the open cases, the round or the outages, and records the reply.
+/// What a request can change.
+pub(super) struct RequestTargets<'t, 'a> {
+    pub contexts: &'t mut Vec<CaseContext<'a>>,
+    pub round_set: &'t mut RoundSet<'a>,
+    pub outages: &'t mut OutageTracker<'a>,
+    pub watches: &'t mut GuestWatches<'a>,
+}
+
+/// Applies one request, and records the reply.
 pub(super) fn apply_request<'a>(
     request: &OperatorRequest,
-    contexts: &mut Vec<CaseContext<'a>>,
-    round_set: &mut RoundSet<'a>,
-    outages: &mut OutageTracker<'a>,
+    RequestTargets { contexts, round_set, outages, watches }: RequestTargets<'_, 'a>,
     next_case_id: &mut u64,
     view: &'a DecisionView<'a>,
     decision: &mut TurnDecision,
@@ -81,6 +88,15 @@ pub(super) fn apply_request<'a>(
         RequestKind::Pause { .. } | RequestKind::Resume => apply_pause_request(request, view, decision).map(|()| None),
         // Not reached: while such a request is unanswered, the stop's own turn runs.
         RequestKind::Cluster(_) => return,
+        // One decision is about one matter, so the failed moves need a retry of their own.
+        RequestKind::Retry { case, guest }
+            if let guests = watches.accept_silent_guests(*case, *guest)
+                && !guests.is_empty() =>
+        {
+            let what = DrainEvent::SilenceAccepted { by: request.by.clone(), guests }.into();
+            decision.notes.push(JournalEntry { at: view.now, case: Some(*case), what });
+            Ok(Some(*case))
+        }
         RequestKind::Approve { case, .. }
         | RequestKind::Abort { case, .. }
         | RequestKind::Done { case, .. }

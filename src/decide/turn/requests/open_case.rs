@@ -59,6 +59,7 @@ pub(super) fn apply_request_to_case(
                     JournalEvent::Repair(RepairEvent::ClaimedDone { by, note })
                 });
                 context.case.conversation.question = None;
+                context.case.parts.comparison.may_accept_end_call_back = false;
                 Ok(())
             }
             Phase::HandedOver { cancelled: Some(_), .. } => Err(message!(
@@ -116,7 +117,9 @@ pub(super) fn apply_request_to_case(
             if try_accept_failed_returns(context, part, &accepted) {
                 return Ok(());
             }
-            accept_parts_difference(context, part, accepted)
+            accept_parts_difference(context, part, accepted.clone())?;
+            resume_health_checks_if_called_back(context, accepted);
+            Ok(())
         }
         RequestKind::Heal { .. } => match (&context.case.owed.noout, &context.case.phase) {
             (Some((host, _)), _) if is_node_out_of_service(context.view, &context.case) => {
@@ -143,6 +146,23 @@ pub(super) fn apply_request_to_case(
         | RequestKind::Cluster(_)
         | RequestKind::Recovery(_) => Ok(()),
     }
+}
+
+/// An operator who accepts what the technician was called back for needs no second report of the work.
+fn resume_health_checks_if_called_back(
+    context: &mut CaseContext,
+    AcceptedDifference { by, at, reason }: AcceptedDifference,
+) {
+    let Case { phase, parts, conversation, .. } = &mut context.case;
+    let comparison = &mut parts.comparison;
+    let Phase::HandedOver { claim: claim @ None, cancelled: None, .. } = phase else { return };
+    if !comparison.may_accept_end_call_back || !comparison.open.is_empty() || conversation.hold().is_some() {
+        return;
+    }
+
+    comparison.may_accept_end_call_back = false;
+    *claim = Some(DoneClaim { by: by.clone(), at, note: reason.clone(), source: ClaimSource::Here });
+    context.record_event(RepairEvent::ClaimedDone { by, note: reason });
 }
 
 /// Why "done" does not fit a case that is not handed over.

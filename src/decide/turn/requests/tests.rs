@@ -107,9 +107,12 @@ fn a_second_drain_without_a_reason_keeps_the_first() {
         let mut out = TurnDecision::default();
         apply_request(
             &request,
-            &mut turns,
-            &mut RoundSet::from_view(&view),
-            &mut OutageTracker::from_observation(&view, &mut out),
+            RequestTargets {
+                contexts: &mut turns,
+                round_set: &mut RoundSet::from_view(&view),
+                outages: &mut OutageTracker::from_observation(&view, &mut out),
+                watches: &mut GuestWatches::from_view(&view),
+            },
             &mut 2,
             &view,
             &mut out,

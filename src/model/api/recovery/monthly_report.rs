@@ -9,6 +9,7 @@ use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use super::{DataLoss, DataLossOutlook, GuestCard, RecoveryOutlook};
+use crate::guest_watch::{MoveSummary, MovedGuest};
 use crate::ids::{CustomerId, GuestId};
 use crate::recovery::{GuestOutcome, GuestRecoveryInfo, PastRestoreTest, RestoreTest, RestoreTestResult};
 use crate::text::words::{format_count, format_list};
@@ -42,6 +43,9 @@ pub struct MonthlyRecoveryReport {
     pub tests: Vec<ReportedTest>,
     /// The outages in which a guest was down at some time in the month.
     pub outages: Vec<ReportedOutage>,
+    /// The moves for planned maintenance that ended in the month.
+    #[serde(default, skip_serializing_if = "MoveSummary::is_empty")]
+    pub moves: MoveSummary,
     /// What the reader must know about the figures, in whole sentences.
     pub notes: Vec<String>,
 }
@@ -99,6 +103,8 @@ pub struct MonthlyReportInputs<'a> {
     pub tests: Vec<RestoreTest>,
     /// Each outcome with the time at which its outage ended, oldest first. The time is `None` while the outage lasts.
     pub outcomes: Vec<(Option<Time>, GuestOutcome)>,
+    /// Each guest once for each case that has moved it.
+    pub moved_guests: Vec<MovedGuest>,
 }
 
 impl ReportMonth {
@@ -185,6 +191,13 @@ impl MonthlyRecoveryReport {
             }
         }
         outages.retain(|_, outage| outage.down_until().is_none_or(|end| end >= period.since));
+
+        let mut moved_guests = inputs.moved_guests;
+        moved_guests.retain_mut(|moved| {
+            moved.moves.retain(|one| period.contains(one.arrived_at) && existed(moved.guest, one.arrived_at));
+            !moved.moves.is_empty() && cards.contains_key(&moved.guest)
+        });
+
         let mut notes = notes_on_figures(&period, now);
         if cards.values().any(|card| card.data_loss.now.is_some() && card.data_loss.worst.is_none()) {
             notes.push(UNKNOWN_INTERVAL_NOTE.to_owned());
@@ -194,6 +207,7 @@ impl MonthlyRecoveryReport {
             guests: cards.values().map(|card| ReportedGuest::new(card)).collect(),
             tests: tests.into_values().collect(),
             outages: outages.into_values().collect(),
+            moves: MoveSummary::of_guests(&moved_guests),
             figures_at: inputs.read_at,
             made_at: now,
             period,
@@ -228,6 +242,7 @@ impl MonthlyRecoveryReport {
             (outages, 0) => format!("Outages of single guests: {outages}."),
             (outages, late) => format!("Outages of single guests: {outages}. Longer than promised: {late}."),
         });
+        sentences.extend(self.moves.to_sentence().map(|moves| format!("For planned maintenance, {moves}")));
         let promised = count(&|guest| guest.promised_recovery_time.is_some());
         let kept = count(&|guest| guest.recovery_outlook == RecoveryOutlook::AsPromised);
         sentences.extend((promised > 0).then(|| {

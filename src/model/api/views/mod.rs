@@ -26,6 +26,7 @@ use crate::assessment::ClusterAssessment;
 use crate::case::time_box::TimeBox;
 use crate::case::{Case, PhaseName};
 use crate::fault::{Fault, UnmappedAlert};
+use crate::guest_watch::MovedGuest;
 use crate::ids::{CaseId, GuestId, NodeName, RequestId};
 use crate::journal::JournalEntry;
 use crate::message::{Message, message};
@@ -313,6 +314,9 @@ pub struct CaseView {
     pub moves: Vec<GuestMove>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub running_migrations: Vec<RunningMigration>,
+    /// The pause and the sign of life of each move so far.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub moved_guests: Vec<MovedGuest>,
     /// The link of the job sheet, while there is one. Only the API sets it, and only for callers who may use the sheet.
     /// Without a configured public URL it is a path.
     #[serde(default, skip_serializing_if = "Option::is_none")]

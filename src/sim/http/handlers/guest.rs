@@ -50,6 +50,15 @@ impl SimApiCall<'_> {
             ("state", state.map(|word| json!(word))),
         ]);
         current.insert("ha".to_owned(), ha);
+
+        let vitals = self.world.read_vitals(guest);
+        if let Some(bytes) = vitals.written_bytes {
+            current.insert("diskwrite".to_owned(), json!(bytes));
+        }
+        if let Some(stamp) = vitals.heartbeat {
+            let balloon = json!({"actual": guest.memory, "max_mem": guest.memory, "last_update": stamp});
+            current.insert("ballooninfo".to_owned(), balloon);
+        }
         Ok(SimResponse::from_data(Value::Object(current)))
     }
 
@@ -57,18 +66,20 @@ impl SimApiCall<'_> {
     fn guest_status_fields(&self, id: GuestId, guest: &SimGuest) -> Map<String, Value> {
         let up = guest.is_active();
         let used = if up { guest.memory_used.min(guest.memory) } else { 0 };
+        let vitals = self.world.read_vitals(guest);
         let mut state = json!({
             "vmid": id, "name": guest.name, "status": if up { "running" } else { "stopped" },
             "cpus": guest.cpus, "cpu": if up { 0.1 } else { 0.0 }, "maxmem": guest.memory, "mem": used,
-            "maxdisk": GUEST_DISK_BYTES, "disk": 0, "netin": 0, "netout": 0,
-            "uptime": guest.uptime_secs(self.world.now),
+            "maxdisk": GUEST_DISK_BYTES, "disk": 0, "netin": 0, "netout": vitals.sent_bytes,
+            "uptime": vitals.uptime_secs,
         });
         match guest.kind {
             GuestKind::Lxc => {
                 state["type"] = json!("lxc");
-                for zero in ["swap", "maxswap", "diskread", "diskwrite"] {
+                for zero in ["swap", "maxswap", "diskread"] {
                     state[zero] = json!(0);
                 }
+                state["diskwrite"] = json!(vitals.written_bytes);
             }
             GuestKind::Qemu => {
                 state["memhost"] = json!(used);

@@ -4,8 +4,10 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::GuestKind;
 use serde::{Deserialize, Serialize};
 
+use super::super::task::{TaskEndAction, TimedTask};
 use super::super::{SimActor, SimCluster};
 use super::{SimHaService, SimHaServiceState};
 
@@ -28,9 +30,18 @@ impl SimCluster {
         }
         if self.try_start_guest(SimActor::Ha, guest) {
             self.ha.failed_starts.remove(&guest);
+            self.record_start_task_of_ha(guest);
         } else {
             self.ha.failed_starts.entry(guest).or_default().tries += 1;
         }
+    }
+
+    /// The LRM starts a guest through the API's own code, which leaves the usual task.
+    fn record_start_task_of_ha(&mut self, id: GuestId) {
+        let Some(guest) = self.guests.get(&id) else { return };
+        let kind = if guest.kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
+        let task = TimedTask { kind, secs: 0, status: "OK", then: TaskEndAction::Nothing };
+        self.start_timed_task(SimActor::Ha, &guest.node.clone(), Some(id), task);
     }
 
     pub(super) fn has_exhausted_start_attempts(&self, guest: GuestId) -> bool {

@@ -21,7 +21,27 @@ pub(super) const HARMLESS_EVENTS: &[(&str, HarmlessEvent)] = &[
     ("thin disk", thin_disk),
     ("two processor generations", two_processor_generations),
     ("old local disk", old_local_disk),
+    ("heartbeats", heartbeats),
+    ("reboots after moves", reboots_after_moves),
 ];
+
+fn heartbeats(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
+    let lines = site.vms.iter().map(|id| format!("at 0s guest {id} {}", rng.pick_one(&["has heartbeat", "is busy"])));
+    Some(lines.collect::<Vec<_>>().join("\n")).filter(|lines| !lines.is_empty())
+}
+
+fn reboots_after_moves(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
+    let mut lines = Vec::new();
+    for id in &site.vms {
+        let nth = 1 + rng.next_below(2);
+        let delay = rng.pick_one(&[0, 1, 20, 100]);
+        let secs = 5 + rng.next_below(80);
+        lines.push(format!(
+            "at 0s guest {id} has heartbeat\nat 0s guest {id} after move {nth} by {delay}s reboots for {secs}"
+        ));
+    }
+    Some(lines.join("\n")).filter(|lines| !lines.is_empty())
+}
 
 /// Returns the start of a script line for a time that is `secs` after a random moment of the work.
 fn pick_moment(site: &HealthySite, rng: &mut RandomStream) -> impl Fn(u64) -> String + use<> {

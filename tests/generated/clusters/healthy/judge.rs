@@ -6,15 +6,18 @@ use std::time::Duration;
 use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreState};
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::NodeName;
+use pitlane_model::journal::{JournalEvent, UpdateEvent};
 use pitlane_model::rules::FaultResponse::Drain;
 use pitlane_model::wait::{CephWait, ClusterWait, DrainWait, Wait};
 use pitlane_ports::LiveQueries as _;
 
 use super::super::cluster::GeneratedCluster;
 use super::super::trial::{PropertyViolation, TrialFailure, TrialFailureKind, TrialOutcome, TrialStory, run_trial};
+use super::failing_guests::{find_failed_guest, read_journal};
 
 /// Until then the monitor has read everything, and its lasting alerts fire.
 const SETTLING_SECS: u64 = 240;
+const WATCH_ENDS_WITHIN_SECS: u64 = 11 * 60;
 const STEP_SECS: u64 = 30;
 /// Several times as long as any of the work takes.
 const WORK_TIMEOUT: Duration = Duration::from_secs(40 * 60);
@@ -22,32 +25,54 @@ const WORK_TIMEOUT: Duration = Duration::from_secs(40 * 60);
 const CALL_LASTS_MAX: Duration = Duration::from_secs(5 * 60);
 
 pub(super) fn try_drain(cluster: &GeneratedCluster) -> Result<TrialOutcome, TrialFailure> {
-    let node = &cluster.subject;
     run_trial(cluster.to_script(), async |story| {
-        judge_verdict(story, node).await?;
-        story.add_events(&format!(
-            "at {SETTLING_SECS}s ask drain {node} yes\n\
-             after handed-over 30s technician opens {node}\n\
-             after handed-over 50s technician closes {node}\n\
-             after handed-over 2m ask done"
-        ))?;
-        run_until_guests_are_home(story).await.map(|()| TrialOutcome::Drained)
+        begin_drain(story, &cluster.subject).await?;
+        run_until_guests_are_home(story).await?;
+        ensure_no_guest_raises_anything(story).await.map(|()| TrialOutcome::Drained)
     })
 }
 
 pub(super) fn try_update(cluster: &GeneratedCluster) -> Result<TrialOutcome, TrialFailure> {
-    let node = &cluster.subject;
     run_trial(cluster.to_script(), async |story| {
-        judge_verdict(story, node).await?;
-        // An update halts for an alert that is confirmed while it runs.
-        while story.teller.store.cached_cases().await?.iter().any(|case| matches!(case.phase, Phase::Confirming { .. }))
-        {
-            run_one_step(story, || "an alert stays unconfirmed".to_owned()).await?;
-        }
-        let now = story.elapsed_time().as_secs();
-        story.add_events(&format!("at {now}s round begin \"nodes: [{node}]\" \"first: {{soak: 0s}}\""))?;
-        run_until_guests_are_home(story).await.map(|()| TrialOutcome::Updated)
+        begin_update(story, &cluster.subject).await?;
+        run_until_guests_are_home(story).await?;
+        ensure_no_guest_raises_anything(story).await.map(|()| TrialOutcome::Updated)
     })
+}
+
+pub(super) async fn begin_drain(story: &mut TrialStory, node: &NodeName) -> Result<(), PropertyViolation> {
+    judge_verdict(story, node).await?;
+    Ok(story.add_events(&format!(
+        "at {SETTLING_SECS}s ask drain {node} yes\n\
+         after handed-over 30s technician opens {node}\n\
+         after handed-over 50s technician closes {node}\n\
+         after handed-over 2m ask done"
+    ))?)
+}
+
+pub(super) async fn begin_update(story: &mut TrialStory, node: &NodeName) -> Result<(), PropertyViolation> {
+    judge_verdict(story, node).await?;
+    // An update halts for an alert that is confirmed while it runs.
+    while story.teller.store.cached_cases().await?.iter().any(|case| matches!(case.phase, Phase::Confirming { .. })) {
+        run_one_step(story, || "an alert stays unconfirmed".to_owned()).await?;
+    }
+    let now = story.elapsed_time().as_secs();
+    Ok(story.add_events(&format!("at {now}s round begin \"nodes: [{node}]\" \"first: {{soak: 0s}}\""))?)
+}
+
+/// Runs until the last watch has ended, and fails on any finding about a guest and on any halt.
+async fn ensure_no_guest_raises_anything(story: &mut TrialStory) -> Result<(), PropertyViolation> {
+    story.run_for(WATCH_ENDS_WITHIN_SECS).await?;
+    let snapshot = story.teller.reconciler.subscribe_snapshots().borrow().clone();
+    if snapshot.state.guest_watches.iter().any(|watch| !watch.is_case_open) {
+        return Err(PropertyViolation(TrialFailureKind::Unfinished, "a guest is still watched".to_owned()));
+    }
+
+    let is_halt = |event: &JournalEvent| matches!(event, JournalEvent::Update(UpdateEvent::RoundHalted { .. }));
+    let journal = read_journal(story).await?;
+    let alarm =
+        journal.iter().map(|entry| &entry.what).find(|event| find_failed_guest(event).is_some() || is_halt(event));
+    alarm.map_or(Ok(()), |event| Err(PropertyViolation(TrialFailureKind::NeedlessCall, event.to_string())))
 }
 
 pub(super) fn try_recovery(cluster: &GeneratedCluster) -> Result<TrialOutcome, TrialFailure> {

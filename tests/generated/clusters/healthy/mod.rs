@@ -2,12 +2,13 @@
 //! drain and return, a rolling update, or the recovery of a dead node. People only approve and repair.
 
 mod events;
+mod failing_guests;
 mod ha_rules;
 mod judge;
 mod site;
 
 use super::trial::{TrialFn, TrialOutcome};
-use super::{selected_seeds, try_seeds};
+use super::{assert_share, selected_seeds, try_seeds};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Work {
@@ -42,4 +43,18 @@ fn a_rolling_update_goes_unhindered() {
 #[test]
 fn a_recovery_goes_unhindered() {
     assert_work_is_unhindered(Work::Recovery, judge::try_recovery, &TrialOutcome::Recovered);
+}
+
+#[test]
+fn each_guest_that_fails_after_a_move_is_reported() {
+    let mut outcomes = Vec::new();
+    for (work, trial) in
+        [(Work::Drain, failing_guests::try_drain as TrialFn), (Work::Update, failing_guests::try_update)]
+    {
+        let mut seeds = selected_seeds();
+        seeds.retain(|seed| Work::of_seed(*seed) == work);
+        outcomes.extend(try_seeds(&seeds, site::draw_cluster_with_failing_guests, trial));
+    }
+    assert_share(&outcomes, &TrialOutcome::FailuresReported, 40);
+    assert!(outcomes.len() < 10 || outcomes.contains(&TrialOutcome::FailuresReported), "no guest has failed");
 }

@@ -23,6 +23,25 @@ pub(super) struct HealthySite {
 }
 
 pub(super) fn draw_healthy_cluster(seed: u64) -> GeneratedCluster {
+    draw_site_and_cluster(seed).1
+}
+
+/// The seed's healthy cluster, in which some VMs fail at or after one of their moves.
+pub(super) fn draw_cluster_with_failing_guests(seed: u64) -> GeneratedCluster {
+    let (site, mut cluster) = draw_site_and_cluster(seed);
+    let mut rng = RandomStream::from_seed(seed).stream("failing guests");
+    for id in site.vms.iter().take(2) {
+        let nth = 1 + rng.next_below(2);
+        let delay = rng.pick_one(&[0, 1, 4, 15, 75, 130, 450]);
+        let mishap = rng.pick_one(&["crashes", "hangs", "panics"]);
+        cluster
+            .lines
+            .push(format!("at 0s guest {id} has heartbeat\nat 1s guest {id} after move {nth} by {delay}s {mishap}"));
+    }
+    cluster
+}
+
+fn draw_site_and_cluster(seed: u64) -> (HealthySite, GeneratedCluster) {
     let seed_rng = RandomStream::from_seed(seed);
     let mut rng = seed_rng.stream("healthy site");
     let count = rng.pick_one(&[3, 3, 4, 5, 6]);
@@ -48,7 +67,8 @@ pub(super) fn draw_healthy_cluster(seed: u64) -> GeneratedCluster {
     for (name, event) in HARMLESS_EVENTS {
         lines.extend(seed_rng.feature(name, EVENT_PERCENT).and_then(|mut stream| event(&site, &mut stream)));
     }
-    GeneratedCluster::from_lines(header, lines, &site.subject)
+    let cluster = GeneratedCluster::from_lines(header, lines, &site.subject);
+    (site, cluster)
 }
 
 impl HealthySite {

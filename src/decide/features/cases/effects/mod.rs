@@ -20,6 +20,7 @@ pub(super) use evacuate::{
 pub(super) use guest_health::restart::{
     restart_evacuated_guests, restart_guests_on_home_node, wait_until_down_guests_reported,
 };
+pub(super) use guest_health::watched_guests::wait_for_last_look;
 pub(crate) use guest_health::{observe_guests, plan_guest_reads};
 pub(super) use holds::flags::{
     MaintenanceProgress, check_budget_for_noout, fail_over_mgr, hold_noout, release_maintenance,

@@ -103,7 +103,7 @@ fn compare_with_peer(peer: &NodeDescription, current: &NodeDescription) -> Vec<N
     let mut found = compare_capabilities(&peer.capabilities, &current.capabilities);
     found.extend(compare_bridges(peer, current));
     if let Some(links) = &peer.links {
-        found.extend(find_lost_links(&NodeLinks { bridges: links.bridges.clone(), ports: None }, current));
+        found.extend(find_lost_links(&NodeLinks { bridges: links.bridges.clone(), ..NodeLinks::default() }, current));
     }
     // A node need not have every service installed that its peers have.
     let installed = &current.capabilities.services;

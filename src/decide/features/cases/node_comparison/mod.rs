@@ -76,7 +76,7 @@ fn is_accepted(case: &Case, name: &str) -> bool {
 
 fn links_before_work(case: &Case) -> Option<NodeLinks> {
     let saved = case.parts.comparison.baseline.as_ref().and_then(|baseline| baseline.links.clone());
-    saved.or_else(|| case.work.as_ref().map(|work| NodeLinks { bridges: work.bridges.clone(), ports: None }))
+    saved.or_else(|| case.work.as_ref().map(|work| NodeLinks { bridges: work.bridges.clone(), ..NodeLinks::default() }))
 }
 
 fn why_links_are_unread<'a>(context: &CaseContext<'a>) -> Option<&'a PortError> {
@@ -160,9 +160,9 @@ fn journal_limits_once(context: &mut CaseContext) {
     let why = match why_links_are_unread(context) {
         Some(PortError::NotConfigured(missing)) => missing.clone(),
         Some(why) => why.to_string(),
-        None if has_unchecked_bond => "its pitlane-work is too old to report each port of a bond".to_owned(),
+        None if has_unchecked_bond => "its helper is too old to report each port of a bond".to_owned(),
         None if why_peers.is_some() || links_before_work(&context.case).is_some() => return,
-        None => "pitlane-work did not answer before the work".to_owned(),
+        None => "its helper did not answer before the work".to_owned(),
     };
 
     if links_before_work(&context.case).is_none() || find_unreadable_links(context).is_none() {

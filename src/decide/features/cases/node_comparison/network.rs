@@ -77,12 +77,33 @@ pub(super) fn find_lost_links(before: &NodeLinks, current: &NodeDescription) -> 
         lost.extend(old_ports.difference(ports).filter(|port| !is_replaced(port) && !is_linked_under_new_name(port)));
     }
     lost.retain(|name| !is_guest_device(name));
-    lost.into_iter()
-        .map(|name| NodeDifference::new(DifferenceKind::Link, name, format!("{name} has no link")))
-        .collect()
+
+    let lost =
+        lost.into_iter().map(|name| NodeDifference::new(DifferenceKind::Link, name, format!("{name} has no link")));
+    lost.chain(find_ports_missing_from_bonds(before, after)).chain(find_slower_ports(before, after)).collect()
 }
 
-/// An old `pitlane-work` reports only bridges, and a bridge has a link while any port of its bond has one.
+/// Only the number of ports counts: a new card has other names, and LACP may choose the other of two switches.
+fn find_ports_missing_from_bonds(before: &NodeLinks, after: &NodeLinks) -> Vec<NodeDifference> {
+    let mut found = Vec::new();
+    for (bond, old_ports) in &before.bonds {
+        let Some(ports) = after.bonds.get(bond).filter(|ports| ports.len() < old_ports.len()) else { continue };
+        let describe = |port| NodeDifference::new(DifferenceKind::Link, port, format!("{port} is missing from {bond}"));
+        found.extend(old_ports.difference(ports).map(describe));
+    }
+    found
+}
+
+fn find_slower_ports(before: &NodeLinks, after: &NodeLinks) -> Vec<NodeDifference> {
+    let slower = before.speeds_mbit.iter().filter_map(|(port, expected)| {
+        let speed = after.speeds_mbit.get(port).filter(|speed| *speed < expected)?;
+        let text = format!("{port} runs at {speed} Mbit/s instead of {expected}");
+        Some(NodeDifference::new(DifferenceKind::Link, port, text))
+    });
+    slower.collect()
+}
+
+/// An old script reports only bridges, and a bridge has a link while any port of its bond has one.
 pub(super) fn has_unchecked_bond(node: &NodeDescription) -> bool {
     let Some(network) = node.network() else { return false };
     node.links.as_ref().is_some_and(|links| links.ports.is_none())

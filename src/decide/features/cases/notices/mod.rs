@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use case_texts::notice_for_event;
 use pitlane_model::case::{Phase, Worker};
+use pitlane_model::guest_watch::{GuestWatch, MoveSummary};
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::need::NoticeKind::{Page, Tell};
@@ -54,7 +55,7 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
         let Some(text) = find_notice_text(&entry.what, context) else { continue };
 
         let over = matches!(entry.what, JournalEvent::Case(CaseEvent::Closed { .. }));
-        let text = if over { with_guests_still_down(text, context) } else { text };
+        let text = if over { with_summary_of_moves(with_guests_still_down(text, context), context) } else { text };
         let draft = NoticeDraft { over, ..draft_case_notice(context, text) };
         let may_repeat = wait.is_none_or(|wait| repetition::may_repeat_notice(wait, &draft.text, context));
         add_notice(draft, may_repeat, context.view, decision);
@@ -135,6 +136,14 @@ fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
     }
 
     pages
+}
+
+fn with_summary_of_moves(text: NoticeText, context: &CaseContext) -> NoticeText {
+    let moved = context.guest_watch().map(GuestWatch::list_moved_guests).unwrap_or_default();
+    match MoveSummary::of_guests(&moved).to_sentence() {
+        Some(summary) => NoticeText { todo: format!("{}\n\n{summary}", text.todo), ..text },
+        None => text,
+    }
 }
 
 /// A node's outage can outlast its case. The closing notice must then not say that there is nothing to do.

@@ -238,7 +238,8 @@ fn set_soak_start(context: &mut CaseContext, since: Option<Time>) {
 }
 
 /// Handles a check that does not pass. The node goes back to the technician if the check fails after having passed, or
-/// has not passed for too long.
+/// has not passed for too long. After a repair it goes back as soon as a person is needed, because the technician may
+/// still be there.
 fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: ProofFailure) -> Result<Phase, Wait> {
     let now = context.view.now;
     // Unreachable: only the proving phase calls this, so any wait will do.
@@ -250,6 +251,9 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
     // may have said "done" hours before the node booted.
     let patience_over = age_at(now, *since) >= context.view.rules.limits.proof_patience.0;
     let delay = explain_delay(context, check, &failure)?;
+    let needs_person = Wait::from(RepairWait::Unproved { check, why: String::new(), delay }).needs_operator_action();
+    let is_called_back = patience_over || (needs_person && may_call_technician_back(&context.case, check));
+
     let (text, goes_back) = match failure {
         // The data for the check has not been read yet; the next turn reads it.
         ProofFailure::Unseen(wait) if wait.needs_detailed_read() => return Err(wait),
@@ -267,9 +271,9 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
             }
             (NodeDifference::describe_all(&differences), true)
         }
-        ProofFailure::NotYet(text) => (text, patience_over),
+        ProofFailure::NotYet(text) => (text, is_called_back),
         // If the soak had begun, the check has passed before, so the repair did not last.
-        ProofFailure::Bad(text) => (text, patience_over || soaking_since.is_some()),
+        ProofFailure::Bad(text) => (text, is_called_back || soaking_since.is_some()),
     };
 
     let wait = Wait::Repair(RepairWait::Unproved { check, why: text.clone(), delay });
@@ -277,17 +281,26 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
         return Err(wait);
     }
     context.record_event(RepairEvent::ProofBroken { check, why: text.clone() });
-    return_to_technician(context, &text).ok_or(wait)
+    let phase = return_to_technician(context, &text).ok_or(wait)?;
+    context.case.parts.comparison.may_accept_end_call_back =
+        !matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk) && !context.case.belongs_to_round();
+    Ok(phase)
+}
+
+/// The OSD of a disk that was replaced in place is made by an operator.
+fn may_call_technician_back(case: &Case, check: ProofCheck) -> bool {
+    let awaits_new_osd = check == ProofCheck::OsdsUp && case.in_place.is_some();
+    case.owed.work_order.is_some() && case.pending_cancellation().is_none() && !awaits_new_osd
 }
 
 /// `None` if the failure may mean that the node is not repaired.
 fn explain_delay(context: &CaseContext, check: ProofCheck, failure: &ProofFailure) -> Result<Option<ProofDelay>, Wait> {
     let case = &context.case;
-    let is_fresh_repair = !case.faults.is_empty() && age_at(context.view.now, case.phase.since()) < READINGS_LAG;
+    let is_just_back = age_at(context.view.now, case.phase.since()) < READINGS_LAG;
     let may_lag = match check {
-        ProofCheck::AlertsClear | ProofCheck::SensorsOk => is_fresh_repair,
-        ProofCheck::OsdsUp => is_fresh_repair || is_node_starting(context)?,
-        ProofCheck::Inventory | ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => false,
+        ProofCheck::AlertsClear | ProofCheck::SensorsOk => is_just_back && !case.faults.is_empty(),
+        ProofCheck::OsdsUp | ProofCheck::Inventory => is_just_back || is_node_starting(context)?,
+        ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => false,
     };
 
     Ok(match failure {
@@ -309,7 +322,9 @@ fn has_work_failed(case: &Case, difference: &NodeDifference, is_patience_over: b
         DifferenceKind::Virtualization => true,
         DifferenceKind::Storage => is_patience_over,
         // In a rolling update nobody has touched a card or a cable.
-        DifferenceKind::Link | DifferenceKind::Interface => is_patience_over && case.owed.work_order.is_some(),
+        DifferenceKind::Link | DifferenceKind::Interface => {
+            case.owed.work_order.is_some() && (is_patience_over || case.pending_cancellation().is_none())
+        }
         DifferenceKind::Processor
         | DifferenceKind::NetworkSetting
         | DifferenceKind::Service
@@ -327,6 +342,7 @@ pub(crate) fn return_to_technician(context: &mut CaseContext, reason: &str) -> O
         Phase::GivingBack { handover: Some(handover), .. } => (handover.clone(), None),
         _ => return None,
     };
+    context.case.parts.comparison.may_accept_end_call_back = false;
     if let Some(order) = &mut context.case.owed.work_order {
         order.record_reopening(reason);
     }

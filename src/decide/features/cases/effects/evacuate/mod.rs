@@ -26,6 +26,7 @@ use unmigrated_guests::{shut_down_guest, track_guest_move_by_ha};
 use super::guest_health::failed_arrivals::ensure_no_arrival_failed;
 use super::guest_health::restart::try_restart_on_home_node;
 use super::guest_health::resume_if_frozen;
+use super::guest_health::watched_guests::is_trial_undecided;
 use super::moves::guest::{cancel_migration_if_overdue, record_guest_debt, set_guest_location};
 use super::moves::move_retries::{
     MoveResult, assess_move_and_record_failure, ensure_retry_was_requested, may_start_move,
@@ -89,6 +90,12 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
 
     wait_for_moves_of_earlier_plans(context)?;
     let Some(mut progress) = DrainProgress::from_turn(context)? else { return Ok(()) };
+
+    // Once HA moves its guests, there is nothing left to hold back.
+    let has_maintenance_begun = context.case.owed.maintenance.is_some();
+    if let Some(canary) = progress.plan.canary.filter(|id| !has_maintenance_begun && is_trial_undecided(context, *id)) {
+        return Err(GuestWait::SignOfLifeAwaited { guest: canary }.into());
+    }
 
     let mut first: Vec<(GuestId, Guest)> = progress
         .remaining_guests(context)?

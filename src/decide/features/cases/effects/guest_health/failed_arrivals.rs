@@ -12,15 +12,18 @@ use pitlane_model::wait::{GuestWait, Wait};
 use super::hung_guests::find_hung_state;
 use super::last_migration_failed;
 use super::stop_cause::has_node_rebooted;
+use super::watched_guests::{ensure_no_guest_is_silent_on, has_brought_trouble_along};
 use crate::features::case_context::CaseContext;
 
 /// # Errors
-/// A guest is still paused on `target`, or has failed there and nobody has asked for a retry.
+/// A guest is still paused on `target`, or has failed or fallen silent there and nobody has asked for a retry.
 pub(crate) fn ensure_no_arrival_failed(context: &CaseContext, target: &NodeName) -> Result<(), Wait> {
     let owed = &context.case.owed;
     if let Some((guest, _)) = owed.unanswered_failed_arrivals().find(|(_, node)| *node == target) {
         return Err(GuestWait::ArrivalFailed { guest, node: target.clone() }.into());
     }
+    ensure_no_guest_is_silent_on(context, target)?;
+
     let mut frozen = owed.unhealthy.iter().filter(|(_, unhealthy)| unhealthy.how == GuestProblem::Frozen);
     match frozen.find(|(id, unhealthy)| unhealthy.node == *target && last_migration_failed(context, **id, target)) {
         Some((guest, _)) => Err(GuestWait::GuestFrozen { guest: *guest, node: target.clone() }.into()),
@@ -63,7 +66,7 @@ pub(super) fn forget_outdated_failure(context: &mut CaseContext, id: GuestId, gu
 
 /// Whether a guest that is down shows that its move went wrong. A container is briefly down after a good move too.
 pub(super) fn has_arrival_failed(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
-    if !is_at_destination(context, guest, debt) {
+    if !is_at_destination(context, guest, debt) || has_brought_trouble_along(context, id, &guest.node) {
         return false;
     }
     let unhealthy = context.case.owed.unhealthy.get(&id);

@@ -1,11 +1,12 @@
 //! Detects VMs that Proxmox lists as running although QEMU does not execute them.
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::Guest;
+use pitlane_model::observed::{Guest, GuestLiveState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::wait::Wait;
 
 use super::stop_cause::guest_down_wait;
+use super::watched_guests::ensure_guest_is_not_silent;
 use super::{is_frozen_by_migration, is_recorded_as_frozen};
 use crate::features::case_context::CaseContext;
 use crate::rules::migration_tasks::migration_tasks;
@@ -20,14 +21,22 @@ pub(crate) fn ensure_guest_is_not_hung(context: &CaseContext, id: GuestId, guest
     Ok(())
 }
 
+/// # Errors
+/// The VM hangs or is silent. Its move would not help it, and would put the blame on its next node.
+pub(crate) fn ensure_guest_is_fit_to_return(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    ensure_guest_is_not_hung(context, id, guest)?;
+    ensure_guest_is_not_silent(context, id)
+}
+
 /// QEMU's run state, if the VM has moved and hangs.
 pub(super) fn find_hung_state<'a>(context: &'a CaseContext, id: GuestId, guest: &Guest) -> Option<&'a str> {
     let debt = context.case.owed.guests.get(&id)?;
     let has_moved =
         guest.node != debt.home || matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. });
-    let state = run_state_if_unlocked(context, id)?;
+    let status = status_if_unlocked(context, id)?;
+    let state = status.qemu.as_deref()?;
     let hangs = match state {
-        "internal-error" | "io-error" | "guest-panicked" | "watchdog" => has_moved,
+        _ if status.error_state().is_some() => has_moved,
         "paused" | "inmigrate" => was_left_paused_by_return(context, id, guest, debt),
         _ => false,
     };
@@ -39,7 +48,7 @@ pub(super) fn track_pause_before_return(context: &mut CaseContext, id: GuestId, 
     if guest.node == debt.home {
         return;
     }
-    let Some(state) = run_state_if_unlocked(context, id) else { return };
+    let Some(state) = status_if_unlocked(context, id).and_then(|status| status.qemu.as_deref()) else { return };
     if matches!(state, "paused" | "suspended" | "prelaunch") {
         context.case.owed.paused_before_return.insert(id);
     } else {
@@ -60,7 +69,7 @@ fn was_left_paused_by_return(context: &CaseContext, id: GuestId, guest: &Guest, 
 }
 
 /// Migrations and backups pause a VM for a moment while they hold its lock.
-fn run_state_if_unlocked<'a>(context: &'a CaseContext, id: GuestId) -> Option<&'a str> {
+fn status_if_unlocked<'a>(context: &'a CaseContext, id: GuestId) -> Option<&'a GuestLiveState> {
     let detail = context.view.guest_detail(id).if_known("a guest that is unread does not count as returned")?;
-    detail.live.as_ref().filter(|live| live.lock.is_none())?.qemu.as_deref()
+    detail.live.as_ref().filter(|live| live.lock.is_none())
 }

@@ -5,9 +5,9 @@ pub(super) mod failed_arrivals;
 pub(super) mod hung_guests;
 pub(super) mod owner_stops;
 pub(super) mod restart;
-mod returned_guests;
 mod shut_down_guests;
 mod stop_cause;
+pub(super) mod watched_guests;
 
 use std::time::Duration;
 
@@ -81,7 +81,7 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
         };
         if debt.is_settled() {
             context.case.owed.unhealthy.remove(&id);
-            returned_guests::owe_guest_again_if_crashed(context, id, guest, &debt);
+            watched_guests::owe_guest_again_if_down(context, id, guest, &debt);
             continue;
         }
 
@@ -131,8 +131,10 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
                 let unhealthy =
                     UnhealthyGuest { since: context.view.now, node: guest.node.clone(), how, is_reported: false };
                 context.case.owed.unhealthy.insert(id, unhealthy);
-                // During the drain, such a crash is reported as a failed arrival.
-                if is_down && !guest.ha && stop_cause::has_stopped_just_after_drain(context, id) {
+                // On its way or during the drain, the guest is reported as a failed arrival.
+                let has_settled_in = matches!(debt.at, GuestLocation::Away { .. })
+                    && !matches!(context.case.phase, Phase::Draining { .. });
+                if is_down && has_settled_in && watched_guests::is_down_after_move(context, id) {
                     report_unhealthy_guest(context, id, guest, how);
                 }
             }

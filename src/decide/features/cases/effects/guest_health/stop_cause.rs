@@ -1,7 +1,5 @@
 //! Why a guest is not running: because of pitlane, because its node went down, or because its owner stopped it.
 
-use std::time::Duration;
-
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{Guest, GuestKind, PowerState, PveTask};
@@ -12,11 +10,9 @@ use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
 
 use super::hung_guests::find_hung_state;
 use super::owner_stops::{is_start_task, node_uptime_secs, was_started_since_boot, was_stopped_by_person};
+use super::watched_guests::is_down_after_move;
 use crate::features::case_context::CaseContext;
 use crate::view::{DecisionView, Reading};
-
-/// The cluster's list shows a stop ten seconds late, and it takes two turns to find its cause.
-const ARRIVALS_WATCHED_FOR: Duration = Duration::from_secs(50);
 
 /// The wait for a guest that is down, with the most specific reason known.
 pub(super) fn guest_down_wait(context: &CaseContext, id: GuestId, guest: &Guest) -> Wait {
@@ -65,21 +61,11 @@ pub(super) fn is_stop_caused_by_case(context: &CaseContext, id: GuestId, guest: 
         GuestLocation::Leaving { .. } | GuestLocation::Returning { .. } => true,
         GuestLocation::Away { .. } => {
             matches!(context.case.phase, Phase::Draining { .. })
-                || has_stopped_just_after_drain(context, id)
+                || is_down_after_move(context, id)
                 || has_node_rebooted(context, &guest.node) && !was_started_since_boot(context, id, &guest.node)
         }
         GuestLocation::ShutDown | GuestLocation::Home | GuestLocation::Stays { .. } => false,
     }
-}
-
-/// The node is handed over as the last guests arrive, and their first seconds on the target are still part of the move.
-pub(super) fn has_stopped_just_after_drain(context: &CaseContext, id: GuestId) -> bool {
-    let case = &context.case;
-    let noticed_at = case.owed.unhealthy.get(&id).map_or(context.view.now, |unhealthy| unhealthy.since);
-    let emptied_at = case.drain_timer.and_then(|timer| timer.until);
-
-    matches!(case.phase, Phase::HandedOver { .. } | Phase::Proving { .. })
-        && emptied_at.is_some_and(|at| at <= noticed_at && age_at(noticed_at, at) <= ARRIVALS_WATCHED_FOR)
 }
 
 /// Proxmox stops a container to move it, and may leave it stopped if the move fails.

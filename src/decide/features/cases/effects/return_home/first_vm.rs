@@ -9,14 +9,16 @@ use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{BackupWait, DrainWait, Wait};
+use pitlane_model::wait::{BackupWait, DrainWait, GuestWait, Wait};
 
 use super::cpu_compatibility::why_home_node_is_incompatible;
 use super::failback_plan::{FailbackProgress, try_start_return_migration};
 use super::{complete_return, start_stopped_guests_at_home};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::{ensure_no_arrival_failed, record_failed_arrival};
+use crate::features::cases::effects::guest_health::hung_guests::ensure_guest_is_fit_to_return;
 use crate::features::cases::effects::guest_health::resume_if_frozen;
+use crate::features::cases::effects::guest_health::watched_guests::is_trial_undecided;
 use crate::features::cases::effects::moves::guest::{HOME_NODE_TIMEOUT, is_guest_recorded_away_on, set_guest_location};
 use crate::features::cases::effects::moves::move_retries::{MoveResult, assess_move_and_record_failure, failed_moves};
 use crate::features::cases::effects::moves::reused_ids::give_up_replaced_guests;
@@ -97,6 +99,7 @@ fn try_send_vm(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) -> Resu
         return Ok(false);
     }
     let detail = view.guest_detail(id)?;
+    ensure_guest_is_fit_to_return(context, id, guest)?;
     if detail.current_power(guest.power) != PowerState::Running
         || why_home_node_is_incompatible(context, id, guest, debt)?.is_some()
     {
@@ -112,7 +115,12 @@ fn try_send_vm(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) -> Resu
 /// A migration that never began or takes too long is left to the ordinary return.
 fn wait_for_arrival(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) -> Result<(), Wait> {
     let view = context.view;
-    let GuestLocation::Returning { from, since } = &debt.at else { return wait_for_retry_if_failed(context, id, debt) };
+    let GuestLocation::Returning { from, since } = &debt.at else {
+        if is_trial_undecided(context, id) && debt.at == GuestLocation::Home {
+            return Err(GuestWait::SignOfLifeAwaited { guest: id }.into());
+        }
+        return wait_for_retry_if_failed(context, id, debt);
+    };
     let Some(guest) = view.cluster()?.guests.get(&id) else { return Ok(()) };
 
     let elapsed = age_at(view.now, *since);
@@ -120,7 +128,7 @@ fn wait_for_arrival(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) ->
         complete_return(context, id, guest, debt)?;
         ensure_no_arrival_failed(context, &debt.home)?;
         let is_back = context.case.owed.guests.get(&id).is_some_and(|debt| debt.at == GuestLocation::Home);
-        !is_back && elapsed < HOME_NODE_TIMEOUT
+        (!is_back && elapsed < HOME_NODE_TIMEOUT) || is_trial_undecided(context, id)
     } else if elapsed >= HOME_NODE_TIMEOUT || !view.cluster()?.is_online(from) {
         false
     } else if elapsed < MOVE_SETTLE_TIME {
@@ -169,7 +177,7 @@ pub(super) fn must_wait_for_first_of_kind(context: &CaseContext, id: GuestId, de
         other.kind == debt.kind && other.home == debt.home && other.power_to_restore == debt.power_to_restore
     };
     let alike = || context.case.owed.guests.iter().filter(|(_, other)| is_alike(other));
-    alike().any(|(id, other)| is_being_sent_home(context, *id, other))
+    alike().any(|(id, other)| is_being_sent_home(context, *id, other) || is_home_on_trial(context, *id, other))
         && !alike().any(|(id, other)| has_returned_unharmed(context, *id, other))
 }
 
@@ -179,13 +187,18 @@ pub(super) fn is_being_sent_home(context: &CaseContext, id: GuestId, debt: &Gues
     since == context.view.now || context.was_tried_in_phase(&StepKey::Return(id))
 }
 
-/// Whether the guest has migrated to its home node and was seen running there.
+fn is_home_on_trial(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    debt.at == GuestLocation::Home && is_trial_undecided(context, id)
+}
+
+/// Whether the guest has migrated to its home node and was seen running there, with its heartbeat if it has one.
 fn has_returned_unharmed(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
     let owed = &context.case.owed;
     debt.at == GuestLocation::Home
         && (debt.ha || context.was_tried_in_phase(&StepKey::Return(id)))
         && !owed.failed_arrivals.contains_key(&id)
         && !owed.paused_before_return.contains(&id)
+        && !is_trial_undecided(context, id)
 }
 
 pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt, progress: &FailbackProgress) -> bool {
@@ -197,7 +210,7 @@ pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt, pr
     let is_being_tried = |(id, vm): (&GuestId, &GuestDebt)| match vm.at {
         GuestLocation::Returning { .. } => true,
         GuestLocation::Away { .. } => is_about_to_move(id) || failed_moves(context, *id).is_some(),
-        _ => false,
+        _ => is_home_on_trial(context, *id, vm),
     };
     would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(is_being_tried)
 }

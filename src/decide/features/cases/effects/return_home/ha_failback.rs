@@ -25,6 +25,7 @@ use super::left_guests::why_guests_are_left;
 use super::starts::{is_stopped_in_ha_by_case, start_guest_through_ha};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::ensure_no_arrival_failed;
+use crate::features::cases::effects::guest_health::hung_guests::ensure_guest_is_fit_to_return;
 use crate::features::cases::effects::guest_health::resume_if_frozen;
 use crate::features::cases::effects::moves::guest::{
     give_up_return, is_unlocked, leave_guest_on_node, set_guest_location,
@@ -197,6 +198,7 @@ fn request_return(
         return Ok(());
     }
 
+    ensure_guest_is_fit_to_return(context, id, guest)?;
     ensure_no_arrival_failed(context, &debt.home)?;
     if must_wait_for_first_vm(context, debt, progress) || must_wait_for_first_of_kind(context, id, debt) {
         return Ok(());

@@ -17,6 +17,7 @@ use super::ha_failback::is_home_being_rechecked;
 use super::home_storages::wait_for_storages;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::{ensure_no_arrival_failed, record_failed_arrival};
+use crate::features::cases::effects::guest_health::hung_guests::ensure_guest_is_fit_to_return;
 use crate::features::cases::effects::guest_health::resume_if_frozen;
 use crate::features::cases::effects::moves::guest::{cancel_migration_if_overdue, give_up_return, set_guest_location};
 use crate::features::cases::effects::moves::move_retries::{
@@ -124,6 +125,7 @@ fn choose_return_step(
     // A guest that is off has nothing to lose, and is started only at home.
     let is_off = context.view.guest_detail(id)?.current_power(guest.power) == PowerState::Stopped;
     if !is_off {
+        ensure_guest_is_fit_to_return(context, id, guest)?;
         if let Some(tries) = failures.filter(|_| guest.kind == GuestKind::Lxc) {
             let why = format!("its move failed, and another try would stop it again: {}", tries.why);
             return Ok(ReturnStep::GiveUpAndCloseHome(why));

@@ -1,0 +1,1 @@
+-- No table changes. An earlier version cannot read what the watch of moved guests journals and waits for.

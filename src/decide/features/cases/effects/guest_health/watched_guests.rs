@@ -1,0 +1,87 @@
+//! What a case does with the findings of the guests' watch.
+
+use std::time::Duration;
+
+use pitlane_model::case::Phase;
+use pitlane_model::guest_watch::WatchedGuest;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::Guest;
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::time::age_at;
+use pitlane_model::wait::{GuestWait, Wait};
+
+use super::failed_arrivals::record_failed_arrival;
+use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::moves::guest::set_guest_location;
+use crate::features::guest_watch::needs_last_look;
+
+/// A guest that shows nothing is called silent before this time, unless it cannot be read or is paused.
+const TRIAL_AWAITED_FOR: Duration = Duration::from_secs(150);
+/// The last guests are awaited only this long, also if they cannot be read.
+const LAST_LOOK_WITHIN: Duration = Duration::from_secs(60);
+
+/// Whether the guest has stopped or hung by itself since its move.
+pub(super) fn is_down_after_move(context: &CaseContext, id: GuestId) -> bool {
+    context.watched_guest(id).is_some_and(WatchedGuest::is_down)
+}
+
+/// Whether the guest's trouble began on another node, so that this one is not to blame.
+pub(super) fn has_brought_trouble_along(context: &CaseContext, id: GuestId, node: &NodeName) -> bool {
+    context.watched_guest(id).and_then(WatchedGuest::trouble).is_some_and(|trouble| trouble.node != *node)
+}
+
+/// A guest that fails at home while the return goes on closes the node to those that are still away. It is owed again,
+/// unless HA restarts it.
+pub(super) fn owe_guest_again_if_down(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+    let has_returned = matches!(context.case.phase, Phase::GivingBack { .. }) && debt.at == GuestLocation::Home;
+    let is_reported = context.case.owed.failed_arrivals.contains_key(&id);
+    if !has_returned
+        || is_reported
+        || !is_down_after_move(context, id)
+        || has_brought_trouble_along(context, id, &debt.home)
+    {
+        return;
+    }
+
+    record_failed_arrival(context, id, &debt.home);
+    if !guest.ha {
+        set_guest_location(context, id, GuestLocation::Returning { from: debt.home.clone(), since: context.view.now });
+    }
+}
+
+/// The silent guests of other cases count too: a rolling update sends the next node's guests to the same targets.
+pub(super) fn ensure_no_guest_is_silent_on(context: &CaseContext, target: &NodeName) -> Result<(), Wait> {
+    let mut guests = context.guest_watches.iter().flat_map(|watch| &watch.guests);
+    match guests.find(|(_, guest)| guest.find_node_closed_by_silence() == Some(target)) {
+        Some((id, _)) => Err(GuestWait::GuestSilent { guest: *id, node: target.clone() }.into()),
+        None => Ok(()),
+    }
+}
+
+/// A silent guest stays where it is, so that a person can look at it.
+pub(super) fn ensure_guest_is_not_silent(context: &CaseContext, id: GuestId) -> Result<(), Wait> {
+    match context.watched_guest(id).and_then(WatchedGuest::find_node_closed_by_silence) {
+        Some(node) => Err(GuestWait::GuestSilent { guest: id, node: node.clone() }.into()),
+        None => Ok(()),
+    }
+}
+
+/// For a VM that has gone first as a trial: whether it had a heartbeat, and has yet to show it on its target.
+pub(crate) fn is_trial_undecided(context: &CaseContext, id: GuestId) -> bool {
+    context.watched_guest(id).is_some_and(|guest| {
+        guest.has_heartbeat && guest.is_unobserved() && has_arrived_within(context, guest, TRIAL_AWAITED_FOR)
+    })
+}
+
+/// Keeps the case open for the few seconds in which its last guests can show a sign of life.
+pub(crate) fn wait_for_last_look(context: &CaseContext) -> Result<(), Wait> {
+    let mut guests = context.guest_watch().into_iter().flat_map(|watch| &watch.guests);
+    match guests.find(|(_, guest)| needs_last_look(guest) && has_arrived_within(context, guest, LAST_LOOK_WITHIN)) {
+        Some((id, _)) => Err(GuestWait::SignOfLifeAwaited { guest: *id }.into()),
+        None => Ok(()),
+    }
+}
+
+fn has_arrived_within(context: &CaseContext, guest: &WatchedGuest, span: Duration) -> bool {
+    guest.arrival.as_ref().is_some_and(|arrival| age_at(context.view.now, arrival.since) < span)
+}

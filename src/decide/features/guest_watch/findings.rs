@@ -1,0 +1,93 @@
+//! Journals what the watch has found, and tells operators.
+
+use pitlane_model::case::Case;
+use pitlane_model::guest_watch::{GuestTrouble, GuestWatch, TroubleState, WatchedGuest};
+use pitlane_model::ids::GuestId;
+use pitlane_model::journal::{DrainEvent, JournalEntry};
+use pitlane_model::notice::NoticeId;
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::state::TurnDecision;
+
+use super::notices::write_notice;
+use crate::features::notices::{NoticeDraft, NoticeText, add_notice, format_line};
+use crate::view::DecisionView;
+
+pub(super) enum Finding {
+    Trouble(GuestTrouble),
+    Restarted,
+    /// A trouble that the watch has reported is over.
+    Recovered(GuestTrouble),
+}
+
+impl Finding {
+    pub(super) fn is_failure(&self) -> bool {
+        !matches!(self, Self::Recovered(_))
+    }
+}
+
+/// Returns the new troubles that `case` does not take over, and marks all as handled.
+pub(super) fn take_new_troubles(watch: &mut GuestWatch, case: Option<&Case>) -> Vec<(GuestId, Finding)> {
+    let mut found = Vec::new();
+    for (id, guest) in &mut watch.guests {
+        let trouble = guest.arrival.as_mut().and_then(|arrival| arrival.trouble.as_mut());
+        let Some(trouble) = trouble.filter(|trouble| trouble.state == TroubleState::New) else { continue };
+
+        let is_owed = case.and_then(|case| case.owed.guests.get(id)).is_some_and(|debt| !debt.is_settled());
+        if is_owed && trouble.kind != GuestTrouble::Silent {
+            trouble.state = TroubleState::LeftToCase;
+        } else {
+            trouble.state = TroubleState::Reported;
+            found.push((*id, Finding::Trouble(trouble.kind.clone())));
+        }
+    }
+    found
+}
+
+/// Returns the journal's event, or `None` if the case has reported the same already.
+pub(super) fn report_finding(
+    watch: &GuestWatch,
+    case: Option<&Case>,
+    id: GuestId,
+    finding: &Finding,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) -> Option<DrainEvent> {
+    let guest = watch.guests.get(&id)?;
+    let has_case_reported = case.is_some_and(|case| case.owed.failed_arrivals.contains_key(&id));
+    if matches!(finding, Finding::Restarted) && has_case_reported {
+        return None;
+    }
+
+    let event = to_journal_event(id, guest, finding)?;
+    decision.notes.push(JournalEntry { at: view.now, case: Some(watch.case), what: event.clone().into() });
+
+    let text = write_notice(watch, id, guest, finding, &event);
+    let subject = NoticeId::for_case(watch.case, &text.subject).0;
+    let facts = vec![format_line("Reason", &format!("it was moved for the maintenance of {}", watch.node))];
+    let draft = NoticeDraft::new(NoticeText { subject, facts, ..text }, view);
+    let draft = draft.under_policy(view.rules.find_policy(&watch.policy), view);
+
+    // The guest was moved, even if the mode has changed to `observe` since.
+    let mode = draft.mode.max(AutomationMode::Approve);
+    // The case's own closing notice has been sent, and cannot end this incident.
+    let over = case.is_none() && !finding.is_failure() && !watch.has_reported_trouble();
+    let draft = NoticeDraft { node: Some(watch.node.clone()), case: Some(watch.case), mode, over, ..draft };
+    add_notice(draft, true, view, decision);
+    Some(event)
+}
+
+fn to_journal_event(id: GuestId, guest: &WatchedGuest, finding: &Finding) -> Option<DrainEvent> {
+    let last = guest.moves.last()?;
+    let name = guest.name.clone();
+    let from = last.from.clone();
+    let to = last.to.clone();
+
+    Some(match finding {
+        Finding::Trouble(trouble) => {
+            DrainEvent::TroubleAfterMove { guest: id, name, from, to, trouble: trouble.clone() }
+        }
+        Finding::Restarted => DrainEvent::RestartedAfterMove { guest: id, name, from, to },
+        Finding::Recovered(GuestTrouble::Silent) => DrainEvent::AnswersAgain { guest: id, name },
+        Finding::Recovered(_) => DrainEvent::RunsAgain { guest: id, name },
+    })
+}

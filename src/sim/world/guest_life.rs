@@ -1,0 +1,116 @@
+//! What goes on inside a guest, as far as its status shows it: the balloon driver's heartbeat, and its counters.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{GuestKind, GuestVitals};
+use pitlane_model::time::{Time, age_at};
+use serde::{Deserialize, Serialize};
+
+use super::{SimCluster, SimGuest, SimRunState};
+
+const HEARTBEAT_SECS: i64 = 2;
+const BUSY_BYTES_PER_SEC: u64 = 4096;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct SimGuestLife {
+    pub has_balloon_driver: bool,
+    /// It sends and writes all the time.
+    pub is_busy: bool,
+    /// By the number of a move, counted from 1: what happens how many seconds after it.
+    pub after_moves: BTreeMap<u64, (u64, SimGuestMishap)>,
+    move_count: u64,
+    /// What has happened to it, and when.
+    pub mishaps: Vec<(Time, SimGuestMishap)>,
+    due_mishap: Option<(Time, SimGuestMishap)>,
+    /// When its present QEMU process took it over from another.
+    arrived_at: Option<Time>,
+    /// Nothing runs inside it between these two times.
+    stands_still: Option<(Time, Time)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SimGuestMishap {
+    /// Its process ends.
+    Crashes,
+    /// QEMU stops executing it after an error.
+    Hangs,
+    /// Its kernel panics, which QEMU does not notice.
+    Panics,
+    RebootsForSecs(u64),
+}
+
+impl SimGuestLife {
+    pub(super) fn record_start(&mut self) {
+        self.arrived_at = None;
+        self.stands_still = None;
+    }
+}
+
+impl SimCluster {
+    /// No task shows any of these.
+    pub fn guest_suffers(&mut self, id: GuestId, mishap: SimGuestMishap) {
+        let now = self.now;
+        let until =
+            if let SimGuestMishap::RebootsForSecs(secs) = mishap { self.secs_from_now(secs) } else { Time::MAX };
+        let Some(guest) = self.guests.get_mut(&id) else { return };
+        guest.life.mishaps.push((now, mishap));
+        guest.life.stands_still = Some((now, until));
+
+        match mishap {
+            SimGuestMishap::Crashes => self.set_run_state(id, SimRunState::Stopped),
+            SimGuestMishap::Hangs => self.set_run_state(id, SimRunState::InternalError),
+            SimGuestMishap::Panics | SimGuestMishap::RebootsForSecs(_) => {}
+        }
+    }
+
+    pub(super) fn record_guest_arrival(&mut self, id: GuestId) {
+        let now = self.now;
+        let Some(life) = self.guests.get_mut(&id).map(|guest| &mut guest.life) else { return };
+        life.arrived_at = Some(now);
+
+        life.move_count += 1;
+        let next = life.after_moves.remove(&life.move_count);
+        life.due_mishap = next.map(|(secs, mishap)| (now + Duration::from_secs(secs), mishap));
+    }
+
+    pub(super) fn tick_guest_mishaps(&mut self) {
+        let mut due = Vec::new();
+        let mut is_any_pending = false;
+        for (id, guest) in &mut self.guests {
+            let mishap = guest.life.due_mishap.take_if(|(at, _)| *at <= self.now);
+            due.extend(mishap.filter(|_| guest.run == SimRunState::Running).map(|(_, mishap)| (*id, mishap)));
+            is_any_pending |= guest.life.due_mishap.is_some();
+        }
+
+        if is_any_pending {
+            self.mark_changed();
+        }
+        for (id, mishap) in due {
+            self.guest_suffers(id, mishap);
+        }
+    }
+
+    pub(crate) fn read_vitals(&self, guest: &SimGuest) -> GuestVitals {
+        let life = &guest.life;
+        let Some(process_since) = guest.started.max(life.arrived_at).filter(|_| guest.is_active()) else {
+            let written_bytes = (guest.kind == GuestKind::Lxc).then_some(0);
+            return GuestVitals { sent_bytes: Some(0), written_bytes, ..GuestVitals::default() };
+        };
+        let pause = life.stands_still.filter(|(_, until)| self.now < *until);
+        let last_moved_at = pause.map_or(self.now, |(since, _)| since);
+
+        // QEMU stamps the value once on arrival, without the guest. The clock is that of the guest's node.
+        let last_report = last_moved_at.as_second() - last_moved_at.as_second() % HEARTBEAT_SECS;
+        let clock_ahead = self.nodes.get(&guest.node).map_or(0, |node| node.clock_ahead);
+        let stamp = last_report.max(process_since.as_second()) + clock_ahead;
+        let bytes = if life.is_busy { age_at(last_moved_at, process_since).as_secs() * BUSY_BYTES_PER_SEC } else { 0 };
+        GuestVitals {
+            uptime_secs: age_at(self.now, process_since).as_secs(),
+            heartbeat: u64::try_from(stamp).ok().filter(|_| life.has_balloon_driver && guest.kind == GuestKind::Qemu),
+            sent_bytes: Some(bytes),
+            written_bytes: Some(bytes),
+        }
+    }
+}

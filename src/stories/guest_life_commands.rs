@@ -1,0 +1,36 @@
+//! Script events for what goes on inside a guest. A guest's line of the setup can have `heartbeat` and `busy` too.
+//!
+//! - `guest 101 has heartbeat`: its balloon driver reports. With `guest 101 is busy` it sends and writes.
+//! - `guest 101 crashes`; also `hangs` (QEMU stops it), `panics` (QEMU goes on) and `reboots for 60`.
+//! - `guest 101 after move 2 by 5s panics`: any of these, so long after its second arrival.
+
+use pitlane_model::ids::GuestId;
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::guest_life::SimGuestMishap;
+
+use crate::rounds::parse_period;
+use crate::setup::parse_number;
+
+pub(crate) fn apply_guest_life_command(world: &mut SimCluster, id: GuestId, words: &[&str]) -> Result<(), String> {
+    let life = &mut world.guests.get_mut(&id).ok_or("no such guest")?.life;
+    match words {
+        ["has", "heartbeat"] => life.has_balloon_driver = true,
+        ["is", "busy"] => life.is_busy = true,
+        ["after", "move", nth, "by", delay, mishap @ ..] => {
+            let planned = (parse_period(delay)?.0.as_secs(), parse_mishap(mishap)?);
+            life.after_moves.insert(parse_number(nth)?, planned);
+        }
+        mishap => world.guest_suffers(id, parse_mishap(mishap)?),
+    }
+    Ok(())
+}
+
+fn parse_mishap(words: &[&str]) -> Result<SimGuestMishap, String> {
+    match words {
+        ["crashes"] => Ok(SimGuestMishap::Crashes),
+        ["hangs"] => Ok(SimGuestMishap::Hangs),
+        ["panics"] => Ok(SimGuestMishap::Panics),
+        ["reboots", "for", secs] => Ok(SimGuestMishap::RebootsForSecs(parse_number(secs)?)),
+        _ => Err("that cannot happen to a guest".to_owned()),
+    }
+}
