@@ -14,6 +14,7 @@ pub mod notify;
 pub mod oidc;
 pub mod pve;
 pub mod sensors;
+mod sent_secrets;
 pub mod smtp;
 pub mod status_page;
 pub mod store;

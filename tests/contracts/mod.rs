@@ -64,6 +64,7 @@ mod redfish_monitor;
 mod redfish_power;
 pub mod redfish_server;
 mod refusal_recordings;
+mod repeated_secrets;
 mod rt_recordings;
 mod server_identity;
 mod sign_in_claims;

@@ -126,7 +126,8 @@ fn no_adapter_knows_another() {
         let own = name.split('/').nth(2).unwrap_or_default().trim_end_matches(".rs").to_owned();
         for other in names_after_prefix(&production_code(&read_file(&path)), "crate::") {
             // These modules are shared utilities, not adapters of an outside system.
-            let tool = ["capture", "child", "helper_calls", "smtp", "template", "text"].contains(&other);
+            let tool =
+                ["capture", "child", "helper_calls", "sent_secrets", "smtp", "template", "text"].contains(&other);
             if other != own && own != "lib" && !tool {
                 violations.push(format!("{name} uses adapters::{other}"));
             }

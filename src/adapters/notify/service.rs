@@ -23,6 +23,7 @@ use reqwest::{Method, StatusCode, Url};
 use serde_json::Value;
 
 use super::webhook::{WebhookConfig, WebhookError, idempotency_key, webhook_client};
+use crate::sent_secrets::SentSecrets;
 use crate::template::{
     TemplateContext, TemplateRenderError, first_non_empty_text, non_null_value_at, scalar_to_string,
 };
@@ -54,6 +55,7 @@ pub struct ServiceChannel {
     template: NoticeTemplate,
     /// The template values that are the same for every notice.
     fixed_values: BTreeMap<&'static str, TemplateValue>,
+    secrets: SentSecrets,
     cluster: Option<String>,
     pages: Option<String>,
 }
@@ -96,13 +98,16 @@ impl ServiceChannel {
     /// The certificates are configured wrongly.
     pub fn new(config: ServiceChannelConfig) -> Result<Self, WebhookError> {
         let ServiceChannelConfig { mut webhook, template, values, cluster, pages } = config;
+        let secrets = SentSecrets::new(webhook.bearer.clone()).with_keys_in_url(&webhook.url);
         let mut fixed_values = BTreeMap::from([("values", TemplateValue::from(values))]);
         if let Some(token) = webhook.bearer.take() {
             fixed_values.insert("token", TemplateValue::from(token));
         }
         let sender = cluster.as_ref().map_or("pitlane".to_owned(), |cluster| format!("pitlane {cluster}"));
         fixed_values.insert("sender", TemplateValue::from(sender));
-        Ok(Self { client: webhook_client(&webhook)?, webhook: webhook.url, template, fixed_values, cluster, pages })
+
+        let client = webhook_client(&webhook)?;
+        Ok(Self { client, webhook: webhook.url, template, fixed_values, secrets, cluster, pages })
     }
 
     /// Returns the key of a notice's incident at the service. The key includes the cluster's name, because several
@@ -202,6 +207,8 @@ impl ServiceChannel {
                 headers.insert(header, value);
             }
         }
+        let secrets = self.secrets.clone().with_keys_in_headers(&headers);
+
         let url = join_webhook_url(&self.webhook, &template_context.render_url(path)?);
         let mut request = self.client.build_request(method, url).headers(headers);
         if let Some(body) = body {
@@ -221,8 +228,8 @@ impl ServiceChannel {
         let why = first_non_empty_text(&response_body, &self.template.why)
             .or_else(|| scalar_to_string(&response_body))
             .unwrap_or_default();
-        let service = self.template.service.clone();
-        Err(ServiceChannelError::Rejected { service, status, why: sanitize_line(&why, ERROR_TEXT_MAX) })
+        let why = sanitize_line(&secrets.blank_in(&why), ERROR_TEXT_MAX);
+        Err(ServiceChannelError::Rejected { service: self.template.service.clone(), status, why })
     }
 
     fn is_success_response(&self, status: StatusCode, response_body: &Value) -> bool {

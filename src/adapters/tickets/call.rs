@@ -9,12 +9,14 @@ use reqwest::{Method, StatusCode, Url};
 use serde_json::Value;
 
 use super::error::{TicketError, sanitize_message};
+use crate::sent_secrets::SentSecrets;
 
 /// The timeout of a whole call. Request Tracker takes up to a second, and the loop allows 11 s for a read.
 const CALL_TIMEOUT: Duration = Duration::from_secs(9);
 
 pub(crate) struct TicketHttpClient {
     client: HttpClient,
+    secrets: SentSecrets,
     pub system: String,
 }
 
@@ -24,6 +26,7 @@ pub(crate) struct TicketResponse {
     pub etag: Option<String>,
     /// `Some(Null)` if the body was empty; `None` if it was not JSON.
     pub json: Option<Value>,
+    secrets: SentSecrets,
 }
 
 impl TicketHttpClient {
@@ -33,6 +36,7 @@ impl TicketHttpClient {
     /// The certificates cannot be read.
     pub(crate) fn new(
         system: &str,
+        secrets: SentSecrets,
         trust: TlsTrust,
         certificate: Option<ClientCertificate>,
         proxy: Option<HttpProxy>,
@@ -45,7 +49,7 @@ impl TicketHttpClient {
             ..HttpClientSettings::default()
         });
         let client = client.map_err(|why| TicketError::Setup(format!("{system}: {why}")))?;
-        Ok(Self { client, system: system.to_owned() })
+        Ok(Self { client, secrets, system: system.to_owned() })
     }
 
     /// # Errors
@@ -58,6 +62,7 @@ impl TicketHttpClient {
         headers: HeaderMap,
         body: Option<String>,
     ) -> Result<TicketResponse, TicketError> {
+        let secrets = self.secrets.clone().with_keys_in_headers(&headers);
         let mut request = self.client.build_request(method, url).headers(headers);
         if let Some(body) = body {
             request = request.body(body);
@@ -71,7 +76,7 @@ impl TicketHttpClient {
             body if body.is_empty() => Some(Value::Null),
             body => serde_json::from_slice(body).ok(),
         };
-        let answer = TicketResponse { status: answer.status(), etag, json };
+        let answer = TicketResponse { status: answer.status(), etag, json, secrets };
         let system = self.system.clone();
         let status = answer.status;
         match status {
@@ -88,6 +93,11 @@ impl TicketHttpClient {
 }
 
 impl TicketResponse {
+    /// Makes a text of this response fit to be shown and kept.
+    pub(crate) fn quote(&self, text: &str) -> String {
+        sanitize_message(&self.secrets.blank_in(text))
+    }
+
     /// Returns the JSON body of a successful response.
     ///
     /// # Errors
@@ -100,8 +110,7 @@ impl TicketResponse {
         extract_reason: impl FnOnce(&Value) -> Option<String>,
     ) -> Result<Value, TicketError> {
         if !self.status.is_success() {
-            let why =
-                self.json.as_ref().and_then(extract_reason).map(|text| sanitize_message(&text)).unwrap_or_default();
+            let why = self.json.as_ref().and_then(extract_reason).map(|text| self.quote(&text)).unwrap_or_default();
             return Err(TicketError::Refused {
                 system: client.system.clone(),
                 doing: operation,

@@ -13,6 +13,7 @@ use reqwest::{Method, Url};
 use serde_json::Value;
 
 use super::HttpTicketConfig;
+use crate::sent_secrets::SentSecrets;
 use crate::template::{TemplateContext, first_non_empty_text, non_null_value_at, scalar_to_string};
 use crate::tickets::call::TicketHttpClient;
 use crate::tickets::error::{TicketError, sanitize_message};
@@ -36,8 +37,9 @@ impl TemplatedClient {
         if !matches!(config.url.scheme(), "http" | "https") {
             return Err(TicketError::Setup(format!("{} is no address of {system}", config.url)));
         }
+        let secrets = SentSecrets::new(config.secrets.values().cloned());
         Ok(Self {
-            http: TicketHttpClient::new(&system, config.trust, config.certificate, config.proxy)?,
+            http: TicketHttpClient::new(&system, secrets, config.trust, config.certificate, config.proxy)?,
             url: config.url.as_str().trim_end_matches('/').to_owned(),
             template: config.template,
             values: TemplateValue::from(config.values),
@@ -173,7 +175,7 @@ impl TemplatedClient {
         let refusal = body.and_then(|body| first_non_empty_text(body, &self.template.refusals));
         if !succeeded || refusal.is_some() {
             let why = refusal.or_else(|| body.and_then(|body| first_non_empty_text(body, &self.template.why)));
-            let why = sanitize_message(&why.unwrap_or_default());
+            let why = answer.quote(&why.unwrap_or_default());
             return Err(TicketError::Refused { system, doing: operation, status, why });
         }
         answer.json.ok_or_else(|| self.http.bad_response_error(format!("the answer to {operation} is not JSON")))

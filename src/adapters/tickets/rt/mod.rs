@@ -32,6 +32,7 @@ use super::contract::{
 };
 use super::error::TicketError;
 use super::status::TicketStatus;
+use crate::sent_secrets::SentSecrets;
 
 /// The most search results that are read. No case has more tickets than this.
 const FOUND_MAX: usize = 50;
@@ -82,6 +83,7 @@ impl RequestTracker {
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
         let http = TicketHttpClient::new(
             "Request Tracker",
+            SentSecrets::new([config.token.clone()]),
             std::mem::take(&mut config.trust),
             config.certificate.take(),
             config.proxy.take(),
