@@ -95,7 +95,11 @@ impl CustomerListReader {
             draft.details.merge(details, &mut row);
             self.add_routes(&mut row, &mut draft.routes);
         }
+        if drafts.values().all(|draft| draft.routes.is_empty()) {
+            table.note_unread_addresses(&mut notes);
+        }
         notes.report(mistakes);
+
         list.customers = drafts.into_iter().map(|(id, draft)| (id.clone(), self.finish_customer(id, draft))).collect();
         let summary = table.summarize(list.customers.len(), describe_contents(&list), rows_left_out)?;
         Ok((list, summary))

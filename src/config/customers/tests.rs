@@ -154,3 +154,19 @@ fn a_mistake_in_every_row_is_noted_once() {
     assert!(said.contains("list.csv:2:1: language: there are no texts for \"klingon0\""), "{said}");
     assert!(said.contains("(likewise in 299 other lines: 3, 4, 5, 6, 7, 8, 9, 10 and 291 more)"), "{said}");
 }
+
+#[test]
+fn an_unread_column_of_addresses_is_named() {
+    let config = load_config_with_files(GOOD, &[]).expect("good");
+    let reader = CustomerListReader::from_config(&config, config.texts.clone()).expect("configured");
+    for list in [
+        "id,phone,Terms,EmailID\nacme,,net 30,it@a.example\n",
+        r#"[{"id": "acme", "phone": "", "Terms": "net 30", "EmailID": "it@a.example"}]"#,
+    ] {
+        let mut mistakes = Mistakes::default();
+        reader.parse_list(list.as_bytes(), &mut mistakes).expect("a list");
+
+        let notes: Vec<String> = mistakes.notes().iter().map(ToString::to_string).collect();
+        assert!(notes.iter().any(|note| note.contains("if they are in \"EmailID\", name that")), "{notes:?}");
+    }
+}

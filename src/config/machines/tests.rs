@@ -88,3 +88,13 @@ fn a_row_whose_cells_resemble_names_of_columns_is_no_header() {
         assert!(said.starts_with("2 machines"), "{text}: {said}");
     }
 }
+
+#[test]
+fn a_cell_that_is_an_object_gives_its_name_or_a_note() {
+    let list = r#"[{"name": "pve2", "site": {"id": 2, "name": "FRA1"}, "rack": {"id": 7, "name": "R14"},
+        "hall": {"id": 3}, "position": 23.0, "serial": "5N81"}]"#;
+
+    let (pve2, said) = read_pve2(list.as_bytes());
+    assert_eq!(pve2, "FRA1, rack R14, unit 23|5N81");
+    assert!(said.contains("\"hall\" holds an object without a name"), "{said}");
+}

@@ -27,7 +27,13 @@ pub(super) fn parse_csv(text: &str, layout: &TableLayout, notes: &mut GroupedNot
     let (header, columns, mut splitter) = find_header(text, layout)
         .ok_or_else(|| format!("its first line must name the columns; write {}", layout.example))?;
     let summary = TableSummary { title_lines: header.line - 1, ..TableSummary::default() };
-    let mut table = Table { headers: header.cells, columns, rows: Vec::new(), summary };
+    let mut table = Table {
+        headers: header.cells,
+        columns,
+        rows: Vec::new(),
+        summary,
+        unread_keys_with_at_sign: Default::default(),
+    };
     let width = table.headers.len();
     while !splitter.rest.is_empty() {
         let row = splitter.take_row()?;

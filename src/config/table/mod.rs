@@ -13,6 +13,7 @@ mod summary;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 pub(crate) use columns::{Column, ColumnMap, TableLayout};
@@ -34,6 +35,8 @@ pub(crate) struct Table {
     pub rows: Vec<Row>,
     /// What was skipped so far. [`Table::summarize`] completes it.
     summary: TableSummary,
+    /// The rows of a JSON table have no cells for its unread keys.
+    unread_keys_with_at_sign: BTreeSet<String>,
 }
 
 pub(crate) struct Row {
@@ -58,8 +61,11 @@ impl Table {
         if text.trim().is_empty() {
             return Err("it is empty".to_owned());
         }
-        let table =
-            if json::is_json(&text) { json::parse_json(&text, layout)? } else { csv::parse_csv(&text, layout, notes)? };
+        let table = if json::is_json(&text) {
+            json::parse_json(&text, layout, notes)?
+        } else {
+            csv::parse_csv(&text, layout, notes)?
+        };
         if table.rows.is_empty() && table.summary.rows_left_out == 0 {
             return Err("it names the columns and has no rows".to_owned());
         }
@@ -92,6 +98,23 @@ impl Table {
             _ => Some(header.clone()),
         });
         named.chain(self.summary.unread_columns.iter().cloned()).collect()
+    }
+
+    /// Notes the unread columns that may hold email addresses. The summary names only the first unread columns.
+    pub(crate) fn note_unread_addresses(&self, notes: &mut GroupedNotes) {
+        let has_at_sign =
+            |at: usize| self.rows.iter().any(|row| row.cells.get(at).is_some_and(|cell| cell.contains('@')));
+        let unread = self.headers.iter().enumerate().filter(|(at, _)| !self.columns.is_read(*at) && has_at_sign(*at));
+        let names: Vec<String> = unread
+            .map(|(_, header)| header)
+            .chain(&self.unread_keys_with_at_sign)
+            .map(|name| quote_cell(name))
+            .collect();
+
+        if !names.is_empty() {
+            let text = format!("no address was read; if they are in {}, name that column mail", names.join(" or "));
+            notes.add(("header", "addresses"), self.summary.title_lines + 1, text);
+        }
     }
 
     /// Says what was read. `contents` describes the `entries` that the caller made of the rows, and `rows_left_out`
