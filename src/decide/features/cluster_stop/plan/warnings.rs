@@ -34,11 +34,16 @@ pub(super) fn list_warnings(
     }
 
     let starts_at_boot = |id: &GuestId| find_setup(*id, view).is_some_and(|setup| setup.onboot);
-    let off = scope.guests.iter().filter(|(_, guest)| guest.debt == StartDebt::None).map(|(id, _)| *id);
+    let is_unattended = options.within.is_some();
+    let off = scope.guests.iter().filter(|(_, guest)| guest.debt == StartDebt::None);
+    let off = off.filter(|(_, guest)| !(is_unattended && guest.is_ha_resource)).map(|(id, _)| *id);
     let started_by_boot: Vec<GuestId> = off.filter(starts_at_boot).collect();
     if !started_by_boot.is_empty() {
         let guests = name_guests(&started_by_boot);
         warnings.push(message!("the next boot starts what is off now and has \"Start at boot\": {guests}"));
+    }
+    if is_unattended {
+        warnings.extend(warn_of_ha_guests_at_boot(scope, view));
     }
 
     match scope.own_guest {
@@ -55,6 +60,30 @@ pub(super) fn list_warnings(
     warnings.extend(warn_of_needed_guests(options, scope, view));
     warnings.extend(warn_of_unknown_servers(scope, servers, view));
     warnings.extend(warn_of_short_deadline(options, scope, view.now));
+    warnings
+}
+
+/// HA stays disarmed across the boot, so "Start at boot" decides for its guests too.
+fn warn_of_ha_guests_at_boot(scope: &StopScope, view: &DecisionView) -> Vec<Message> {
+    let mut warnings = Vec::new();
+    for (should_run, consequence) in [
+        (true, "HA guests without \"Start at boot\" stay off until pitlane's host is back"),
+        (false, "the boot starts HA's stopped guests that have \"Start at boot\""),
+    ] {
+        let is_set_wrongly = |id: GuestId, guest: &StopGuest| {
+            guest.is_ha_resource
+                && (guest.debt != StartDebt::None) == should_run
+                && find_setup(id, view).is_some_and(|setup| setup.onboot != should_run)
+        };
+        let found = scope.guests.iter().filter(|(id, guest)| is_set_wrongly(**id, guest));
+        let ids: Vec<GuestId> = found.map(|(id, _)| *id).collect();
+        let Some(first) = ids.first() else { continue };
+
+        let StopGuest { kind, node, .. } = &scope.guests[first];
+        let command = format!("{} set {first} --onboot {}", kind.cli_command(), u8::from(should_run));
+        let others = if ids.len() > 1 { ", and likewise for the others" } else { "" };
+        warnings.push(message!("{consequence}: {}; run [$ {command}] as root on {node}{others}", name_guests(&ids)));
+    }
     warnings
 }
 
