@@ -118,7 +118,12 @@ impl FileChange {
 pub(super) async fn ask_to_write(changes: &[&FileChange], questions: &mut dyn Questions) -> bool {
     let lines: Message = changes.iter().filter(|change| !change.is_empty()).map(|change| change.describe()).collect();
     questions.print_line(message!("\n{}", lines.trim_end()));
-    questions.ask_choice(&WRITE_CHANGES, Message::new()).await
+
+    let is_agreed = questions.ask_choice(&WRITE_CHANGES, Message::new()).await;
+    if !is_agreed {
+        questions.print_line(message!("These lines are not written. The same command asks again."));
+    }
+    is_agreed
 }
 
 fn follow_settings(existing_text: &str, discovered_text: &str, settings: &[Setting]) -> Option<String> {

@@ -232,7 +232,11 @@ impl MailDialogue<'_> {
         // Whoever has no login for this relay needs the way back to another relay.
         let has_declined_login = answered == MailQuestion::Login && self.setup.login.is_none();
         let can_log_in = self.setup.relay.tls != MailTls::Unencrypted && !has_declined_login;
+        // A refusal may not say whether the relay or the recipient is wrong, so the two are asked in turn.
+        let is_about_recipient = tested > MailQuestion::Sender;
         match failure {
+            MailTestFailure::Server(why) if is_about_recipient && answered <= MailQuestion::Login => (tested, why),
+            MailTestFailure::Login(why) if is_about_recipient && answered == MailQuestion::Relay => (tested, why),
             MailTestFailure::Login(why) if can_log_in => (MailQuestion::Login, why),
             MailTestFailure::Sender(why) => (MailQuestion::Sender, why),
             MailTestFailure::Recipient(why) => (tested, why),
@@ -258,7 +262,7 @@ mod tests {
     use crate::init::terminal::ScriptedAnswers;
 
     /// `mail` needs STARTTLS on port 587 and the password `right`, `plain` has only port 25 without encryption, and `own` has
-    /// a certificate of its own. None takes mail from banned@ or to gone@.
+    /// a certificate of its own. None takes mail from banned@ or to gone@, and its refusal of odd@ names no cause.
     async fn test_at_fake_relay(mail: MailSettings, test: MailTest) -> Result<(), MailTestFailure> {
         let needs_login = match (mail.host.as_str(), mail.port(), mail.tls) {
             ("mail", 587, MailTls::Starttls) => true,
@@ -281,6 +285,9 @@ mod tests {
             _ if mail.from.starts_with("banned@") => Err(MailTestFailure::Sender("553".to_owned())),
             MailTest::Recipients if mail.to.iter().any(|to| to.starts_with("gone@")) => {
                 Err(MailTestFailure::Recipient("550".to_owned()))
+            }
+            MailTest::Recipients if mail.to.iter().any(|to| to.starts_with("odd@")) => {
+                Err(MailTestFailure::Server("524".to_owned()))
             }
             MailTest::Sender | MailTest::Recipients => Ok(()),
         }
@@ -313,6 +320,12 @@ mod tests {
             "from": "ann@example.org", "to": ["a@example.org", "b@example.org"],
         });
         assert_eq!(answer(typed).await, Some(expected));
+    }
+
+    #[tokio::test]
+    async fn an_unclear_refusal_asks_for_the_relay_and_then_for_the_recipient() {
+        let section = answer("plain|y|||odd@example.org||y|a@example.org").await.expect("a relay");
+        assert_eq!(section["to"], json!(["a@example.org"]));
     }
 
     #[tokio::test]
