@@ -15,6 +15,8 @@ use tokio_util::task::AbortOnDropHandle;
 /// How long the result is reported as pending while the first read is still running. The drain of a faulty node waits
 /// no longer than this for a slow BMC.
 const FIRST_RESULT_WAIT: Duration = Duration::from_secs(120);
+/// A read that reached nothing has cost the BMC nothing, and a node that has just booted waits for the next one.
+const UNREACHABLE_RETRIED_AFTER: Duration = Duration::from_secs(20);
 
 /// Holds the last result and the read in progress. Dropping it aborts the read, so a stopping service waits for no BMC.
 pub(super) struct BackgroundReader<T> {
@@ -52,9 +54,14 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
         if let Some(answer) = reading.as_ref().and_then(|reading| reading.answer.get()) {
             last.clone_from(answer);
         }
+
+        let interval = match last {
+            Seen::Unknown { why: PortError::Unreachable(_) } => self.interval.min(UNREACHABLE_RETRIED_AFTER),
+            _ => self.interval,
+        };
         let ran = self.clock.monotonic_elapsed();
         let took = |reading: &RunningRead<T>| ran.saturating_sub(reading.began);
-        let due = |reading: &RunningRead<T>| reading.task.is_finished() && took(reading) >= self.interval;
+        let due = |reading: &RunningRead<T>| reading.task.is_finished() && took(reading) >= interval;
         if reading.as_ref().is_none_or(due) {
             let answer = Arc::new(OnceLock::new());
             let slot = Arc::clone(&answer);
@@ -178,6 +185,26 @@ mod tests {
         slow.advance_clock(1);
         slow.latest_result();
         slow.release_read_and_await_result(2).await;
+    }
+
+    #[tokio::test]
+    async fn only_a_read_that_reached_nothing_is_repeated_early() {
+        for (failure, expected_reads) in [(PortError::Unreachable as fn(String) -> _, 2), (PortError::Refused, 1)] {
+            let slow = SlowBmc::new();
+            let read = || {
+                slow.background.latest_result_refreshing_if_due(|| {
+                    slow.read_count.fetch_add(1, Ordering::Relaxed);
+                    async move { failure("no".to_owned()).into() }
+                })
+            };
+            while matches!(read(), Seen::Unknown { why: PortError::NotYet(_) }) {
+                tokio::task::yield_now().await;
+            }
+
+            slow.advance_clock(20);
+            read();
+            assert_eq!(slow.read_count.load(Ordering::Relaxed), expected_reads);
+        }
     }
 
     #[tokio::test]
