@@ -41,6 +41,11 @@ impl MovedGuest {
         worst.or(signs.next_back()).unwrap_or(SignOfLife::NotObserved)
     }
 
+    /// Whether it fell silent, hung or stopped after a move, even if it has recovered since.
+    pub fn has_failed(&self) -> bool {
+        self.sign_of_life() > SignOfLife::SeenAlive
+    }
+
     /// `None` unless every pause is known.
     pub fn total_pause_ms(&self) -> Option<u64> {
         self.moves.iter().map(|one| one.pause_ms).sum()

@@ -165,7 +165,7 @@ impl fmt::Display for OperatorNeed {
             ),
             Self::GuestDown { waiting_for_ha: None } => f.write_str("a guest that ran before the work does not run"),
             Self::FaultBeforeDate => f.write_str("a part fails before the planned date; decide whether it can wait"),
-            Self::Paged => f.write_str("an operator was paged, and the cause lasts"),
+            Self::Paged => f.write_str("an urgent problem lasts"),
             Self::Customers { objections, calls } => {
                 let kinds = [(objections, "objects", "object"), (calls, "wants a call", "want a call")];
                 let parts = kinds.into_iter().filter(|(count, ..)| *count > 0).map(|(count, one, several)| {

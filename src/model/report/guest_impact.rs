@@ -27,6 +27,9 @@ pub struct GuestImpact {
     pub restarting: Period,
     /// The guest was shut down for the work, or down or frozen after its migration.
     pub off: Period,
+    /// The guest was found down, so it was off for longer than `off`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_found_down: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -78,7 +81,14 @@ struct GuestHistory {
 impl GuestHistory {
     fn new(guest: GuestId) -> Self {
         let zero = Period::secs(0);
-        let impact = GuestImpact { guest, name: String::new(), locked: zero, restarting: zero, off: zero };
+        let impact = GuestImpact {
+            guest,
+            name: String::new(),
+            locked: zero,
+            restarting: zero,
+            off: zero,
+            was_found_down: false,
+        };
         Self {
             impact,
             current: None,
@@ -93,6 +103,8 @@ impl GuestHistory {
         let current = self.current.map(|(interruption, _)| interruption);
         let is_off = current == Some(Interruption::Off);
         let unexpected_start = self.unexpected_start.take();
+        self.impact.was_found_down |= current.is_none() && matches!(change, ImpactChange::Begins(Interruption::Off));
+
         match change {
             ImpactChange::ShutdownRequested => {
                 self.was_asked_to_stop = true;
@@ -228,7 +240,8 @@ impl fmt::Display for GuestImpact {
     /// For example: `101 (web): off 2h, restarting 30s`. A lock interrupts nothing, and is left out.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ({}): ", self.guest, self.name)?;
-        let all = [("off", self.off), ("restarting", self.restarting)];
+        let off = if self.was_found_down { "off for at least" } else { "off" };
+        let all = [(off, self.off), ("restarting", self.restarting)];
         let counts: Vec<String> =
             all.iter().filter(|(_, took)| !took.0.is_zero()).map(|(what, took)| format!("{what} {took}")).collect();
         f.write_str(&counts.join(", "))

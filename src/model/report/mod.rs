@@ -14,6 +14,7 @@ mod rounds;
 #[cfg(test)]
 mod tests;
 mod text;
+mod waits;
 
 use std::time::Duration;
 
@@ -34,12 +35,9 @@ use super::recovery::{FailbackEvent, GuestOutcome};
 use super::rounds::InPlaceUpdateEvent;
 use super::time::{Period, Time, age_at, time_after};
 use super::timeline::TimelineEntry;
-use super::wait::Wait;
 use crate::journal::{
-    CaseEvent, DiskEvent, DrainEvent, NoticeEvent, PersonEvent, PlanEvent, RecoveryEvent, RepairEvent, ReturnEvent,
-    WorkEvent,
+    CaseEvent, DiskEvent, DrainEvent, PersonEvent, PlanEvent, RecoveryEvent, RepairEvent, ReturnEvent, WorkEvent,
 };
-use crate::wait::{CheckWait, DrainWait, GuestWait, RepairWait};
 
 /// The maximum number of lines in a section of a report. Longer sections are truncated.
 pub const LINES_MAX: usize = 500;
@@ -173,7 +171,7 @@ impl CaseReport {
             closed_at: closed.as_ref().map(|(at, _)| *at),
             ending: closed.map(|(_, ending)| ending).unwrap_or_default(),
             promises,
-            waits: summarize_waits(entries, end),
+            waits: waits::summarize_waits(entries, end),
             held: held_items::collect_held_items(entries),
             guests: count_guests(entries),
             touched: guest_impact::collect_guest_impacts(entries, end),
@@ -286,108 +284,6 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
         all.push(PromisedDuration { what, promised, by, took, kept: in_time });
     }
     all
-}
-
-/// Sums up the waits. Each lasts from its journal entry to the next entry that ends a wait.
-fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
-    let mut all: Vec<WaitSummary> = Vec::new();
-    let mut for_recovery: Vec<WaitSummary> = Vec::new();
-    for (n, entry) in entries.iter().enumerate() {
-        let Some(wait) = wait_started_by(&entry.what) else { continue };
-        let over =
-            entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what, wait)).map_or(end, |later| later.at);
-        let reasons: Vec<&Wait> = match wait {
-            Wait::Check(
-                CheckWait::Verdict { reasons, .. }
-                | CheckWait::NotInPlaceNow { reasons }
-                | CheckWait::UpdateInPlaceBlocked { reasons },
-            ) => reasons.iter().collect(),
-            // Waiting for the technician is the work itself, not a blocker.
-            Wait::Repair(RepairWait::Technician | RepairWait::DisksWithTechnician { .. }) => continue,
-            other => vec![other],
-        };
-        let judged = matches!(wait, Wait::Check(CheckWait::Verdict { .. } | CheckWait::NotInPlaceNow { .. }));
-        let took = age_at(over, entry.at);
-        let summaries = if is_wait_for_recovery(wait) { &mut for_recovery } else { &mut all };
-        for reason in reasons {
-            let what = reason.to_string();
-            let would_have = judged.then(|| reason.prevented_harm()).flatten();
-            match summaries.iter_mut().find(|known| known.what == what) {
-                Some(known) => {
-                    known.took = Period(known.took.0 + Duration::from_secs(took.as_secs()));
-                    known.times += 1;
-                }
-                None => summaries.push(WaitSummary {
-                    what,
-                    first: entry.at,
-                    took: Period::secs(took.as_secs()),
-                    times: 1,
-                    would_have: would_have.map(str::to_owned),
-                }),
-            }
-        }
-    }
-    all.sort_by_key(|waited| (std::cmp::Reverse(waited.took), waited.first));
-    all.append(&mut for_recovery);
-    all.truncate(LINES_MAX);
-    all
-}
-
-fn wait_started_by(event: &JournalEvent) -> Option<&Wait> {
-    match event {
-        JournalEvent::Case(CaseEvent::Waits { wait }) => Some(wait),
-        // It holds back the other guests, and gets no entry as a wait.
-        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) if is_failed_arrival(wait) => Some(wait),
-        _ => None,
-    }
-}
-
-fn is_failed_arrival(wait: &Wait) -> bool {
-    matches!(wait, Wait::Guest(GuestWait::ArrivalFailed { .. }))
-}
-
-fn is_wait_for_recovery(wait: &Wait) -> bool {
-    matches!(wait, Wait::Drain(DrainWait::StrandedGuests { .. } | DrainWait::StorageLost { .. }))
-}
-
-/// Whether this event ends the case's current wait. Some events, such as notes, can occur while a wait continues.
-fn is_end_of_wait(event: &JournalEvent, wait: &Wait) -> bool {
-    // The whole recovery is journaled while the case waits for it.
-    if is_wait_for_recovery(wait) {
-        return matches!(event, JournalEvent::Case(CaseEvent::Waits { .. } | CaseEvent::Closed { .. }))
-            || phase_started_by(event).is_some_and(|phase| phase != PhaseName::Stranded);
-    }
-    // The guest's restart and the migrations that were running are journaled meanwhile.
-    if is_failed_arrival(wait) {
-        return matches!(
-            event,
-            JournalEvent::Drain(DrainEvent::Retried { .. }) | JournalEvent::Case(CaseEvent::Closed { .. })
-        ) || phase_started_by(event).is_some();
-    }
-
-    !matches!(
-        event,
-        JournalEvent::Person(
-            PersonEvent::Remark { .. }
-                | PersonEvent::HelpRequested { .. }
-                | PersonEvent::Conversation { .. }
-                | PersonEvent::Refused { .. }
-        ) | JournalEvent::Recovery(RecoveryEvent::VendorNoted { .. })
-            | JournalEvent::Plan(PlanEvent::Warned { .. })
-            | JournalEvent::Notice(
-                NoticeEvent::WouldNotify { .. }
-                    | NoticeEvent::ClockJumped { .. }
-                    | NoticeEvent::MachineClockWrong { .. }
-                    | NoticeEvent::MachineClockRight
-            )
-            | JournalEvent::Case(CaseEvent::FaultJoined { .. })
-            | JournalEvent::Drain(DrainEvent::TroubleAfterMove { .. } | DrainEvent::RestartedAfterMove { .. })
-            | JournalEvent::Repair(
-                RepairEvent::TimeBoxOverrun { .. }
-                    | RepairEvent::LastSafeAbort { .. }
-                    | RepairEvent::WorkOrderWarned { .. }
-            )
-    )
 }
 
 fn count_guests(entries: &[JournalEntry]) -> GuestCounts {

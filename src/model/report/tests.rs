@@ -6,7 +6,7 @@ use crate::journal::{CaseEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent
 use crate::plan::MoveMethod;
 use crate::rules::ProofCheck;
 use crate::time::time_after;
-use crate::wait::{CheckWait, ClusterWait, GuestWait, HaWait, Wait};
+use crate::wait::{CheckWait, ClusterWait, DrainWait, GuestWait, HaWait, Wait};
 
 fn test_time_at_second(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
@@ -330,5 +330,16 @@ fn the_wait_for_stranded_guests_lasts_through_their_recovery() {
         journal_entry(0, RecoveryEvent::GuestsProvedOff { node: "pve2".into(), witness: "a person".into() }),
         journal_entry(600, RepairEvent::HandedOver { node: "pve2".into() }),
     ];
-    assert_eq!(summarize_waits(&entries, test_time_at_second(900))[0].took, Period::mins(10));
+    assert_eq!(waits::summarize_waits(&entries, test_time_at_second(900))[0].took, Period::mins(10));
+}
+
+#[test]
+fn the_wait_for_a_silent_guest_lasts_while_others_arrive() {
+    let wait = GuestWait::GuestSilent { guest: GuestId(7), node: "pve1".into() }.into();
+    let entries = [
+        journal_entry(0, CaseEvent::Waits { wait }),
+        journal_entry(19, ReturnEvent::GuestHome { guest: GuestId(8), name: "b".into(), took: None }),
+        journal_entry(120, DrainEvent::AnswersAgain { guest: GuestId(7), name: "a".into() }),
+    ];
+    assert_eq!(waits::summarize_waits(&entries, test_time_at_second(900))[0].took, Period::mins(2));
 }

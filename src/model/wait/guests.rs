@@ -112,7 +112,9 @@ impl ToMessage for GuestWait {
                 message!("guest {guest} did not arrive running on {node}, so no further guest is sent there")
             }
             Self::GuestSilent { guest, node } => {
-                message!("guest {guest} shows no sign of life on {node}, so it stays there and no guest follows it")
+                message!(
+                    "guest {guest} shows no sign of life on {node}, so it stays, and no further guest is sent there"
+                )
             }
             Self::SignOfLifeAwaited { guest } => message!("pitlane looks for a sign of life of guest {guest}"),
             Self::GuestDown { guest, node, why: why @ GuestDownCause::Hung(_), .. } => {

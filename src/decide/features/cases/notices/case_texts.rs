@@ -10,7 +10,6 @@ use pitlane_model::need::PageCause;
 use pitlane_model::owed::undo_commands;
 use pitlane_model::text::words::{format_count, format_guest_ids};
 use pitlane_model::time::format_timestamp;
-use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
 
 use super::conversation::conversation_notice;
 use super::wait_texts::notice_for_wait;
@@ -34,7 +33,6 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             "waits. Somebody is at the server.",
             format!("call {by}, or write back with pitlane answer {id} TEXT. {show}"),
         ),
-        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) => return page_for_unhealthy_guest(wait, case),
         // In a return, the notice that the guest stays follows in a moment, and says what to do.
         JournalEvent::Drain(DrainEvent::BroughtBack { .. }) if matches!(case.phase, Phase::GivingBack { .. }) => {
             return None;
@@ -72,7 +70,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             "proof-broken",
             format!("{node}: not repaired, {why}"),
             "keeps the node out and reopens the work order.",
-            format!("have {node} repaired again. {show}"),
+            format!("have {node} repaired again{}. {show}", describe_how_to_accept(case)),
         ),
         JournalEvent::Repair(RepairEvent::TimeBoxOverrun { time_box }) => notice_text(
             if is_dead && case.owed.noout.is_none() { Tell } else { Page(PageCause::TimeLimit) },
@@ -168,6 +166,15 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
     Some(text)
 }
 
+/// Empty unless the technician was called back for a difference, such as a missing link.
+fn describe_how_to_accept(case: &Case) -> String {
+    let comparison = &case.parts.comparison;
+    match comparison.open.first().filter(|_| comparison.may_accept_end_call_back) {
+        Some(name) => format!("; if it is intended: pitlane accept {} {name} --reason WHY", case.id),
+        None => String::new(),
+    }
+}
+
 fn describe_closing(ending: &CaseEnding) -> &'static str {
     match ending {
         CaseEnding::Returned => "has checked the node after the work, and returned it to service.",
@@ -191,32 +198,6 @@ fn page_for_dead_node(guest_count: usize, case: &Case) -> NoticeText {
     let does = format!("starts nothing new and waits for HA to recover the guests. {ceph}.");
     let todo = format!("see that HA recovers its guests, start the others by hand, or bring {node} back{way_out}");
     notice_text(Page(PageCause::NodeDied), "died", title, &does, format!("{todo}. pitlane show {id}"))
-}
-
-fn page_for_unhealthy_guest(wait: &Wait, case: &Case) -> Option<NoticeText> {
-    let (cause, subject, does) = match wait {
-        Wait::Guest(GuestWait::GuestFrozen { guest, .. }) => {
-            let does = "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane resumes it and \
-                        continues.";
-            (PageCause::GuestDown, format!("frozen-{guest}"), does)
-        }
-        Wait::Guest(GuestWait::GuestDown { guest, why, .. }) => {
-            let does = match why {
-                GuestDownCause::Locked { .. } => "starts it when it is unlocked.",
-                GuestDownCause::Hung(_) => "does not reset it, because that would discard its memory.",
-                GuestDownCause::StartFailed(_) | GuestDownCause::NotStarted => "has tried to start it a few times.",
-            };
-            (PageCause::GuestDown, format!("down-{guest}"), does)
-        }
-        Wait::Guest(GuestWait::ArrivalFailed { guest, .. }) => {
-            let does = "starts that guest if it is off. Guests that were to follow it stay where they run.";
-            (PageCause::MoveGivenUp, format!("arrival-failed-{guest}"), does)
-        }
-        _ => return None,
-    };
-
-    let title = format!("{}: {wait}", case.node);
-    Some(notice_text(Page(cause), &subject, title, does, wait.remedy_for_case(case.id).into()))
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ mod case_texts;
 mod conversation;
 mod downtime;
 mod facts;
+mod guest_texts;
 mod handover;
 mod planned;
 mod repetition;
@@ -14,8 +15,8 @@ mod wait_texts;
 use std::time::Duration;
 
 use case_texts::notice_for_event;
+use guest_texts::{notice_for_guest, with_summary_of_moves};
 use pitlane_model::case::{Phase, Worker};
-use pitlane_model::guest_watch::{GuestWatch, MoveSummary};
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::need::NoticeKind::{Page, Tell};
@@ -93,6 +94,7 @@ fn most_specific_text(event: &JournalEvent, context: &CaseContext) -> Option<Not
     let case = &context.case;
     let usual = planned::planned_work_notice(event, case)
         .or_else(|| handover::notice_for_handover(event, context))
+        .or_else(|| notice_for_guest(event, context))
         .or_else(|| notice_for_event(event, case));
     match case.worker() {
         Worker::Technician => usual,
@@ -136,14 +138,6 @@ fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
     }
 
     pages
-}
-
-fn with_summary_of_moves(text: NoticeText, context: &CaseContext) -> NoticeText {
-    let moved = context.guest_watch().map(GuestWatch::list_moved_guests).unwrap_or_default();
-    match MoveSummary::of_guests(&moved).to_sentence() {
-        Some(summary) => NoticeText { todo: format!("{}\n\n{summary}", text.todo), ..text },
-        None => text,
-    }
 }
 
 /// A node's outage can outlast its case. The closing notice must then not say that there is nothing to do.

@@ -1,0 +1,103 @@
+//! Notices about a guest that is down or frozen while its case is open, and what the closing notice says of the guests.
+
+use pitlane_model::guest_watch::{GuestWatch, MoveSummary, MovedGuest};
+use pitlane_model::ids::GuestId;
+use pitlane_model::journal::{DrainEvent, JournalEvent};
+use pitlane_model::need::NoticeKind::{Page, Tell};
+use pitlane_model::need::PageCause;
+use pitlane_model::notice::NoticeId;
+use pitlane_model::text::words::format_list;
+use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
+
+use crate::features::case_context::CaseContext;
+use crate::features::notices::{NoticeText, format_line, notice_text};
+
+pub(super) fn notice_for_guest(event: &JournalEvent, context: &CaseContext) -> Option<NoticeText> {
+    match event {
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) => page_for_unhealthy_guest(wait, context),
+        JournalEvent::Drain(DrainEvent::RunsAgain { guest, .. }) if was_paged_as_down(*guest, context) => {
+            let title = format!("{}: guest {guest} runs again", context.case.node);
+            Some(notice_text(Tell, &format!("recovered-{guest}"), title, "goes on.", "nothing".to_owned()))
+        }
+        _ => None,
+    }
+}
+
+fn was_paged_as_down(guest: GuestId, context: &CaseContext) -> bool {
+    let is_issued =
+        |subject: &String| context.view.state.issued_notices.contains(&NoticeId::for_case(context.case.id, subject));
+    [subject_for_down_guest(guest), subject_for_frozen_guest(guest)].iter().any(is_issued)
+}
+
+fn subject_for_down_guest(guest: GuestId) -> String {
+    format!("down-{guest}")
+}
+
+fn subject_for_frozen_guest(guest: GuestId) -> String {
+    format!("frozen-{guest}")
+}
+
+fn page_for_unhealthy_guest(wait: &Wait, context: &CaseContext) -> Option<NoticeText> {
+    let case = &context.case;
+    let title = format!("{}: {wait}", case.node);
+    let page = |cause, subject: String, does| {
+        notice_text(Page(cause), &subject, title, does, wait.remedy_for_case(case.id).into())
+    };
+
+    Some(match wait {
+        Wait::Guest(GuestWait::GuestFrozen { guest, .. }) => {
+            let does = "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane resumes it and \
+                        continues.";
+            page(PageCause::GuestDown, subject_for_frozen_guest(*guest), does)
+        }
+        Wait::Guest(GuestWait::GuestDown { guest, why, .. }) => {
+            let is_managed_by_ha = case.owed.guests.get(guest).is_some_and(|debt| debt.ha);
+            let does = match why {
+                GuestDownCause::Locked { .. } => "starts it when it is unlocked.",
+                GuestDownCause::Hung(_) => "does not reset it, because that would discard its memory.",
+                _ if is_managed_by_ha => "leaves its start to HA, and tells you when it runs.",
+                GuestDownCause::StartFailed(_) | GuestDownCause::NotStarted => {
+                    "tries a few times to start it, and tells you when it runs."
+                }
+            };
+            let text = page(PageCause::GuestDown, subject_for_down_guest(*guest), does);
+            with_last_move(text, *guest, why, context)
+        }
+        Wait::Guest(GuestWait::ArrivalFailed { guest, .. }) => {
+            let does = "starts that guest if it is off. Guests that were to follow it stay where they run.";
+            page(PageCause::MoveGivenUp, format!("arrival-failed-{guest}"), does)
+        }
+        _ => return None,
+    })
+}
+
+/// A guest that fails soon after its move may have failed because of it.
+fn with_last_move(text: NoticeText, id: GuestId, why: &GuestDownCause, context: &CaseContext) -> NoticeText {
+    let guest = context.watched_guest(id).filter(|guest| guest.is_down());
+    let Some(last) = guest.and_then(|guest| guest.moves.last()) else { return text };
+
+    let facts = vec![format_line("Moved", &format!("from {} to {}, just before it failed", last.from, last.to))];
+    if *why != GuestDownCause::NotStarted {
+        return NoticeText { facts, ..text };
+    }
+    let title = format!("{}: guest {id} has stopped on {} after its move", context.case.node, last.to);
+    let todo = format!("read the journal of {} to see why it stopped. If it stays off: {}", last.to, text.todo);
+    NoticeText { title, todo, facts, ..text }
+}
+
+/// Ends the closing notice with what was measured, and names each guest that has failed.
+pub(super) fn with_summary_of_moves(text: NoticeText, context: &CaseContext) -> NoticeText {
+    let moved = context.guest_watch().map(GuestWatch::list_moved_guests).unwrap_or_default();
+    let Some(summary) = MoveSummary::of_guests(&moved).to_sentence() else { return text };
+
+    let troubles: Vec<String> = moved.iter().filter_map(MovedGuest::describe_trouble).collect();
+    let todo = if troubles.is_empty() {
+        text.todo
+    } else {
+        format!("find out why {}. Apart from that: {}", format_list(troubles), text.todo)
+    };
+
+    let failed = moved.iter().filter(|guest| guest.has_failed()).map(|guest| format_line("Failed", &guest.to_string()));
+    let facts = text.facts.into_iter().chain(failed).collect();
+    NoticeText { todo: format!("{todo}\n\n{summary}"), facts, ..text }
+}
