@@ -23,6 +23,7 @@ use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::fan_watch::OwnEvidence;
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
+use pitlane_model::rules::AutomationMode;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
 
@@ -314,7 +315,7 @@ fn describe_differences_from_shipped_policies(dir: &Path) -> Vec<Message> {
     for (path, text) in shipped::POLICIES {
         let name = path.trim_start_matches("policies/");
         match pitlane_files::read_text(&dir.join(name)) {
-            Ok(there) if there == text => {}
+            Ok(there) if there == text || is_shipped_policy_set_to_act(&there, text) => {}
             Ok(_) => other.push(name),
             Err(_) => absent.push(name),
         }
@@ -333,6 +334,13 @@ fn describe_differences_from_shipped_policies(dir: &Path) -> Vec<Message> {
         ));
     }
     lines
+}
+
+/// `init` makes this change, if the operator agrees.
+fn is_shipped_policy_set_to_act(text: &str, shipped: &str) -> bool {
+    let changed =
+        pitlane_config::with_yaml_value(shipped, &["respond", "mode"], &serde_json::json!(AutomationMode::Act));
+    changed.is_some_and(|changed| changed == text)
 }
 
 fn format_findings(findings: &DoctorFindings) -> Message {
@@ -368,6 +376,15 @@ fn format_findings(findings: &DoctorFindings) -> Message {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_change_that_init_makes_to_a_policy_is_no_difference() {
+        let shipped = shipped::shipped_policy_text("fan").expect("it is shipped");
+        let acting = pitlane_config::with_yaml_value(shipped, &["respond", "mode"], &"act".into()).expect("it is YAML");
+
+        assert!(is_shipped_policy_set_to_act(&acting, shipped));
+        assert!(!is_shipped_policy_set_to_act(&format!("{acting}# ours\n"), shipped));
+    }
 
     #[test]
     fn what_blocks_every_drain_is_listed_once_and_decides_the_last_line() {

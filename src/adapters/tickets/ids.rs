@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use pitlane_model::case::Case;
 use pitlane_model::ids::CaseId;
 use pitlane_model::settings::tickets::ticket_correlation_id;
 use pitlane_model::step::StepId;
@@ -39,10 +40,13 @@ impl TicketIds {
         Ok(format!("{}\n{step_id}{suffix}", self.cluster))
     }
 
+    pub(super) async fn read_case(&self, case: CaseId) -> Result<Option<Case>, TicketError> {
+        let Some(archive) = &self.archive else { return Ok(None) };
+        archive.find_case(case).await.map_err(TicketError::CaseUnreadable)
+    }
+
     async fn read_suffix(&self, case: CaseId) -> Result<String, TicketError> {
-        let Some(archive) = &self.archive else { return Ok(String::new()) };
-        let stored = archive.find_case(case).await.map_err(TicketError::CaseUnreadable)?;
-        let dated = stored.filter(|case| case.has_dated_ticket_id);
+        let dated = self.read_case(case).await?.filter(|case| case.has_dated_ticket_id);
         Ok(dated.map_or_else(String::new, |case| format!("-{:06x}", case.opened_at.as_second() & OPENING_SECOND_MASK)))
     }
 }

@@ -14,6 +14,7 @@ use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_model::step_key::StepKey;
+use pitlane_model::text::words::capitalize_first;
 use pitlane_ports::{ArchivePort, Clock, TicketPort};
 
 use super::ids::TicketIds;
@@ -73,6 +74,13 @@ impl MailTickets {
         Self { zone, ..self }
     }
 
+    /// Sends a mail that follows the first. Its subject names the node, for a technician who has several tickets.
+    async fn send_follow_up(&self, key: &StepId, case: CaseId, title: &str, text: &str) -> Result<(), PortError> {
+        let stored = self.ids.read_case(case).await?;
+        let title = stored.map_or_else(|| capitalize_first(title), |stored| format!("{}: {title}", stored.node));
+        self.send_mail(key, case, &title, text).await
+    }
+
     async fn send_mail(&self, key: &StepId, case: CaseId, title: &str, text: &str) -> Result<(), PortError> {
         let id = self.ids.correlation_id(case).await?;
         let mail_key = self.ids.mail_key(case, key).await?;
@@ -124,17 +132,17 @@ impl TicketPort for MailTickets {
 
     async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         self.board.reopen_work_order(key, case, text).await?;
-        self.send_mail(key, case, "The work is not done", &append_reporting_hint(text)).await
+        self.send_follow_up(key, case, "the work is not done", &append_reporting_hint(text)).await
     }
 
     async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         self.board.add_comment(key, case, text).await?;
-        self.send_mail(key, case, "Update on the work", &append_reporting_hint(text)).await
+        self.send_follow_up(key, case, "update on the work", &append_reporting_hint(text)).await
     }
 
     async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         self.board.close_work_order(key, case, text).await?;
-        self.send_mail(key, case, "There is nothing left to do", text).await
+        self.send_follow_up(key, case, "there is nothing left to do", text).await
     }
 
     async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {

@@ -61,8 +61,8 @@ const MEMBER_SCRIPT: &str = include_str!("member.sh");
 const CLUSTER_SCRIPT: &str = include_str!("cluster.sh");
 const CONFIRMATION_TEXT: &str = "pitlane will create the user pitlane@pve with an API token (read; migrate, start and shut down \
 guests), and a root script with its SSH key (HA maintenance mode; list backups; read Ceph and BMCs; set noout).";
-const UPGRADE_CONFIRMATION_TEXT: &str = "pitlane is set up already, so this is an upgrade: it renews its roles \
-and its scripts, and creates what is missing. Your configuration changes only if you agree to the lines.";
+const UPGRADE_CONFIRMATION_TEXT: &str = "pitlane has access already. It renews its roles and its scripts, as an \
+upgrade needs, and creates what is missing. Your configuration changes only if you agree to the lines.";
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
 With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could
 destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";
@@ -135,7 +135,8 @@ pub(crate) async fn run_init(
     let config_dir = ConfigDir::open(dir)?;
     let args = &InitArgs { restore_key, update_key, ..args.clone() };
     let again = message!(
-        "The same command continues where it stopped; [pitlane init --undo root@NODE] removes what was created"
+        "The same command goes on, and asks again for what is not written; [pitlane init --undo root@NODE] removes \
+         what was created"
     );
     run_until_interrupted(perform_setup(global, args, monitor_options, &config_dir, backend, printer), again).await
 }

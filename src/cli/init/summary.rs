@@ -34,7 +34,7 @@ impl SetupSummary<'_> {
         if self.is_upgrade && !printer.json {
             let version = env!("CARGO_PKG_VERSION");
             printer.print_summary(format!(
-                "{} The upgrade of its access to pitlane {version} is done.",
+                "{} Its roles and scripts are those of pitlane {version}.",
                 self.describe_cluster()
             ));
         } else if is_brief && self.verdicts.iter().all(|judged| judged.verdict.is_clear()) {

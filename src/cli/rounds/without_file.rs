@@ -39,28 +39,32 @@ pub(super) async fn start_upgrade_of_all_nodes(
     let client = ServiceClient::new(global)?;
     let file = RoundFile::new(ROUND_NAME, RoundWork::Upgrade);
     let rounds: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;
-    let is_open = rounds.iter().any(|round| round.file == file && round.end.is_none());
+    let running = rounds.iter().find(|round| round.end.is_none() && !round.is_upcoming());
 
     let may_ask = printer.is_interactive() && !yes;
     let should_wait = wait || (may_ask && at.is_none());
-    let follower = RoundFollower::new(&client, ROUND_NAME, should_wait.then_some(timeout), printer);
-    let follower = if may_ask { follower.asking_at_terminal() } else { follower };
-    if is_open && at.is_none() && should_wait {
-        printer.print_hint(format!("The rolling update {ROUND_NAME} is under way already."));
-        return follower.follow().await;
+    let make_follower = |name| {
+        let follower = RoundFollower::new(&client, name, should_wait.then_some(timeout), printer);
+        if may_ask { follower.asking_at_terminal() } else { follower }
+    };
+
+    // A script would take the end of another rolling update for that of its own.
+    let own = rounds.iter().find(|round| round.file == file && round.end.is_none());
+    if let Some(open) = own.or(running.filter(|_| may_ask)).filter(|_| at.is_none() && should_wait) {
+        printer.print_hint(format!("The rolling update {} is under way already.", open.file.round));
+        return make_follower(&open.file.round).follow().await;
     }
 
     // A plan for a date is made in the background, so the follower asks about it. Beside another round, the service refuses.
-    let is_another_running = rounds.iter().any(|round| round.end.is_none() && !round.is_upcoming());
     let (hash, at) = match at {
         Some(at) => (None, Some(at.resolve_with_service_clock(&client).await?)),
-        None if may_ask && !is_another_running => match ask_about_preview(global, &client, &file, printer).await? {
+        None if may_ask && running.is_none() => match ask_about_preview(global, &client, &file, printer).await? {
             PreviewAnswer::Yes(hash) => (Some(hash), None),
             PreviewAnswer::NotAsked(exit) => return Ok(exit),
         },
         None => (None, None),
     };
-    follower.start_and_follow(RoundRequest::Start { file: Box::new(file), yes, hash, at }).await
+    make_follower(ROUND_NAME).start_and_follow(RoundRequest::Start { file: Box::new(file), yes, hash, at }).await
 }
 
 enum PreviewAnswer {

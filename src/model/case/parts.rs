@@ -121,11 +121,37 @@ impl CaseHardware {
     /// The machine's serial number according to its BMC. This may be the mainboard's serial number, which is not always
     /// printed on the machine's label.
     pub fn machine_serial(&self) -> Option<&str> {
-        let boards = &self.baseline.get(&PartSource::Bmc)?.inventory.parts;
-        let boards = boards.iter().filter(|(key, part)| key.kind == PartKind::Board && part.serial.is_some());
+        let inventory = &self.baseline.get(&PartSource::Bmc)?.inventory;
+        let boards = inventory.parts.iter().filter(|(key, part)| key.kind == PartKind::Board && part.serial.is_some());
         let boards: Vec<(&PartKey, &HardwarePart)> = boards.collect();
         // The BMC also lists power supplies and risers as boards, so prefer the entry for the machine itself.
-        let own = boards.iter().find(|(key, _)| key.slot.ends_with("FRU Device"));
+        let is_own = |part: &HardwarePart| part.serial.iter().any(|serial| inventory.system_serials.contains(serial));
+        let named = boards.iter().find(|(key, _)| key.slot.ends_with("FRU Device"));
+        let own = named.or_else(|| boards.iter().find(|(_, part)| is_own(part)));
         own.or(boards.first().filter(|_| boards.len() == 1))?.1.serial.as_deref()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_machine_is_told_from_its_power_supply_whatever_the_bmc_calls_it() {
+        let board = |slot: &str, serial: &str| {
+            (
+                PartKey::new(PartKind::Board, slot),
+                HardwarePart { serial: Some(serial.to_owned()), ..Default::default() },
+            )
+        };
+        let inventory = PartInventory {
+            parts: [board("Backplane", "B1"), board("Chassis", "S1"), board("PSU 1", "P1")].into(),
+            system_serials: ["S1".to_owned()].into(),
+            ..PartInventory::default()
+        };
+
+        let mut hardware = CaseHardware::default();
+        hardware.baseline.insert(PartSource::Bmc, InventoryBaseline { at: Time::UNIX_EPOCH, inventory });
+        assert_eq!(hardware.machine_serial(), Some("S1"));
     }
 }

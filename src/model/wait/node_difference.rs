@@ -56,7 +56,10 @@ impl DifferenceKind {
                 message!("compare ip link with /etc/network/interfaces on {node}, because a card may have a new name")
             }
             Self::NetworkSetting => message!("correct the network configuration of {node} and apply it"),
-            Self::Service => message!("start the service on {node} (systemctl status says why it stopped)"),
+            Self::Service => message!(
+                "start the service on {node} (systemctl status says why it stopped, and systemctl reset-failed lifts a \
+                 limit on starts)"
+            ),
             Self::Storage => message!("see pvesm status on {node}"),
             Self::RootSpace => message!("free space on the root file system of {node} (see df -h /)"),
             Self::HostKey => message!("if {node} was reinstalled, run [pitlane init root@NODE] again"),

@@ -42,7 +42,7 @@ pub(super) async fn find_relay(
             Err(MailTestFailure::UntrustedCertificate(fingerprint)) => {
                 untrusted.get_or_insert(Relay { fingerprint: Some(fingerprint), ..relay });
             }
-            Err(MailTestFailure::Server(why)) => failures.push(format!("port {}: {why}", relay.port)),
+            Err(MailTestFailure::Server(why)) => failures.push((relay.port, why)),
             Err(MailTestFailure::NoStartTls) => {}
             _ if relay.tls != MailTls::Unencrypted => return Ok(relay),
             _ if untrusted.is_some() => {}
@@ -51,11 +51,21 @@ pub(super) async fn find_relay(
         }
     }
 
-    failures.dedup();
-    let relay = untrusted.ok_or_else(|| failures.join("; "))?;
+    let relay = untrusted.ok_or_else(|| describe_failures(failures))?;
     let fingerprint = message!("  {}", relay.fingerprint.as_deref().unwrap_or_default());
     let is_trusted = questions.ask_choice(&RELAY_CERTIFICATE, fingerprint).await;
     is_trusted.then_some(relay).ok_or_else(|| "its certificate is not trusted".to_owned())
+}
+
+/// A reason that all ports share, such as an unknown name, is given once.
+fn describe_failures(mut failures: Vec<(u16, String)>) -> String {
+    failures.dedup();
+    if let [(_, first), _, ..] = failures.as_slice()
+        && failures.iter().all(|(_, why)| why == first)
+    {
+        return first.clone();
+    }
+    failures.iter().map(|(port, why)| format!("port {port}: {why}")).collect::<Vec<_>>().join("; ")
 }
 
 /// The preferred way comes first.
@@ -93,7 +103,16 @@ pub(super) fn parse_host_and_port(typed: &str) -> Option<(String, Option<u16>)> 
 
 #[cfg(test)]
 mod tests {
-    use super::parse_host_and_port;
+    use super::{describe_failures, parse_host_and_port};
+
+    #[test]
+    fn a_reason_that_all_ports_share_is_given_once() {
+        let describe =
+            |reasons: [&str; 2]| describe_failures([587, 25].into_iter().zip(reasons.map(String::from)).collect());
+
+        assert_eq!(describe(["unknown name", "unknown name"]), "unknown name");
+        assert_eq!(describe(["refused", "no answer"]), "port 587: refused; port 25: no answer");
+    }
 
     #[test]
     fn a_host_is_read_as_people_and_postfix_write_it() {

@@ -18,7 +18,7 @@ use crate::record::Record as _;
 use crate::rounds::{
     NodeSlot, Round, RoundDate, RoundEnd, RoundEnding, RoundHalt, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
 };
-use crate::rules::rounds::{RoundFile, RoundRules};
+use crate::rules::rounds::{FirstNodes, RoundFile, RoundRules};
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::{capitalize_first, format_count, format_list};
 use crate::time::Time;
@@ -327,6 +327,7 @@ impl ToMessage for RoundView {
             self.plan.as_ref().filter(|_| self.to_approve.is_some() || self.is_refused() || self.is_upcoming())
         {
             out.push(describe_plan(plan));
+            out.extend((!self.is_refused()).then(|| describe_soaks(&self.file, self.nodes.len())));
         }
         self.waits_for.iter().for_each(|wait| out.push(message!("Waiting: {}.\n", wait.to_one_line())));
         self.remedy.iter().for_each(|remedy| out.push(message!("To do: {}\n", remedy.to_one_line())));
@@ -335,6 +336,16 @@ impl ToMessage for RoundView {
 }
 
 display_as_message!(RoundView);
+
+/// These usually take longer than the work itself.
+fn describe_soaks(file: &RoundFile, node_count: usize) -> Message {
+    let FirstNodes { nodes, soak } = file.first;
+    let mut out = message!("Each node has to pass its health checks for {}", file.soak);
+    if (1..node_count).contains(&nodes) && !soak.0.is_zero() {
+        out.push(message!("; after {}, the others wait for {soak}", format_count(nodes, "node")));
+    }
+    out + message!(".\n")
+}
 
 fn describe_plan(plan: &RoundPlan) -> Message {
     let mut out = Message::new();

@@ -57,7 +57,7 @@ async fn init_asks_briefly_and_leads_to_a_drain() {
     upgrade.answer("Go on? [y/N]", "y").await;
     upgrade.answer("automatic repairs? [y/N]", "").await;
     let upgrade = upgrade.wait_for_end().await;
-    upgrade.assert_ends(0, &["this is an upgrade", "pitlane doctor"]);
+    upgrade.assert_ends(0, &["has access already", "pitlane doctor"]);
     assert!(!upgrade.shown.contains("will create") && !upgrade.shown.contains("can be drained"), "{}", upgrade.shown);
 }
 
