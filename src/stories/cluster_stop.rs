@@ -5,6 +5,7 @@
 //! - `startup 101 order 1 up 30 down 60 takes 40`, with any of the four: the guest's option `startup`, and the seconds
 //!   that its shutdown really takes.
 //! - `slow-shutdown pve2 25`: the node's shutdown takes that many seconds more.
+//! - `boot-delay pve2 120`: the node's option `startall-onboot-delay`.
 //! - `at 1m ask cluster stop [power-off] [within 8m] [as NAME]`; also `ask cluster start [without NODE…] [as NAME]`.
 //! - `at 5m power is cut [pve1 pve2]`; also `power returns`. Without names, all nodes are meant.
 //! - `at 1m human disarms ignore`: `human disarms` alone uses the mode `freeze`.
@@ -61,6 +62,7 @@ pub(crate) fn apply_cluster_stop_command(world: &mut SimCluster, words: &[&str])
         }
         ["startup", guest, settings @ ..] => set_startup(world, guest, settings),
         ["slow-shutdown", node, secs] => delay_shutdown(world, node, secs),
+        ["boot-delay", node, secs] => delay_boot(world, node, secs),
         ["power", "is", "cut", nodes @ ..] => select_nodes(world, nodes).map(|nodes| world.cut_power(&nodes)),
         ["power", "returns", nodes @ ..] => select_nodes(world, nodes).map(|nodes| restore_power(world, &nodes)),
         ["human", "disarms", "ignore"] => world.human_disarms_ha_ignoring_guests().map_err(|why| why.to_string()),
@@ -85,6 +87,11 @@ fn set_startup(world: &mut SimCluster, guest: &str, settings: &[&str]) -> Result
 
 fn delay_shutdown(world: &mut SimCluster, node: &str, secs: &str) -> Result<(), String> {
     world.nodes.get_mut(node).ok_or("no such node")?.shutdown_delay_secs = parse_number(secs)?;
+    Ok(())
+}
+
+fn delay_boot(world: &mut SimCluster, node: &str, secs: &str) -> Result<(), String> {
+    world.nodes.get_mut(node).ok_or("no such node")?.boot_delay_secs = parse_number(secs)?;
     Ok(())
 }
 

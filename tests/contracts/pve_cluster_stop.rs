@@ -58,6 +58,21 @@ async fn a_node_tells_at_its_own_address_what_runs_on_it() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_node_that_has_just_booted_tells_its_boot_delay() {
+    let ScriptedReply::Data(mut status) = recorded_reply("get-nodes-status") else { unreachable!("a success") };
+    status["uptime"] = json!(40);
+
+    for (config, expected_secs) in
+        [(ScriptedReply::Data(json!({"startall-onboot-delay": 120})), 120), (recorded_reply("get-nodes-config"), 0)]
+    {
+        let script = stopping_cluster()
+            .with_reply(NODE_STATUS, ScriptedReply::Data(status.clone()))
+            .with_reply("GET /nodes/pve3/config", config);
+        assert_eq!(read_activity(script).await.expect("it answers").boot_delay_secs, expected_secs);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_slow_node_is_read_in_two_rounds_with_the_tasks_first() {
     let delay = Duration::from_millis(500);
     let ScriptedReply::Data(status) = recorded_reply("get-nodes-status") else { unreachable!("a recorded success") };

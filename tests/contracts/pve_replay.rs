@@ -75,6 +75,7 @@ fn replay_node_read(exchange: &RecordedExchange, node: &str, rest: &[&str], segm
     match rest {
         ["status"] => run_recorded_call(exchange, calls::node_status(node)),
         ["version"] => run_recorded_call(exchange, calls::node_version(node)),
+        ["config"] => run_recorded_call(exchange, calls::node_config(node)),
         ["time"] => run_recorded_call(exchange, calls::node_time(node)),
         ["services"] => run_recorded_call(exchange, calls::node_services(node)),
         ["replication"] => run_recorded_call(exchange, calls::replication_jobs(node)),

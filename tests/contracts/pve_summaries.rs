@@ -180,6 +180,12 @@ impl OneLineSummary for VersionResponse {
     }
 }
 
+impl OneLineSummary for NodeConfigResponse {
+    fn summary_line(&self) -> String {
+        self.boot_delay_secs.map_or_else(|| "no boot delay".to_owned(), |secs| format!("boot delay {}", secs.0))
+    }
+}
+
 impl OneLineSummary for NodeTimeResponse {
     fn summary_line(&self) -> String {
         self.time.0.to_string()

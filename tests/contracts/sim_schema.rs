@@ -62,6 +62,7 @@ const SERVED_CALLS: &[(&str, &str)] = &[
     ("GET", "/nodes/{node}/tasks"),
     ("GET", "/nodes/{node}/tasks/{upid}/log"),
     ("GET", "/nodes/{node}/tasks/{upid}/status"),
+    ("GET", "/nodes/{node}/config"),
     ("GET", "/nodes/{node}/time"),
     ("GET", "/nodes/{node}/version"),
     ("GET", "/storage"),

@@ -114,6 +114,7 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         example!(ceph_health(), "Sys.Audit or Datastore.Audit on /"),
         example!(node_status(NODE), AUDIT_NODE),
         example!(shutdown_node(NODE), "Sys.PowerMgmt on /nodes/NODE"),
+        example!(node_config(NODE), AUDIT_CLUSTER),
         example!(node_version(NODE), ANY_USER),
         example!(package_versions(NODE), AUDIT_NODE),
         example!(node_time(NODE), AUDIT_NODE),

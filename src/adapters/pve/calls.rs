@@ -160,6 +160,9 @@ pub fn node_status(node: &str) -> PveCall<NodeStatusResponse> {
 pub(crate) fn shutdown_node(node: &str) -> PveCall<IgnoredResponse> {
     PveCall::on_node(Method::POST, node, &["status"]).with_param("command", "shutdown")
 }
+pub fn node_config(node: &str) -> PveCall<NodeConfigResponse> {
+    PveCall::on_node(Method::GET, node, &["config"])
+}
 pub fn node_version(node: &str) -> PveCall<VersionResponse> {
     PveCall::on_node(Method::GET, node, &["version"])
 }

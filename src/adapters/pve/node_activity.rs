@@ -38,13 +38,31 @@ pub(super) async fn read_node_activity(client: &PveClient, node: &NodeName) -> R
 
     // Stay with the member that has answered, so that a silent address is waited for only once.
     let route = MemberRoute::default().restricted_to_node(&status.via);
-    let (mut guests, containers) = tokio::try_join!(
+    let (mut guests, containers, boot_delay_secs) = tokio::try_join!(
         read_guests(client, node, GuestKind::Qemu, &route),
         read_guests(client, node, GuestKind::Lxc, &route),
+        read_boot_delay(client, node, uptime_secs, &route),
     )?;
     guests.extend(containers);
 
-    Ok(NodeActivity { has_answered_directly: status.via == name, uptime_secs, version, guests, tasks })
+    Ok(NodeActivity { has_answered_directly: status.via == name, uptime_secs, boot_delay_secs, version, guests, tasks })
+}
+
+async fn read_boot_delay(
+    client: &PveClient,
+    node: &NodeName,
+    uptime_secs: u64,
+    route: &MemberRoute,
+) -> Result<u64, PortError> {
+    if uptime_secs >= NodeActivity::BOOT_DELAY_READ_FOR_SECS {
+        return Ok(0);
+    }
+    match client.send_call(&calls::node_config(node.as_str()), route).await.map_err(PortError::from) {
+        Ok(config) => Ok(config.value.boot_delay_secs.map_or(0, |secs| secs.0.unsigned_abs())),
+        // A refusal would last, and must keep neither a stop nor a start from the node.
+        Err(PortError::Refused(_)) => Ok(0),
+        Err(error) => Err(error),
+    }
 }
 
 pub(super) async fn read_qemu_states(

@@ -51,8 +51,8 @@ pub struct StopArgs {
     /// Also switch the nodes off.
     #[arg(long)]
     pub power_off: bool,
-    /// Have all nodes off after this time, from 3m to 24h, whatever stands in the way. Guests that are too slow are stopped
-    /// by force. It implies --power-off and --yes.
+    /// Switch all nodes off within this time, from 3m to 24h. A guest that has used up its time is stopped by force; one
+    /// that has not keeps its node on until the last moment. It implies --power-off and --yes.
     #[arg(long, value_name = "TIME", value_parser = parse_deadline)]
     pub within: Option<Period>,
     /// Do not ask.

@@ -35,7 +35,7 @@ pub enum ClusterRequest {
 pub struct StopOptions {
     #[serde(default)]
     pub power_off: bool,
-    /// The nodes are off after this time, whatever stands in the way. It implies `power_off`.
+    /// Every node has been told to shut down before this time, whatever stands in the way. It implies `power_off`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub within: Option<Period>,
 }
@@ -90,11 +90,11 @@ impl Record for StopOrder {
 /// The moments at which a stop with a deadline no longer waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StopDeadline {
-    /// Guests are shut down even if HA is still armed, or `noout` is not set.
+    /// HA's guests are shut down even if HA is still armed, and the nodes even if `noout` is not set.
     pub flags_set_by: Time,
-    /// Every guest that still runs is stopped by force, or left to its node if it was never asked.
+    /// A guest that has had its time is stopped by force, and one that was never asked is left to its node.
     pub guests_off_by: Time,
-    /// Every node is told to shut down, whatever runs on it.
+    /// Every node is told to shut down, unless a guest that is still within its time needs it.
     pub nodes_told_by: Time,
     /// The deadline itself.
     pub nodes_off_by: Time,
@@ -113,6 +113,11 @@ impl StopDeadline {
             nodes_told_by: time_before(nodes_off_by, NODE_OFF_TIME + MARGIN),
             nodes_off_by,
         }
+    }
+
+    /// The moment at which no guest keeps a node from being told any longer.
+    pub fn last_order_at(&self) -> Time {
+        time_before(self.nodes_off_by, MARGIN)
     }
 }
 

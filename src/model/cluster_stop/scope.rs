@@ -63,6 +63,12 @@ pub struct StopGuest {
     /// It is known to have nothing on Ceph.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_free_of_ceph: bool,
+    /// It is known to have nothing on a storage that ends with a node or guest of the cluster.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_independent: bool,
+    /// Its start order in Proxmox, which `rank` does not show for a server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub start_order: Option<u32>,
     /// The storages of which it is the server.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub serves: BTreeSet<String>,
@@ -155,6 +161,8 @@ impl StopGuest {
             shutdown_time: SHUTDOWN_TIME_DEFAULT,
             storages: BTreeSet::new(),
             is_free_of_ceph: false,
+            is_independent: false,
+            start_order: None,
             serves: BTreeSet::new(),
             needed_until: None,
             share: None,

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{AddressSet, ClusterLayout, GuestKind, GuestSetup, PowerState, PveTask};
 use crate::ids::{GuestId, NodeName};
 use crate::seen::Seen;
+use crate::time::{Time, age_at};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct WholeClusterReadings {
@@ -36,6 +37,9 @@ pub struct NodeActivity {
     /// The node answered at its own address, and not through another member.
     pub has_answered_directly: bool,
     pub uptime_secs: u64,
+    /// Its "Start on boot delay". It is read only while the uptime is below [`Self::BOOT_DELAY_READ_FOR_SECS`].
+    #[serde(default)]
+    pub boot_delay_secs: u64,
     /// The Proxmox version, such as `9.2.11`.
     pub version: String,
     /// All guests except templates.
@@ -59,9 +63,18 @@ impl GuestActivity {
 }
 
 impl NodeActivity {
+    /// Proxmox allows a delay of five minutes, which begins when the node's services have started.
+    pub const BOOT_DELAY_READ_FOR_SECS: u64 = 600;
+
     /// A guest whose state is unknown counts as running.
     pub fn running_guests(&self) -> impl Iterator<Item = (GuestId, &GuestActivity)> {
         self.guests.iter().filter(|(_, guest)| guest.power != PowerState::Stopped).map(|(id, guest)| (*id, guest))
+    }
+
+    /// The delay counts from a moment that no call tells, and ends with the task `startall`.
+    pub fn is_in_boot_delay(&self, now: Time) -> bool {
+        let is_of_this_boot = |task: &PveTask| age_at(now, task.started).as_secs() <= self.uptime_secs;
+        self.boot_delay_secs > 0 && !self.tasks.iter().any(|task| task.kind == "startall" && is_of_this_boot(task))
     }
 
     pub fn is_running_backup(&self) -> bool {

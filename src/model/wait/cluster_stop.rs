@@ -94,6 +94,9 @@ pub enum StopWait {
         node: NodeName,
         guest: GuestId,
     },
+    BootDelay {
+        node: NodeName,
+    },
     GuestsStarting {
         guests: Vec<GuestId>,
     },
@@ -150,6 +153,7 @@ impl ToMessage for StopWait {
             Self::StorageMissing { storage, node, guest } => {
                 message!("storage {storage} is not active on {node}, and guest {guest} needs it")
             }
+            Self::BootDelay { node } => message!("the \"Start on boot delay\" of {node} is not over"),
             Self::GuestsStarting { guests } => message!("the start of {} is under way", name_guests(guests)),
             Self::CallFails { action, error } => message!("pitlane cannot {action}: {error}"),
         }
@@ -202,6 +206,7 @@ impl Reason for StopWait {
             | Self::ConfirmingIdleNodes
             | Self::NodesShuttingDown { .. }
             | Self::ConfirmingCeph
+            | Self::BootDelay { .. }
             | Self::GuestsStarting { .. } => NOTHING_TO_DO.into(),
         }
     }
@@ -218,6 +223,7 @@ impl Reason for StopWait {
             | Self::WatchdogsActive { .. }
             | Self::TaskRunning { .. }
             | Self::PgsInactive { .. }
+            | Self::BootDelay { .. }
             | Self::StorageMissing { .. } => ResolvedBy::Time,
             Self::ClusterStopped
             | Self::OtherWorkUnderWay { .. }

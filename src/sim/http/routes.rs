@@ -15,6 +15,21 @@ use super::route::{RouteHandler, RoutePrivileges, SimRoute};
 /// Only newer nodes have this route.
 pub(super) const MAINTENANCE_PATH: &str = "/nodes/{node}/maintenance";
 
+const NODE_OPTIONS: ParamType = OneOf(&[
+    "acme",
+    "acmedomain0",
+    "acmedomain1",
+    "acmedomain2",
+    "acmedomain3",
+    "acmedomain4",
+    "acmedomain5",
+    "ballooning-target",
+    "description",
+    "location",
+    "startall-onboot-delay",
+    "wakeonlan",
+]);
+
 const SYS_AUDIT: RoutePrivileges = On("/", &["Sys.Audit"]);
 const STORAGE_AUDIT: RoutePrivileges = On("/", &["Sys.Audit", "Datastore.Audit"]);
 const NODE_AUDIT: RoutePrivileges = On("/nodes/{node}", &["Sys.Audit"]);
@@ -187,6 +202,9 @@ pub(super) static ROUTES: &[SimRoute] = &[
         handler: |call| call.set_node_maintenance(),
     },
     route_for_get("/nodes/{node}/version", &[], AnyToken, |call| call.get_version()),
+    route_for_get("/nodes/{node}/config", &[optional_param("property", NODE_OPTIONS)], SYS_AUDIT, |call| {
+        call.get_node_config()
+    }),
     route_for_get("/nodes/{node}/time", &[], NODE_AUDIT, |call| call.get_node_time()),
     route_for_get("/nodes/{node}/services", &[], NODE_AUDIT, |call| call.get_node_services()),
     route_for_get(

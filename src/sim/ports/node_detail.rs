@@ -47,9 +47,11 @@ pub(super) fn read_node_activity(world: &SimCluster, name: &NodeName) -> Result<
         uptime_secs: guest.uptime_secs(world.now),
     };
     let guests = visible_guests_on(world, name).filter(|(_, guest)| !guest.template);
+    let uptime_secs = node.uptime_secs(world.now);
     Ok(NodeActivity {
         has_answered_directly: true,
-        uptime_secs: node.uptime_secs(world.now),
+        uptime_secs,
+        boot_delay_secs: if uptime_secs < NodeActivity::BOOT_DELAY_READ_FOR_SECS { node.boot_delay_secs } else { 0 },
         version: node.version.clone(),
         guests: guests.map(|(id, guest)| (*id, describe(guest))).collect(),
         tasks: read_recent_tasks(world, name, name)?,

@@ -104,6 +104,7 @@ impl SimCluster {
             cold_boot: None,
             api_closes_at: None,
             shutdown_delay_secs: 0,
+            boot_delay_secs: 0,
             answers_from: since,
             machine: default_node_capabilities(),
             network: Default::default(),

@@ -36,6 +36,7 @@ pub mod node_changes;
 mod node_guards;
 mod node_shutdown;
 mod power_cycle;
+pub mod poweroff_comparison;
 mod quorum_device;
 pub mod refusal;
 mod requirements;
@@ -289,6 +290,7 @@ impl SimCluster {
         self.tick_served_storages();
         self.tick_expected_votes();
         self.tick_stop_judge();
+        self.tick_poweroff_comparison();
     }
 }
 

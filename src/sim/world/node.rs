@@ -66,6 +66,9 @@ pub struct SimNode {
     /// How much longer than usual such a shutdown takes.
     #[serde(default)]
     pub shutdown_delay_secs: u64,
+    /// The option `startall-onboot-delay`.
+    #[serde(default)]
+    pub boot_delay_secs: u64,
     /// The time from which pveproxy and pvedaemon respond again after a restart.
     pub answers_from: Time,
     /// The node's processor and supported machine versions.
@@ -325,6 +328,7 @@ impl SimCluster {
         node.since = now;
         node.silent_since = None;
         self.stale.remove(name);
+        self.record_guests_hurt_by_power_loss(name);
         self.stop_guests_on_power_loss(name, is_clean_shutdown);
         self.kill_restore_jobs(name);
         self.mark_changed();
@@ -345,6 +349,9 @@ impl SimCluster {
                     }
                     for lost in std::mem::take(&mut node.storages_lost_at_boot) {
                         node.storages.entry(lost).and_modify(|storage| storage.inactive = true);
+                    }
+                    if node.boot_delay_secs > 0 {
+                        node.cold_boot.get_or_insert(SimColdBoot::AwaitsQuorum);
                     }
                     node.apply_changes_at_boot(self.now);
                     up.push(name.clone());

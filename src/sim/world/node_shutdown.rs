@@ -15,6 +15,8 @@ const OFF_AFTER_API_SECS: u64 = 10;
 const STOPALL_AFTER_SECS: u64 = 3;
 /// `stopall` forces a guest off after this time, unless the guest has the option `down`.
 const STOPALL_TIMEOUT_SECS: u64 = 180;
+/// HA does so after this time, whatever the guest's options say.
+const HA_TIMEOUT_SECS: u64 = 60;
 
 impl SimCluster {
     pub(super) fn begin_ordered_shutdown(&mut self, name: &NodeName) {
@@ -51,24 +53,34 @@ impl SimCluster {
     }
 
     /// Guests stop in the reverse of their start order. The shutdown of a locked guest fails, so it dies with the node.
+    /// So does a guest whose shutdown pitlane has begun, because that task holds the lock file.
     fn find_next_guests_to_stop(&self, name: &NodeName) -> Vec<GuestId> {
         let rank_of =
             |id: GuestId| (!self.ha.takes_requests_for(id)).then(|| self.guests[&id].start_order.unwrap_or(u32::MAX));
         let unlocked = self.guests_running_on(name).filter(|(_, guest)| guest.lock.is_none());
         let mut guests: Vec<GuestId> = unlocked.map(|(id, _)| *id).collect();
+        guests.retain(|id| !self.has_shutdown_task_of(SimActor::Pitlane, *id));
 
         let highest = guests.iter().map(|id| rank_of(*id)).max();
         guests.retain(|id| Some(rank_of(*id)) == highest);
         guests
     }
 
+    fn has_shutdown_task_of(&self, actor: SimActor, id: GuestId) -> bool {
+        self.running_shutdown_task_indices(id).into_iter().any(|index| self.tasks[index].by == actor)
+    }
+
     fn shut_guest_down_with_node(&mut self, name: &NodeName, id: GuestId) {
-        if self.running_shutdown_task_indices(id).into_iter().any(|index| self.tasks[index].by == SimActor::Human) {
+        if self.has_shutdown_task_of(SimActor::Human, id) {
             return;
         }
 
         let guest = &self.guests[&id];
-        let timeout_secs = guest.shutdown_limit_secs.map_or(STOPALL_TIMEOUT_SECS, u64::from);
+        let timeout_secs = if self.ha.takes_requests_for(id) {
+            HA_TIMEOUT_SECS
+        } else {
+            guest.shutdown_limit_secs.map_or(STOPALL_TIMEOUT_SECS, u64::from)
+        };
         let secs = match guest.run {
             SimRunState::Paused | SimRunState::Prelaunch => 1,
             SimRunState::Running if !guest.ignores_shutdown => {
@@ -78,6 +90,9 @@ impl SimCluster {
         };
 
         let kind = if guest.kind == GuestKind::Lxc { "vzshutdown" } else { "qmshutdown" };
+        if secs == timeout_secs || guest.run == SimRunState::Paused {
+            self.record_guest_hurt(id);
+        }
         let task = TimedTask { kind, secs, status: "OK", then: TaskEndAction::Stop };
         self.start_timed_task(SimActor::Human, name, Some(id), task);
     }

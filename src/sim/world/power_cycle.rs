@@ -15,6 +15,8 @@ use super::{SimActor, SimCluster, SimNode, SimNodeState, SimRefusal};
 
 /// How long after quorum a node begins to start its `onboot` guests.
 const STARTALL_AFTER_SECS: u64 = 15;
+/// The uptime at which a node's delay of its guests begins.
+const SERVICES_START_SECS: u64 = 20;
 /// The last master could not release its lock, so the next one waits until that expires.
 const NO_MASTER_SECS: u64 = 120;
 
@@ -23,6 +25,8 @@ const NO_MASTER_SECS: u64 = 120;
 pub(crate) enum SimColdBoot {
     /// The API does not start without quorum.
     AwaitsQuorum,
+    /// `startall` has no task yet.
+    AwaitsBootDelay,
     StartsGuests {
         next_at: Time,
         guests: VecDeque<GuestId>,
@@ -132,13 +136,14 @@ impl SimCluster {
         for name in booting.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
             let next = match self.nodes[&name].cold_boot.clone() {
                 Some(SimColdBoot::AwaitsQuorum) if self.has_quorum(&name) => Some(self.join_cold_cluster(&name)),
+                Some(SimColdBoot::AwaitsBootDelay) => Some(self.begin_startall_after_delay(&name)),
                 Some(SimColdBoot::StartsGuests { next_at, guests }) if next_at <= self.now => {
                     self.start_guests_until_delay(&name, guests)
                 }
                 waiting => waiting,
             };
 
-            if matches!(next, Some(SimColdBoot::StartsGuests { .. })) {
+            if matches!(next, Some(SimColdBoot::AwaitsBootDelay | SimColdBoot::StartsGuests { .. })) {
                 self.mark_changed();
             }
             self.nodes.entry(name).and_modify(|node| node.cold_boot = next);
@@ -149,6 +154,15 @@ impl SimCluster {
         if self.ha.no_master_until == Some(Time::MAX) {
             self.ha.no_master_until = Some(self.secs_from_now(NO_MASTER_SECS));
         }
+        self.begin_startall_after_delay(name)
+    }
+
+    fn begin_startall_after_delay(&mut self, name: &NodeName) -> SimColdBoot {
+        let node = &self.nodes[name];
+        if node.boot_delay_secs > 0 && node.uptime_secs(self.now) < SERVICES_START_SECS + node.boot_delay_secs {
+            return SimColdBoot::AwaitsBootDelay;
+        }
+        self.start_bulk_task(name, "startall", 1);
 
         let onboot = self.guests.iter().filter(|(_, guest)| &guest.node == name && guest.onboot && !guest.template);
         let mut ordered: Vec<_> = onboot.map(|(id, guest)| (guest.start_order.unwrap_or(u32::MAX), *id)).collect();

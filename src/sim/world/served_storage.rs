@@ -192,10 +192,15 @@ impl SimCluster {
     pub(crate) fn cluster_layout(&self, via: &NodeName) -> ClusterLayout {
         let listed = self.survey_node(via).stores.last_value().cloned().unwrap_or_default();
         let configured = listed.into_iter().filter(|(name, _)| !name.contains('@'));
+        let mut stores: BTreeMap<_, _> =
+            configured.map(|(name, store)| (name, StorageDefinition { backups: Seen::NotAsked, ..store })).collect();
+        // A cluster without Ceph gets its RBD from another one.
+        for ceph in stores.values_mut().filter_map(|store| store.ceph.as_mut()).filter(|_| self.ceph.is_none()) {
+            ceph.monitors.insert("192.0.2.60".to_owned());
+        }
+
         ClusterLayout {
-            stores: configured
-                .map(|(name, store)| (name, StorageDefinition { backups: Seen::NotAsked, ..store }))
-                .collect(),
+            stores,
             votes: self.configured_votes(),
             links: self.nodes.iter().map(|(name, node)| (name.clone(), [node.address.clone()].into())).collect(),
         }

@@ -1,22 +1,17 @@
-//! Judges whether a guest fares worse in a stop of the cluster than if each node had got `poweroff`. Unlike `stop_rules`,
-//! it records what it finds and does not panic, so one run can break several rules.
+//! Judges every stop of the cluster and its start, also those that `poweroff_comparison` cannot compare. Unlike
+//! `stop_rules`, it records what it finds and does not panic, so one run can break several rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::on_off::OnOff;
-use pitlane_model::time::{Time, age_at, time_after};
+use pitlane_model::time::{Time, time_after};
 
-use super::served_storage::SimStorageProvider;
+use super::power_cycle::SimColdBoot;
+use super::poweroff_comparison::{PoweroffComparison, SimGuestOutcome};
 use super::storage_order::StorageOrderFacts;
 use super::{SimActor, SimCluster, SimNodeState};
-
-/// How long before the deadline a guest may be forced off.
-pub(super) const FORCE_WINDOW_SECS: u64 = 120;
-/// A storage's clients may be forced so much earlier, which leaves the guest that serves it time to shut down.
-const SERVER_RESERVE_SECS: u64 = 190;
-pub(super) const ASKED_BEFORE_FORCE_SECS: u64 = 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SimStopRule {
@@ -24,6 +19,8 @@ pub enum SimStopRule {
     ForceComesLast,
     StorageOutlastsGuests,
     OffGuestStaysOff,
+    BootDelayIsKept,
+    NoWorseThanPoweroff,
 }
 
 /// What an order and pitlane's configuration say, and a cluster cannot see.
@@ -40,10 +37,12 @@ pub struct SimStopTerms {
 pub struct SimStopJudge {
     pub judgement_counts: BTreeMap<SimStopRule, u64>,
     pub failures: BTreeSet<(SimStopRule, String)>,
+    pub outcome_counts: BTreeMap<SimGuestOutcome, u64>,
     /// The test keeps this current. Other work may start guests while no stop is in force.
     pub is_stop_in_force: bool,
     pub(super) terms: SimStopTerms,
     pub(super) shutdown: ShutdownFacts,
+    pub(super) comparison: Option<PoweroffComparison>,
     running_at_order: BTreeSet<GuestId>,
     ran_since_order: BTreeSet<GuestId>,
 }
@@ -99,6 +98,11 @@ impl SimCluster {
         let deadline = terms.within.map(|within| time_after(self.now, within));
         judge.shutdown.deadline = deadline.into_iter().chain(judge.shutdown.deadline).min();
         judge.terms = terms;
+
+        match deadline {
+            Some(deadline) if is_new => self.begin_poweroff_comparison(deadline),
+            _ => judge.comparison = None,
+        }
     }
 
     pub(super) fn tick_stop_judge(&mut self) {
@@ -162,30 +166,20 @@ impl SimCluster {
         }
 
         let asked_at = self.safety.stop_judge.shutdown.asked_at.get(&id).filter(|at| guest.started <= Some(**at));
-        let reserve_secs = if self.is_client_of_running_guest(id) { SERVER_RESERVE_SECS } else { 0 };
         let fault = match asked_at {
             None => Some("before it was asked"),
-            Some(at) if age_at(self.now, *at).as_secs() < ASKED_BEFORE_FORCE_SECS => Some("just after it was asked"),
-            _ if self.is_shutting_down(&guest.node) => Some("while its node shuts it down"),
-            _ if !self.is_deadline_within(FORCE_WINDOW_SECS + reserve_secs) => Some("while there is time"),
-            _ => None,
+            Some(_) if self.is_shutting_down(&guest.node) => Some("while its node shuts it down"),
+            Some(_) => None,
         };
 
         let failure = fault.map(|fault| format!("guest {id} is forced off {fault}"));
         self.safety.stop_judge.record_judgement(SimStopRule::ForceComesLast, failure);
-    }
-
-    fn is_client_of_running_guest(&self, id: GuestId) -> bool {
-        self.served.storages.iter().any(|(name, storage)| {
-            let SimStorageProvider::Guest(server) = storage.provider else { return false };
-            server != id
-                && self.guests.get(&server).is_some_and(|guest| guest.is_active())
-                && self.is_on_storage(id, name)
-        })
+        self.record_guest_hurt(id);
     }
 
     pub(super) fn judge_start(&mut self, actor: SimActor, id: GuestId) {
         let has_stale_lock = self.guests[&id].lock.is_some() && !self.is_being_backed_up(id);
+        let is_early = matches!(self.nodes[&self.guests[&id].node].cold_boot, Some(SimColdBoot::AwaitsBootDelay));
         let judge = &mut self.safety.stop_judge;
         if actor != SimActor::Pitlane || !judge.is_stop_in_force {
             return;
@@ -198,6 +192,9 @@ impl SimCluster {
         let was_off = !judge.ran_since_order.contains(&id) || judge.shutdown.stopped_on_purpose.contains(&id);
         let failure = was_off.then(|| format!("guest {id} was off, and is started"));
         judge.record_judgement(SimStopRule::OffGuestStaysOff, failure);
+
+        let failure = is_early.then(|| format!("guest {id} is started sooner than its node would start it"));
+        judge.record_judgement(SimStopRule::BootDelayIsKept, failure);
     }
 
     /// The guests that ran at the order to stop and are off, unless a person wants that.

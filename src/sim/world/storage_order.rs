@@ -6,17 +6,19 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::HaDisarmament;
 
 use super::served_storage::{SimServedStorage, SimStorageProvider};
-use super::stop_judge::{ASKED_BEFORE_FORCE_SECS, FORCE_WINDOW_SECS, SimStopRule};
+use super::stop_judge::SimStopRule;
 use super::{SimCluster, SimNetworkPath, SimNodeState, SimRunState};
 
 /// Stands for all storages on the cluster's own Ceph.
 const CEPH: &str = "Ceph";
+/// How long before the deadline the nodes have to begin to go off.
+const NODES_GO_OFF_SECS: u64 = 140;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct StorageOrderFacts {
     judged_storages: BTreeSet<String>,
     /// pitlane lost time, because it was down or paused, or its calls failed.
-    was_hindered: bool,
+    pub was_hindered: bool,
     /// HA would have fenced the nodes that went first, or the node that had to go first carries pitlane's network.
     had_to_tell_all_at_once: bool,
     /// The guests that only their node's shutdown could stop.
@@ -137,7 +139,7 @@ impl SimCluster {
         }
 
         // Nodes that stop their own guests go together, and near the deadline nothing waits for them.
-        let could_not_wait = self.is_deadline_within(FORCE_WINDOW_SECS + ASKED_BEFORE_FORCE_SECS)
+        let could_not_wait = self.is_deadline_within(NODES_GO_OFF_SECS)
             || hosts.iter().any(|host| facts.nodes_told_with_guests.contains(host));
         let could_not_stop_guest = facts.was_hindered || facts.left_to_nodes.contains(&id);
         !(could_not_wait && could_not_stop_guest)

@@ -7,6 +7,7 @@ use pitlane_model::cluster_stop::{ClusterStop, StartRank, StopPhase};
 use pitlane_model::ids::GuestId;
 use pitlane_model::time::Time;
 use pitlane_model::wait::{ClusterWait, StopWait, Wait};
+use pitlane_sim::world::poweroff_comparison::BOOT_COMPARED_AFTER_SECS;
 
 use super::run::SequenceRun;
 use super::stop_troubles::{SPARE_VM, begin_start_troubles, begin_stop_troubles, is_drawn};
@@ -50,12 +51,7 @@ pub(super) fn draw_cluster_stop(seed_rng: &RandomStream) -> Option<RandomStream>
 }
 
 pub(super) async fn stop_and_start_cluster(run: &mut SequenceRun<'_>) -> Result<(), String> {
-    let powered: Vec<String> =
-        run.world().nodes.iter().filter(|(_, node)| node.is_powered()).map(|(name, _)| name.to_string()).collect();
-    run.add_script_comment("the cluster is stopped");
-    run.queue_line("cluster-stop allowed")?;
-    draw_start_orders(run)?;
-
+    let powered = prepare_stop(run)?;
     let options = run.pick_word(&["", " power-off", " within 8m", " within 8m", " within 3m"]);
     let mut endings = begin_stop_troubles(run, &powered, options).await?;
     for person in people::approvers(run) {
@@ -86,6 +82,16 @@ pub(super) async fn stop_and_start_cluster(run: &mut SequenceRun<'_>) -> Result<
     start_cluster(run, &powered).await
 }
 
+/// Returns the nodes that are on.
+pub(super) fn prepare_stop(run: &mut SequenceRun) -> Result<Vec<String>, String> {
+    let powered: Vec<String> =
+        run.world().nodes.iter().filter(|(_, node)| node.is_powered()).map(|(name, _)| name.to_string()).collect();
+    run.add_script_comment("the cluster is stopped");
+    run.queue_line("cluster-stop allowed")?;
+    draw_start_orders(run)?;
+    Ok(powered)
+}
+
 fn draw_start_orders(run: &mut SequenceRun) -> Result<(), String> {
     let guests: Vec<GuestId> = run.world().guests.keys().copied().collect();
     for guest in guests {
@@ -97,7 +103,7 @@ fn draw_start_orders(run: &mut SequenceRun) -> Result<(), String> {
     Ok(())
 }
 
-async fn play_troubles(run: &mut SequenceRun<'_>) -> Result<(), String> {
+pub(super) async fn play_troubles(run: &mut SequenceRun<'_>) -> Result<(), String> {
     for _ in 0..run.rng.next_below(4) {
         let gap = run.rng.pick_one(&GAPS_SECS);
         run.run_for(gap).await?;
@@ -152,7 +158,7 @@ async fn cut_and_restore_power(run: &mut SequenceRun<'_>, powered: &[String]) ->
     run.play_line(&format!("power returns {}", early.join(" "))).await
 }
 
-async fn start_cluster(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<(), String> {
+pub(super) async fn start_cluster(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<(), String> {
     let all_return = format!("power returns {}", powered.join(" "));
     let was_in_force = find_stop_in_force(run).is_some();
     let endings = if was_in_force { begin_start_troubles(run)? } else { Vec::new() };
@@ -173,6 +179,10 @@ async fn start_cluster(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<
 
     if was_in_force {
         check_that_ready_guests_run(run, &working_return).await?;
+    }
+    if was_in_force && run.plan.is_power_failure {
+        run.run_for(BOOT_COMPARED_AFTER_SECS).await?;
+        run.teller.ports.lock_cluster().compare_boot_with_poweroff(true);
     }
     endings.iter().try_for_each(|line| run.queue_line(line))?;
     run.queue_line("path is back")?;
@@ -247,6 +257,6 @@ fn needs_person_with_reason(stop: &ClusterStop) -> bool {
 }
 
 /// As of the last turn. A process that has just started shows none.
-fn find_stop_in_force(run: &SequenceRun) -> Option<ClusterStop> {
+pub(super) fn find_stop_in_force(run: &SequenceRun) -> Option<ClusterStop> {
     run.turn_snapshot().state.stop_in_force().cloned()
 }

@@ -22,6 +22,7 @@ mod old_approvals;
 mod pairs;
 mod people;
 mod plan;
+mod power_failure;
 mod progress;
 mod run;
 mod stop_troubles;
@@ -33,6 +34,7 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use pitlane_sim::world::poweroff_comparison::SimGuestOutcome;
 use pitlane_sim::world::stop_judge::{SimStopJudge, SimStopRule};
 use pitlane_stories::check_in_parallel;
 
@@ -116,6 +118,7 @@ impl SequenceProperty {
 struct SequenceFindings {
     checked: BTreeMap<SequenceProperty, u64>,
     broken: BTreeSet<SequenceProperty>,
+    guest_outcomes: BTreeMap<SimGuestOutcome, u64>,
     pairs: Vec<pairs::ActivityPair>,
     simulated: Duration,
     script: String,
@@ -138,6 +141,7 @@ impl SequenceFindings {
     }
 
     fn add_stop_judgements(&mut self, judge: &SimStopJudge) {
+        self.guest_outcomes.clone_from(&judge.outcome_counts);
         for (rule, count) in &judge.judgement_counts {
             self.checked.insert(SequenceProperty::Stop(*rule), *count);
         }

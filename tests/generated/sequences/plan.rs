@@ -120,11 +120,27 @@ pub(super) struct SequencePlan {
     pub absence: Option<PlannedAbsence>,
     /// Set if the sequence ends with a stop and a start of the whole cluster.
     pub cluster_stop_rng: Option<RandomStream>,
+    /// The stop is that of a power failure, which lasts longer than the battery.
+    pub is_power_failure: bool,
 }
 
 impl SequencePlan {
     pub(super) fn from_seed(seed: u64) -> Self {
         Self::draw(seed, &RandomStream::from_seed(seed), GeneratedCluster::from_seed(seed), &EventKind::TROUBLES)
+    }
+
+    /// Nothing happens before the power fails.
+    pub(super) fn for_power_failure(seed: u64) -> Self {
+        let rng = RandomStream::from_seed(seed).stream("power failure");
+        Self {
+            events: Vec::new(),
+            compares_answers: false,
+            damage: None,
+            absence: None,
+            cluster_stop_rng: Some(rng),
+            is_power_failure: true,
+            ..Self::from_seed(seed)
+        }
     }
 
     pub(super) fn draw(seed: u64, rng: &RandomStream, mut cluster: GeneratedCluster, troubles: &[EventKind]) -> Self {
@@ -155,6 +171,7 @@ impl SequencePlan {
             closing_rng: rng.stream("closing"),
             absence: draw_absence(rng),
             cluster_stop_rng,
+            is_power_failure: false,
         }
     }
 
@@ -165,7 +182,10 @@ impl SequencePlan {
         // The harness chooses a store that it can copy only if the script has a snapshot from the start.
         let has_old_store = self.absence.as_ref().is_some_and(|absence| absence.trouble == EventKind::OldStore);
         let snapshot = if has_old_store { "at 0s store snapshot\n" } else { "" };
-        self.cluster.to_script() + always + snapshot
+        let stop_rng = self.cluster_stop_rng.as_ref().filter(|_| self.is_power_failure);
+        let has_retired_vm = stop_rng.is_some_and(|rng| rng.feature("retired HA guest", 15).is_some());
+        let retired_vm = if has_retired_vm { "stopped 9964 on pve1 gib 1 ha\n" } else { "" };
+        self.cluster.to_script() + retired_vm + always + snapshot
     }
 
     /// Removes every event and setup line that the failure does not need.

@@ -22,7 +22,7 @@ use super::old_approvals::OldApprovalWatch;
 use super::plan::{EventGap, SequencePlan};
 use super::{
     SequenceFindings, absences, advice, agreement, cluster_stop, endless, events, forecasts, judge, pairs, people,
-    progress,
+    power_failure, progress,
 };
 use crate::random::RandomStream;
 
@@ -113,7 +113,11 @@ impl SequenceRun<'_> {
         }
         if let Some(rng) = &self.plan.cluster_stop_rng {
             self.rng = rng.clone();
-            cluster_stop::stop_and_start_cluster(self).await?;
+            if self.plan.is_power_failure {
+                power_failure::play_power_failure(self).await?;
+            } else {
+                cluster_stop::stop_and_start_cluster(self).await?;
+            }
             progress::check_progress(self).await?;
         }
         Ok(())

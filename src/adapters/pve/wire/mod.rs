@@ -36,7 +36,10 @@ pub use ha::{HaGroupRow, HaResourceRow, HaRuleRow, ManagerStatusResponse, RawSer
 pub(crate) use hardware::{DiskRow, MachineRow, NetworkRow, SanStatusResponse};
 pub use lenient::{PerlBool, PerlInt, PerlList, PerlMap, PerlShortString, PerlStat, PerlString};
 pub use migrate::{PreconditionsResponse, RawTargetObstacles};
-pub use node::{BackupRow, NodeStatusResponse, NodeTimeResponse, ReplicationJobRow, ServiceRow, StorageConfigRow};
+pub use node::{
+    BackupRow, NodeConfigResponse, NodeStatusResponse, NodeTimeResponse, ReplicationJobRow, ServiceRow,
+    StorageConfigRow,
+};
 pub(crate) use node::{PackageRow, StorageStatusRow};
 pub(crate) use sdn::{SdnZoneRow, VnetRow, VnetStatusRow};
 use serde::Deserialize;

@@ -68,6 +68,13 @@ impl NodeStatusResponse {
     }
 }
 
+/// The response of `/nodes/N/config`.
+#[derive(Debug, Clone, Deserialize)]
+pub struct NodeConfigResponse {
+    #[serde(rename = "startall-onboot-delay")]
+    pub boot_delay_secs: Option<PerlInt>,
+}
+
 /// The response of `/nodes/N/time`: the node's clock in seconds since 1970.
 #[derive(Debug, Clone, Deserialize)]
 pub struct NodeTimeResponse {

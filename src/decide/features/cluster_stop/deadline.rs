@@ -1,11 +1,11 @@
-//! Spends the time until a deadline on clean shutdowns. A rank that is slow only lets the next one begin; force comes
-//! last, and only for a guest that was asked. What pitlane cannot ask is left to the shutdown of its node.
+//! Spends the time until a deadline on clean shutdowns. No guest is asked later, or forced sooner, than its node would do
+//! it, unless a storage inside the cluster requires that. What pitlane cannot ask is left to the shutdown of its node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{StartRank, StopAction, StopDeadline, StopGuest, TimeShare};
-use pitlane_model::ids::NodeName;
+use pitlane_model::cluster_stop::{NODE_OFF_TIME, StartRank, StopAction, StopDeadline, StopGuest, TimeShare};
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::StopEvent;
 use pitlane_model::time::{Time, age_at, is_within_last, time_after, time_before};
 use pitlane_model::wait::{StopWait, Wait};
@@ -20,7 +20,9 @@ use super::guest_stops::{
 const OBSTACLE_PATIENCE: Duration = Duration::from_secs(30);
 /// No guest is forced sooner after it was asked.
 const ASKED_TIME_MIN: Duration = Duration::from_secs(20);
-const FORCE_TAKES: Duration = Duration::from_secs(10);
+/// What HA allows its guests, whatever their options say.
+const HA_SHUTDOWN_TIME: Duration = Duration::from_secs(60);
+pub(super) const FORCE_TAKES: Duration = Duration::from_secs(10);
 /// A job that was queued begins when the running one ends.
 const BACKUP_ENDS_WITHIN: Duration = Duration::from_secs(5);
 
@@ -43,13 +45,16 @@ pub(super) fn shut_down_in_time(
     context: &mut StopContext,
     deadline: &StopDeadline,
     running: &[RunningGuest],
+    are_flags_set: bool,
 ) -> Result<(), Wait> {
     // On the other nodes, any call would get in the way of the node's own clean shutdown.
     let untold: Vec<&RunningGuest> = running.iter().filter(|guest| !was_told(context, &guest.node)).collect();
     let servers = running.iter().map(|guest| stored(context, guest)).filter(|guest| !guest.serves.is_empty());
     let servers: Vec<StopGuest> = servers.cloned().collect();
     for guest in &untold {
-        note_time_of_force(context, guest, deadline, &servers);
+        let planned = guest_off_by(stored(context, guest), deadline, &servers);
+        let has_storage = would_nodes_keep_storage(context, guest, running, &servers);
+        note_time_of_force(context, guest, planned, has_storage);
         force_off_if_overdue(context, guest);
     }
 
@@ -59,7 +64,7 @@ pub(super) fn shut_down_in_time(
     pending.retain(|guest| stored(context, guest).asked_at.is_some() || !has_clients(context, guest, running));
 
     if context.view.now < deadline.guests_off_by {
-        release_next_rank(context, &pending, clients_off_by(deadline, &servers));
+        release_next_ranks(context, &pending, clients_off_by(deadline, &servers), are_flags_set);
         ask_released_guests(context, &pending);
     }
     if pending.is_empty() {
@@ -79,13 +84,32 @@ fn clients_off_by<'a>(deadline: &StopDeadline, servers: impl IntoIterator<Item =
     time_before(deadline.guests_off_by, wanted.min(age_at(deadline.guests_off_by, deadline.flags_set_by) / 2))
 }
 
-/// When the guest's time ends, if these servers of storages run.
+/// When the timetable wants the guest off, if these servers of storages run.
 pub(super) fn guest_off_by(guest: &StopGuest, deadline: &StopDeadline, servers: &[StopGuest]) -> Time {
     let others = servers.iter().filter(|server| server.serves != guest.serves);
     clients_off_by(deadline, others.filter(|server| guest.is_client_of(server)))
 }
 
-fn note_time_of_force(context: &mut StopContext, guest: &RunningGuest, deadline: &StopDeadline, servers: &[StopGuest]) {
+/// Whether the guest would still have its storages if every node had got `poweroff` at the order. If not, force takes
+/// nothing from it, and lets the servers of those storages go off cleanly.
+fn would_nodes_keep_storage(
+    context: &StopContext,
+    guest: &RunningGuest,
+    running: &[RunningGuest],
+    servers: &[StopGuest],
+) -> bool {
+    let client = stored(context, guest);
+    let runs_above = |node: &NodeName, rank| running.iter().any(|other| &other.node == node && Some(other.rank) > rank);
+
+    if let Some(server) = servers.iter().find(|server| client.is_client_of(server)) {
+        return runs_above(&server.node, Some(server.start_order.map_or(StartRank::Unordered, StartRank::Order)));
+    }
+    let hosts = context.stop.scope.nodes.iter().filter(|(_, node)| node.is_needed_by_others);
+    let (busy, idle): (Vec<_>, Vec<_>) = hosts.partition(|(name, _)| runs_above(name, None));
+    client.is_independent || busy.len() >= idle.len()
+}
+
+fn note_time_of_force(context: &mut StopContext, guest: &RunningGuest, planned: Time, has_storage: bool) {
     let now = context.view.now;
     let call = context.stop.last_attempt(&guest.shutdown_action());
     let was_just_accepted =
@@ -99,9 +123,12 @@ fn note_time_of_force(context: &mut StopContext, guest: &RunningGuest, deadline:
         stored.asked_at.get_or_insert(now);
     }
 
-    let earliest = stored.asked_at.map(|at| time_after(at, ASKED_TIME_MIN));
-    let force_at = earliest.map(|at| at.max(guest_off_by(stored, deadline, servers)));
-    stored.force_at = force_at.filter(|at| *at <= deadline.guests_off_by);
+    let storage_ends_at = if has_storage { time_after(now, NODE_OFF_TIME) } else { stored.force_at.unwrap_or(now) };
+    stored.force_at = stored.asked_at.map(|asked_at| {
+        let own_time = if stored.is_ha_resource { HA_SHUTDOWN_TIME } else { stored.shutdown_time.0 };
+        let own_time_ends_at = time_after(asked_at, own_time).min(storage_ends_at);
+        own_time_ends_at.max(planned).max(time_after(asked_at, ASKED_TIME_MIN))
+    });
 }
 
 fn force_off_if_overdue(context: &mut StopContext, guest: &RunningGuest) {
@@ -176,30 +203,43 @@ fn unseen_guests<'c>(context: &'c StopContext) -> Vec<&'c StopGuest> {
     scope.owed_guests().map(|(_, guest)| guest).filter(|guest| nodes.contains(&guest.node)).collect()
 }
 
-/// Gives the next rank its share of the time until `end`, once the earlier ones are off or have used up theirs.
-fn release_next_rank(context: &mut StopContext, pending: &[&RunningGuest], end: Time) {
+/// Gives the next rank its share of the time until `end`, once the earlier ones are off or have used up theirs. While a
+/// node's guests have time, they also wait for the flags and for other nodes. HA's guests have a queue of their own, as
+/// in the node's shutdown.
+fn release_next_ranks(context: &mut StopContext, pending: &[&RunningGuest], end: Time, are_flags_set: bool) {
     let now = context.view.now;
-    let mut longest_by_rank: BTreeMap<StartRank, Duration> = BTreeMap::new();
-    for guest in pending {
-        let StopGuest { share, shutdown_time, .. } = stored(context, guest);
-        if share.is_none_or(|share| now < share.until) {
-            let longest = longest_by_rank.entry(guest.rank).or_default();
-            *longest = (*longest).max(shutdown_time.0);
-        }
-    }
-    let Some(&rank) = longest_by_rank.keys().next_back() else { return };
+    let available = age_at(end, now);
+    let mut waiting: Vec<(GuestId, StopGuest)> =
+        pending.iter().map(|one| (one.id, stored(context, one).clone())).collect();
+    waiting.retain(|(_, guest)| guest.share.is_none_or(|share| now < share.until));
 
     let is_waited_for = |guest: &&StopGuest| !context.stop.scope.nodes[&guest.node].is_left_to_itself;
-    if unseen_guests(context).into_iter().filter(is_waited_for).any(|guest| guest.stop_rank() > rank) {
-        return;
-    }
+    let unseen = unseen_guests(context).into_iter().filter(is_waited_for);
+    let highest = unseen.chain(waiting.iter().map(|(_, guest)| guest)).map(StopGuest::stop_rank).max();
 
-    let share = share_of_time(rank, &longest_by_rank, age_at(end, now));
-    for guest in pending.iter().filter(|guest| guest.rank == rank) {
-        context.stop.scope.guests.entry(guest.id).and_modify(|stored| {
-            let until = time_after(now, stored.shutdown_time.0.min(share));
-            stored.share.get_or_insert(TimeShare { from: now, until });
-        });
+    let queue_of = |guest: &StopGuest| (guest.node.clone(), guest.is_ha_resource);
+    for queue in waiting.iter().map(|(_, guest)| queue_of(guest)).collect::<BTreeSet<_>>() {
+        // A guest that others need is last in every queue.
+        let members = waiting.iter().filter(|(_, one)| queue_of(one) == queue || one.stop_rank() <= StartRank::Needed);
+        let mut longest_by_rank: BTreeMap<StartRank, Duration> = BTreeMap::new();
+        for (_, guest) in members.clone() {
+            let longest = longest_by_rank.entry(guest.stop_rank()).or_default();
+            *longest = (*longest).max(guest.shutdown_time.0);
+        }
+        let Some(&rank) = longest_by_rank.keys().next_back() else { continue };
+
+        let (_, needs_disarmed_ha) = queue;
+        let is_hurried = rank > StartRank::Needed && longest_by_rank.values().sum::<Duration>() >= available;
+        let may_begin =
+            if are_flags_set { is_hurried || Some(rank) == highest } else { is_hurried && !needs_disarmed_ha };
+
+        let share = share_of_time(rank, &longest_by_rank, available);
+        for (id, guest) in members.filter(|(_, guest)| may_begin && guest.stop_rank() == rank) {
+            let until = time_after(now, guest.shutdown_time.0.min(share));
+            context.stop.scope.guests.entry(*id).and_modify(|stored| {
+                stored.share.get_or_insert(TimeShare { from: now, until });
+            });
+        }
     }
 }
 

@@ -333,6 +333,9 @@ fn ensure_guest_can_start(context: &StopContext, guest: &OwedGuest, ceph: &Resul
         return Ok(());
     }
 
+    if guest.node_activity.is_in_boot_delay(context.view.now) {
+        return Err(StopWait::BootDelay { node: guest.stored.node.clone() }.into());
+    }
     if !guest.stored.is_free_of_ceph {
         ceph.clone()?;
     }

@@ -3,15 +3,16 @@
 
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{NODE_OFF_TIME, SHUTDOWN_TIME_DEFAULT, StopAction, StopPhase};
+use pitlane_model::cluster_stop::{NODE_OFF_TIME, SHUTDOWN_TIME_DEFAULT, StopAction, StopDeadline, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
 use pitlane_model::proof::{NodeAnswer, PowerOffProof};
 use pitlane_model::step::StepOutcome;
-use pitlane_model::time::{age_at, is_within_last};
+use pitlane_model::time::{age_at, is_within_last, time_before};
 use pitlane_model::wait::{StopWait, Wait};
 
 use super::context::StopContext;
+use super::deadline::FORCE_TAKES;
 use super::evidence::{ensure_no_node_installs, unseen_nodes};
 use crate::rules::cluster_stop::may_go_off_with_guests;
 
@@ -135,7 +136,14 @@ fn may_be_told(context: &StopContext, name: &NodeName, unseen: &[NodeName]) -> b
     let node = &context.stop.scope.nodes[name];
     let may_run_guests = may_go_off_with_guests(name, context.stop, context.view);
 
-    if is_answering(context, name) {
+    // The node's shutdown cannot take over one that runs already, and would end that guest.
+    let forced_before = Some(time_before(context.view.now, FORCE_TAKES));
+    let mut in_time = context.stop.scope.guests.values().filter(|guest| guest.force_at > forced_before);
+    let is_needed = in_time.any(|guest| &guest.node == name || !guest.is_independent);
+
+    if is_needed && !context.is_past(StopDeadline::last_order_at) {
+        false
+    } else if is_answering(context, name) {
         may_run_guests || !node.evidence.last_answer.may_be_at_work()
     } else {
         may_run_guests && unseen.contains(name) && !node.evidence.was_told

@@ -240,6 +240,7 @@ fn tighten_stop(mut stop: ClusterStop, order: &StopOrder, now: Time) -> ClusterS
         for guest in stop.scope.guests.values_mut() {
             // What is left of the shorter time is shared out anew.
             guest.share = guest.share.filter(|share| share.until <= now);
+            guest.force_at = None;
         }
     }
     stop

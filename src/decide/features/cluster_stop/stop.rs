@@ -100,9 +100,11 @@ pub(super) fn advance_stop(context: &mut StopContext, idle_since: Option<Time>) 
     // It is set again below, if the nodes are still idle.
     context.stop.phase = StopPhase::Stopping { idle_since: None };
     end_backups(context);
-    set_flags_while_there_is_time(context)?;
+    let flags = set_flags_while_there_is_time(context);
+    let guests = shut_guests_down(context, flags.is_ok());
+    flags?;
 
-    match shut_guests_down(context).and_then(|()| confirm_nodes_are_idle(context, idle_since)) {
+    match guests.and_then(|()| confirm_nodes_are_idle(context, idle_since)) {
         Ok(()) if are_all_guests_down(context) => context.record_event(StopEvent::AllGuestsDown),
         Ok(()) => {}
         // If unknown, or if guests still run, the nodes' own shutdown is better than an empty battery.
@@ -123,18 +125,19 @@ pub(super) fn advance_stop(context: &mut StopContext, idle_since: Option<Time>) 
 /// Guests may still run, or run again, while the nodes go off.
 pub(super) fn advance_power_off(context: &mut StopContext, is_all_at_once: bool) -> Result<(), Wait> {
     end_backups(context);
-    let guests = shut_guests_down(context);
+    let guests = shut_guests_down(context, true);
     if !context.is_past(|deadline| deadline.nodes_told_by) {
         guests?;
     }
     switch_nodes_off(context, is_all_at_once)
 }
 
-fn shut_guests_down(context: &mut StopContext) -> Result<(), Wait> {
+fn shut_guests_down(context: &mut StopContext, are_flags_set: bool) -> Result<(), Wait> {
     let running = record_running_guests(context);
     match context.stop.deadline {
-        Some(deadline) => shut_down_in_time(context, &deadline, &running),
-        None => shut_down_rank_by_rank(context, &running),
+        Some(deadline) => shut_down_in_time(context, &deadline, &running, are_flags_set),
+        None if are_flags_set => shut_down_rank_by_rank(context, &running),
+        None => Ok(()),
     }
 }
 

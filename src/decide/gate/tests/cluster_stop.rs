@@ -41,6 +41,7 @@ impl OrderedStop {
         let pve1 = NodeActivity {
             has_answered_directly: true,
             uptime_secs: 3600,
+            boot_delay_secs: 0,
             version: "9.2.11".to_owned(),
             guests: [(GUEST, guest)].into(),
             tasks: Vec::new(),

@@ -96,6 +96,13 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
     }
 
+    pub(crate) fn get_node_config(&self) -> CallResult {
+        Ok(SimResponse::from_data(match self.executing_sim_node()?.boot_delay_secs {
+            0 => json!({}),
+            secs => json!({ "startall-onboot-delay": secs }),
+        }))
+    }
+
     pub(crate) fn get_node_time(&self) -> CallResult {
         let time = self.world.now.as_second() + self.executing_sim_node()?.clock_ahead;
         Ok(SimResponse::from_data(json!({ "time": time, "localtime": time, "timezone": "Etc/UTC" })))

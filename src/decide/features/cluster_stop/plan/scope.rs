@@ -110,6 +110,7 @@ fn describe_guest(id: GuestId, row: &Guest, servers: &Servers, view: &DecisionVi
 
     if let Some(setup) = find_setup(id, view) {
         guest.rank = setup.start_order.map_or(StartRank::Unordered, StartRank::Order);
+        guest.start_order = setup.start_order;
         guest.start_delay = Period::secs(setup.start_delay_secs.unwrap_or(0).into());
         guest.shutdown_time = setup.shutdown_secs.map_or(SHUTDOWN_TIME_DEFAULT, |secs| Period::secs(secs.into()));
         guest.storages = storages_of(setup);
@@ -118,12 +119,12 @@ fn describe_guest(id: GuestId, row: &Guest, servers: &Servers, view: &DecisionVi
     guest.is_free_of_ceph = layout.is_some_and(|layout| {
         guest.storages.iter().all(|name| layout.stores.get(name).is_some_and(|store| store.ceph.is_none()))
     });
+    guest.is_independent =
+        layout.is_some_and(|layout| !guest.storages.iter().any(|name| servers.is_inside_cluster(name, layout)));
 
     if view.rules.recovery.first.contains(&id) {
-        let outlasts_cluster =
-            layout.is_some_and(|layout| !guest.storages.iter().any(|name| servers.is_inside_cluster(name, layout)));
         guest.needed_until =
-            Some(if outlasts_cluster { NeededUntil::ItsNodeGoesOff } else { NeededUntil::OtherGuestsAreOff });
+            Some(if guest.is_independent { NeededUntil::ItsNodeGoesOff } else { NeededUntil::OtherGuestsAreOff });
     }
     if servers.include_guest(id) {
         guest.rank = StartRank::Server;

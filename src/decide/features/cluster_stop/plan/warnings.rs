@@ -146,7 +146,9 @@ fn warn_of_short_deadline(options: StopOptions, scope: &StopScope, now: Time) ->
 
     let mut hurried = Vec::new();
     for (id, guest) in guests() {
-        let available = age_at(guest_off_by(guest, &deadline, &servers), deadline.flags_set_by);
+        let off_by =
+            if guest.is_independent { deadline.nodes_off_by } else { guest_off_by(guest, &deadline, &servers) };
+        let available = age_at(off_by, deadline.flags_set_by);
         let has_own_time = guest.shutdown_time != SHUTDOWN_TIME_DEFAULT;
         let needed = if has_own_time { guest.shutdown_time.0 } else { USUAL_SHUTDOWN_TIME };
         if available < needed {
