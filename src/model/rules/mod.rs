@@ -272,7 +272,7 @@ pub struct LoopLimits {
     pub empty_apart: Period,
     /// How long all placement groups must be clean before noout is cleared.
     pub clean_for: Period,
-    /// A migration that takes longer is cancelled.
+    /// A migration is cancelled after this time, or after twice its expected time if that is longer.
     #[schemars(extend("formatMinimum" = "1m", "formatNearest" = true, "formatReason" = "a migration that takes longer is cancelled"))]
     pub migration_max: Period,
     /// How long an HA guest may stay on a draining node without moving before it is reported as stuck.
