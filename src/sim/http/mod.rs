@@ -229,6 +229,9 @@ impl SimApiServer {
             .read_cluster(|world| shell::member_state_file_paths_and_contents(world, member))
             .unwrap_or_default();
         files.extend(state);
+        let mut files: Vec<(String, String)> = files.into_iter().map(|(name, text)| (name.to_owned(), text)).collect();
+        files.extend(self.shared.read_cluster(|world| shell::list_interface_files(world, member)).unwrap_or_default());
+
         for (name, text) in files {
             let path = root_dir.join(name);
             let failed = |source| SimApiError::Write { path: path.display().to_string(), source };

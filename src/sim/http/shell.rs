@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::CephView;
+use pitlane_model::observed::InterfaceKind;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::PortError;
 use serde_json::json;
@@ -278,6 +279,23 @@ pub(super) fn member_state_file_paths_and_contents(
     }
     if world.ceph.is_some() {
         files.push(("etc/pve/ceph.conf", "[global]\n".to_owned()));
+    }
+    files
+}
+
+/// The member's interfaces as the kernel shows them, each with a link.
+pub(super) fn list_interface_files(world: &SimCluster, member: &NodeName) -> Vec<(String, String)> {
+    let mut files = Vec::new();
+    for (name, interface) in world.nodes.get(member).iter().flat_map(|node| &node.network.interfaces) {
+        let kind = match interface.kind {
+            InterfaceKind::Port => Some("device".to_owned()),
+            kind => kind.is_bridge().then(|| "bridge".to_owned()),
+        };
+        let folders = interface.uplinks.iter().map(|uplink| format!("lower_{uplink}")).chain(kind);
+
+        let own = [("flags".to_owned(), "0x1003\n"), ("carrier".to_owned(), "1\n")];
+        let entries = folders.map(|folder| (format!("{folder}/uevent"), "")).chain(own);
+        files.extend(entries.map(|(file, text)| (format!("sys/class/net/{name}/{file}"), text.to_owned())));
     }
     files
 }
