@@ -92,7 +92,7 @@ impl Record for StopOrder {
 pub struct StopDeadline {
     /// HA's guests are shut down even if HA is still armed, and the nodes even if `noout` is not set.
     pub flags_set_by: Time,
-    /// A guest that has had its time is stopped by force, and one that was never asked is left to its node.
+    /// A guest that has had its time is stopped by force, and one that cannot be asked is left to its node.
     pub guests_off_by: Time,
     /// Every node is told to shut down, unless a guest that is still within its time needs it.
     pub nodes_told_by: Time,

@@ -177,6 +177,11 @@ impl StopGuest {
         if self.needed_until.is_some() { self.rank.min(StartRank::Needed) } else { self.rank }
     }
 
+    /// The rank that its node gives it.
+    pub fn proxmox_rank(&self) -> StartRank {
+        self.start_order.map_or(StartRank::Unordered, StartRank::Order)
+    }
+
     pub fn is_client_of(&self, server: &Self) -> bool {
         !self.storages.is_disjoint(&server.serves)
     }

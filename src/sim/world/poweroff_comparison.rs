@@ -27,9 +27,9 @@ pub enum SimGuestOutcome {
     StoppedHaGuestIsStarted,
     /// Worse, because a node is out of reach or stays off.
     DeadNode,
-    /// Worse, because it serves a storage, and had too little time after the other guests.
-    ServerWentLast,
-    /// Worse, because pitlane was down or paused, or could not read or call a node.
+    /// Worse, because it is slow and shares its time with the server of a storage or a router, which has to go last.
+    NeededGuestWentLast,
+    /// Worse, because pitlane was down or paused, could not read or call a node, or a node was outside corosync.
     PitlaneWasHindered,
     /// Worse, but the guest was locked only in the real cluster.
     NotComparable,
@@ -116,9 +116,10 @@ impl SimCluster {
     }
 
     /// Whether its shutdown needs more than half of the shortest deadline.
-    fn is_slow_storage_server(&self, id: GuestId) -> bool {
+    fn is_too_slow_for_timetable(&self, id: GuestId) -> bool {
         let secs = self.guests.get(&id).and_then(|guest| guest.shutdown_takes_secs).unwrap_or(0);
-        self.is_storage_server(id) && u64::from(secs) * 2 > DEADLINE_MIN.0.as_secs()
+        let has_router = !self.safety.stop_judge.terms.first_guests.is_empty();
+        (self.is_storage_server(id) || has_router) && u64::from(secs) * 2 > DEADLINE_MIN.0.as_secs()
     }
 
     fn is_pitlane_hindered(&self) -> bool {
@@ -126,6 +127,7 @@ impl SimCluster {
         self.safety.stop_judge.shutdown.storage_order.was_hindered
             || matches!(failures.path, SimNetworkPath::Lost)
             || !failures.slow_nodes.is_empty()
+            || self.nodes.values().any(|node| node.cut.is_some())
             || (failures.helper_lacks_backup_stop && !self.backup_runs.is_empty())
     }
 
@@ -144,7 +146,7 @@ impl SimCluster {
                 (true, false) if is_left_out => SimGuestOutcome::DeadNode,
                 (true, false) if comparison.locked.contains(id) => SimGuestOutcome::NotComparable,
                 (true, false) if comparison.was_hindered => SimGuestOutcome::PitlaneWasHindered,
-                (true, false) if self.is_slow_storage_server(*id) => SimGuestOutcome::ServerWentLast,
+                (true, false) if self.is_too_slow_for_timetable(*id) => SimGuestOutcome::NeededGuestWentLast,
                 (true, false) => SimGuestOutcome::Worse,
             };
             self.record_outcome(outcome, || format!("guest {id} shuts down cleanly only with poweroff"));

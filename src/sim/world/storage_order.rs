@@ -13,6 +13,7 @@ use super::{SimCluster, SimNetworkPath, SimNodeState, SimRunState};
 const CEPH: &str = "Ceph";
 /// How long before the deadline the nodes have to begin to go off.
 const NODES_GO_OFF_SECS: u64 = 140;
+const LAST_MOMENT_SECS: u64 = 15;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct StorageOrderFacts {
@@ -127,9 +128,9 @@ impl SimCluster {
             return false;
         }
 
-        // No shutdown ends such a guest cleanly.
+        // No shutdown ends such a guest cleanly. At the last moment, the comparison with `poweroff` judges.
         let has_stale_lock = guest.lock.is_some() && !self.is_being_backed_up(id);
-        if guest.ignores_shutdown || has_stale_lock {
+        if guest.ignores_shutdown || has_stale_lock || self.is_deadline_within(LAST_MOMENT_SECS) {
             return false;
         }
 

@@ -257,6 +257,6 @@ fn needs_person_with_reason(stop: &ClusterStop) -> bool {
 }
 
 /// As of the last turn. A process that has just started shows none.
-pub(super) fn find_stop_in_force(run: &SequenceRun) -> Option<ClusterStop> {
+fn find_stop_in_force(run: &SequenceRun) -> Option<ClusterStop> {
     run.turn_snapshot().state.stop_in_force().cloned()
 }

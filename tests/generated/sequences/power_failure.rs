@@ -7,7 +7,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_sim::world::poweroff_comparison::{BOOT_COMPARED_AFTER_SECS, SimGuestOutcome};
 use pitlane_stories::check_in_parallel;
 
-use super::cluster_stop::{find_stop_in_force, play_troubles, prepare_stop, start_cluster};
+use super::cluster_stop::{play_troubles, prepare_stop, start_cluster};
 use super::people;
 use super::plan::SequencePlan;
 use super::run::{SequenceRun, run_sequence};
@@ -63,7 +63,7 @@ pub(super) async fn play_power_failure(run: &mut SequenceRun<'_>) -> Result<(), 
 
     run.end_troubles(|_| true).await?;
     endings.iter().try_for_each(|line| run.queue_line(line))?;
-    if find_stop_in_force(run).is_none() {
+    if !run.world().safety.stop_judge.is_stop_in_force {
         return Ok(());
     }
     run.play_line("power is cut").await?;

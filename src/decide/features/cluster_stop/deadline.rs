@@ -51,11 +51,13 @@ pub(super) fn shut_down_in_time(
     let untold: Vec<&RunningGuest> = running.iter().filter(|guest| !was_told(context, &guest.node)).collect();
     let servers = running.iter().map(|guest| stored(context, guest)).filter(|guest| !guest.serves.is_empty());
     let servers: Vec<StopGuest> = servers.cloned().collect();
+    let mut unhurried = Vec::new();
     for guest in &untold {
         let planned = guest_off_by(stored(context, guest), deadline, &servers);
         let has_storage = would_nodes_keep_storage(context, guest, running, &servers);
         note_time_of_force(context, guest, planned, has_storage);
         force_off_if_overdue(context, guest);
+        unhurried.extend(has_storage.then_some(*guest));
     }
 
     let (left, mut pending): (Vec<&RunningGuest>, Vec<&RunningGuest>) =
@@ -63,8 +65,14 @@ pub(super) fn shut_down_in_time(
     mark_nodes_left_to_themselves(context, &left);
     pending.retain(|guest| stored(context, guest).asked_at.is_some() || !has_clients(context, guest, running));
 
-    if context.view.now < deadline.guests_off_by {
-        release_next_ranks(context, &pending, clients_off_by(deadline, &servers), are_flags_set);
+    if context.view.now < deadline.last_order_at() {
+        let mut due = pending.clone();
+        for guest in &unhurried {
+            if unhurried.iter().any(|earlier| would_node_wait_for(context, earlier, guest)) {
+                due.retain(|other| other.id != guest.id);
+            }
+        }
+        release_next_ranks(context, &due, clients_off_by(deadline, &servers), are_flags_set);
         ask_released_guests(context, &pending);
     }
     if pending.is_empty() {
@@ -102,11 +110,24 @@ fn would_nodes_keep_storage(
     let runs_above = |node: &NodeName, rank| running.iter().any(|other| &other.node == node && Some(other.rank) > rank);
 
     if let Some(server) = servers.iter().find(|server| client.is_client_of(server)) {
-        return runs_above(&server.node, Some(server.start_order.map_or(StartRank::Unordered, StartRank::Order)));
+        return runs_above(&server.node, Some(server.proxmox_rank()));
     }
     let hosts = context.stop.scope.nodes.iter().filter(|(_, node)| node.is_needed_by_others);
     let (busy, idle): (Vec<_>, Vec<_>) = hosts.partition(|(name, _)| runs_above(name, None));
     client.is_independent || busy.len() >= idle.len()
+}
+
+/// Whether the node's own shutdown would still wait for `earlier` before it asks `guest`.
+fn would_node_wait_for(context: &StopContext, earlier: &RunningGuest, guest: &RunningGuest) -> bool {
+    let earlier = stored(context, earlier);
+    let guest = stored(context, guest);
+    let is_in_time = earlier.asked_at.is_some_and(|at| is_within_last(context.view.now, at, earlier.shutdown_time.0));
+    is_in_time && queue_of(earlier) == queue_of(guest) && earlier.proxmox_rank() > guest.proxmox_rank()
+}
+
+/// A node shuts HA's guests down apart from the others.
+fn queue_of(guest: &StopGuest) -> (&NodeName, bool) {
+    (&guest.node, guest.is_ha_resource)
 }
 
 fn note_time_of_force(context: &mut StopContext, guest: &RunningGuest, planned: Time, has_storage: bool) {
@@ -153,7 +174,7 @@ fn is_left_to_its_node(context: &StopContext, guest: &RunningGuest) -> bool {
     if asked_at.is_some() {
         return false;
     }
-    if context.is_past(|deadline| deadline.guests_off_by) {
+    if share.is_some() && context.is_past(|deadline| deadline.guests_off_by) {
         return true;
     }
 
@@ -204,8 +225,7 @@ fn unseen_guests<'c>(context: &'c StopContext) -> Vec<&'c StopGuest> {
 }
 
 /// Gives the next rank its share of the time until `end`, once the earlier ones are off or have used up theirs. While a
-/// node's guests have time, they also wait for the flags and for other nodes. HA's guests have a queue of their own, as
-/// in the node's shutdown.
+/// node's guests have time, they also wait for the flags and for other nodes.
 fn release_next_ranks(context: &mut StopContext, pending: &[&RunningGuest], end: Time, are_flags_set: bool) {
     let now = context.view.now;
     let available = age_at(end, now);
@@ -217,7 +237,6 @@ fn release_next_ranks(context: &mut StopContext, pending: &[&RunningGuest], end:
     let unseen = unseen_guests(context).into_iter().filter(is_waited_for);
     let highest = unseen.chain(waiting.iter().map(|(_, guest)| guest)).map(StopGuest::stop_rank).max();
 
-    let queue_of = |guest: &StopGuest| (guest.node.clone(), guest.is_ha_resource);
     for queue in waiting.iter().map(|(_, guest)| queue_of(guest)).collect::<BTreeSet<_>>() {
         // A guest that others need is last in every queue.
         let members = waiting.iter().filter(|(_, one)| queue_of(one) == queue || one.stop_rank() <= StartRank::Needed);

@@ -3,7 +3,9 @@
 
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{NODE_OFF_TIME, SHUTDOWN_TIME_DEFAULT, StopAction, StopDeadline, StopPhase};
+use pitlane_model::cluster_stop::{
+    NODE_OFF_TIME, SHUTDOWN_TIME_DEFAULT, StopAction, StopDeadline, StopGuest, StopPhase,
+};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
 use pitlane_model::proof::{NodeAnswer, PowerOffProof};
@@ -136,18 +138,26 @@ fn may_be_told(context: &StopContext, name: &NodeName, unseen: &[NodeName]) -> b
     let node = &context.stop.scope.nodes[name];
     let may_run_guests = may_go_off_with_guests(name, context.stop, context.view);
 
-    // The node's shutdown cannot take over one that runs already, and would end that guest.
-    let forced_before = Some(time_before(context.view.now, FORCE_TAKES));
-    let mut in_time = context.stop.scope.guests.values().filter(|guest| guest.force_at > forced_before);
-    let is_needed = in_time.any(|guest| &guest.node == name || !guest.is_independent);
-
-    if is_needed && !context.is_past(StopDeadline::last_order_at) {
+    if is_needed_for_shutdown(context, name) {
         false
     } else if is_answering(context, name) {
         may_run_guests || !node.evidence.last_answer.may_be_at_work()
     } else {
         may_run_guests && unseen.contains(name) && !node.evidence.was_told
     }
+}
+
+/// The node's shutdown cannot take over one that runs already, and would end that guest. But a guest that goes down with
+/// the last node needs the remaining time itself.
+fn is_needed_for_shutdown(context: &StopContext, name: &NodeName) -> bool {
+    let has_last_guests = count_kept_guests(context) > 0 || context.stop.scope.own_guest.is_some();
+    if context.is_past(StopDeadline::last_order_at) || (has_last_guests && is_late(context)) {
+        return false;
+    }
+
+    let lately = Some(time_before(context.view.now, FORCE_TAKES));
+    let is_in_time = |guest: &&StopGuest| guest.force_at.max(guest.share.map(|share| share.from)) > lately;
+    context.stop.scope.guests.values().filter(is_in_time).any(|guest| &guest.node == name || !guest.is_independent)
 }
 
 /// Only the deadline lets the last nodes go while another has not taken its order.

@@ -109,8 +109,8 @@ fn describe_guest(id: GuestId, row: &Guest, servers: &Servers, view: &DecisionVi
     guest.debt = if is_owed { StartDebt::Owed } else { StartDebt::None };
 
     if let Some(setup) = find_setup(id, view) {
-        guest.rank = setup.start_order.map_or(StartRank::Unordered, StartRank::Order);
         guest.start_order = setup.start_order;
+        guest.rank = guest.proxmox_rank();
         guest.start_delay = Period::secs(setup.start_delay_secs.unwrap_or(0).into());
         guest.shutdown_time = setup.shutdown_secs.map_or(SHUTDOWN_TIME_DEFAULT, |secs| Period::secs(secs.into()));
         guest.storages = storages_of(setup);
