@@ -38,14 +38,10 @@ pub(crate) async fn read_alerts(
 ) -> Result<(Seen<AlarmsView>, AlertEpisodes), PortError> {
     let polled = poll_alerts_if_due(ports, previous).await;
     let mut episodes = ports.store.load_alert_episodes(since).await?;
-    let superseded =
-        if ports.alarms.is_none() { firings::superseded_episodes_with_successor_start(&episodes) } else { Vec::new() };
-    if !superseded.is_empty() && ports.lease.fencing_token().is_some() {
-        for (old, next) in superseded {
-            ports.store.sync_active_alerts(Vec::new(), vec![old], next).await?;
-        }
-        episodes = ports.store.load_alert_episodes(since).await?;
+    if ports.alarms.is_none() && ports.lease.fencing_token().is_some() {
+        episodes = end_superseded_episodes(ports, episodes, since).await?;
     }
+
     let PollResult::Fresh { view, at } = polled else {
         return Ok((polled.into_view(), episodes));
     };
@@ -74,6 +70,24 @@ pub(crate) async fn read_alerts(
         ingested.resolved
     );
     Ok((Seen::known(view, at), ports.store.load_alert_episodes(since).await?))
+}
+
+/// Without an Alertmanager to poll, only a later episode of the same alert shows that an earlier one has ended. Returns the
+/// episodes as they are stored afterwards.
+async fn end_superseded_episodes(
+    ports: &Ports,
+    episodes: AlertEpisodes,
+    since: Time,
+) -> Result<AlertEpisodes, PortError> {
+    let superseded = firings::superseded_episodes_with_successor_start(&episodes);
+    if superseded.is_empty() {
+        return Ok(episodes);
+    }
+
+    for (old, next) in superseded {
+        ports.store.sync_active_alerts(Vec::new(), vec![old], next).await?;
+    }
+    ports.store.load_alert_episodes(since).await
 }
 
 /// The listed alerts that are not stored as firing.

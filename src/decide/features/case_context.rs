@@ -15,10 +15,10 @@ use pitlane_model::step::{Step, StepAction, StepAttempt, StepId, StepOutcome};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, time_after};
 use pitlane_model::verdict::Verdict;
-use pitlane_model::wait::{AlarmWait, GuestWait, RepairWait, Wait};
+use pitlane_model::wait::{AlarmWait, GuestWait, ReadingSource, RepairWait, Wait};
 
 use crate::gate::{Cleared, clear_step, ensure_policy_acts};
-use crate::view::DecisionView;
+use crate::view::{DecisionView, unread_source_wait};
 
 pub(crate) struct CaseContext<'a> {
     pub view: &'a DecisionView<'a>,
@@ -61,6 +61,11 @@ impl<'a> CaseContext<'a> {
             guests_down_in_ongoing_outage: None,
             guest_watches: Rc::default(),
         }
+    }
+
+    /// Waiting for an unread source makes the next turn come at once, with the node read in detail.
+    pub(crate) fn postpone_start_to_next_turn(&mut self) {
+        self.reason_not_to_start = Some(unread_source_wait(ReadingSource::Node));
     }
 
     pub(crate) fn guest_watch(&self) -> Option<&GuestWatch> {

@@ -51,7 +51,7 @@ use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rounds::{Round, RoundEnding, RoundNode};
 use pitlane_model::rules::MANUAL_POLICY;
 use pitlane_model::time::Time;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::Wait;
 pub(crate) use planned_work::wait_if_overtaken;
 pub use planning::{continue_planning, draft_round};
 pub(crate) use read_plan::plan_round_reads;
@@ -62,7 +62,6 @@ use round_turn::RoundContext;
 pub(crate) use schedules::{advance_schedules, save_schedule_ledger};
 
 use crate::features::case_context::CaseContext;
-use crate::view::unread_source_wait;
 
 /// Opens the round's next case, or holds back the open one. Call it before the cases are decided.
 fn advance_round<'a>(context: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
@@ -170,9 +169,8 @@ fn open_round_case<'a>(context: &mut RoundContext<'a>, node: &NodeName, work: No
     let mut case = CaseContext::new(view, Case::new(id, node.clone(), MANUAL_POLICY.into(), origin, phase, view.now));
     case.case.work = Some(Box::new(work));
     case.record_event(CaseEvent::PersonOpened { node: node.clone(), by, reason });
-    // Hold the new case back for this turn, because the node's details have not been read yet. From the next turn on,
-    // the round checks whether the case may begin.
-    case.reason_not_to_start = Some(unread_source_wait(ReadingSource::Node));
+    // From the next turn on, the round checks whether the case may begin.
+    case.postpone_start_to_next_turn();
     if let Some(entry) = round.node_mut(node) {
         entry.cases.push(id);
     }

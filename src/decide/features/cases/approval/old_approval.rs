@@ -3,13 +3,13 @@
 use pitlane_model::attendance::WorkKey;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::journal::PlanEvent;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::Wait;
 
 use super::withdraw_approval;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::restart_time_box;
 use crate::features::cases::undone_by_hand::is_running_drain_undone;
-use crate::view::{Reading, unread_source_wait};
+use crate::view::Reading;
 
 /// Whether the case could disturb a guest without a further yes. Work with a date begins on that date or not at all.
 pub(crate) fn does_case_rely_on_approval(case: &Case) -> bool {
@@ -39,7 +39,7 @@ pub(crate) fn withdraw_case_approval_if_old(context: &mut CaseContext) -> Result
         context.case.phase = Phase::new_preparing(context.view.now);
         context.case.wait = None;
         // Plans read the stored debts, which this turn only corrects.
-        context.reason_not_to_start = Some(unread_source_wait(ReadingSource::Node));
+        context.postpone_start_to_next_turn();
     }
     Ok(true)
 }

@@ -8,7 +8,7 @@ use pitlane_model::journal::{RepairEvent, WorkEvent};
 use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{CheckWait, ReadingSource, RepairWait, Wait};
+use pitlane_model::wait::{CheckWait, RepairWait, Wait};
 
 use super::stopped_guests::record_stopped_guests;
 use crate::features::case_context::CaseContext;
@@ -18,7 +18,7 @@ use crate::features::cases::{
 };
 use crate::features::preflight::reasons_against_update_in_place;
 use crate::features::rounds::working::run_helper_work;
-use crate::view::{Reading, unread_source_wait};
+use crate::view::Reading;
 
 /// How long after the start of an installation a confirmed fault waits for its end. The fault's case may hand the node
 /// to a technician, who should not cut the power under dpkg, but an installation that hangs must not hold up a repair.
@@ -88,8 +88,8 @@ fn install_packages(context: &mut CaseContext, work: NodeWork) -> Result<Phase, 
     // `Preparing` would forget an abort.
     if is_postponed && context.case.pending_cancellation().is_none() {
         record_step(context, InPlaceUpdateEvent::Postponed);
-        // Hold the case back for the rest of this turn. From the next turn on, the round checks whether it may begin.
-        context.reason_not_to_start = Some(unread_source_wait(ReadingSource::Node));
+        // From the next turn on, the round checks whether it may begin.
+        context.postpone_start_to_next_turn();
         return Ok(Phase::new_preparing(context.view.now));
     }
     next

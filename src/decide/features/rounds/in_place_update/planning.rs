@@ -10,12 +10,11 @@ use pitlane_model::rounds::{InPlaceUpdateEvent, Round, RoundNodePlan, RoundNodeS
 use pitlane_model::rules::DeclaredLocation;
 use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::text::words::format_list;
-use pitlane_model::wait::ReadingSource;
 
 use super::phases::record_step;
 use crate::features::case_context::CaseContext;
 use crate::features::rounds::software_checks::{pending_upgrade, reboot_reason};
-use crate::view::{DecisionView, unread_source_wait};
+use crate::view::DecisionView;
 
 /// The number of packages that are named as the reason for a drain; the rest are only counted.
 const PACKAGES_NAMED_MAX: usize = 5;
@@ -141,6 +140,6 @@ pub(crate) fn drain_if_approved_plan_does(round: &mut Round, context: &mut CaseC
     }
     context.case.phase = Phase::new_preparing(context.view.now);
     // The node's guests have not been read for a drain yet.
-    context.reason_not_to_start = Some(unread_source_wait(ReadingSource::Node));
+    context.postpone_start_to_next_turn();
     record_step(context, InPlaceUpdateEvent::BecomesDrain);
 }
