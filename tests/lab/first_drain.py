@@ -66,7 +66,7 @@ def run_scenarios(script: str, scenarios: tuple[str, ...], package: pathlib.Path
 
 
 def build_test_program() -> str:
-    command = ["cargo", "test", "--workspace", "--locked", "--no-run", "--test", "all", "--message-format", "json"]
+    command = ["cargo", "test", "--workspace", "--locked", "--profile", "sim", "--no-run", "--test", "all", "--message-format", "json"]
     lines = subprocess.run(command, cwd=TOP, check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines()
     return next(made["executable"] for made in map(json.loads, lines) if made.get("executable") and made["target"]["name"] == "all")
 
@@ -165,12 +165,13 @@ def type_install(host: Host, package: pathlib.Path | None) -> None:
     Terminal(host, "apt install --no-install-recommends -y /" + package.name).check_end()
 
 
-def type_init(host: Host) -> None:
+def type_init(host: Host, offers_repairs: bool = True) -> None:
     init = Terminal(host, "pitlane init root@192.0.2.11")
     init.answer_yes("[y/N]")
     init.answer_yes("outside the cluster?")
-    init.wait_for(re.escape("automatic repairs? [Y/n]"))
-    os.write(init.keyboard, b"n\n")
+    if offers_repairs:
+        init.wait_for(re.escape("automatic repairs? [Y/n]"))
+        os.write(init.keyboard, b"n\n")
     init.check_end("pitlane drain NODE")
 
     # The token for served_proxmox.

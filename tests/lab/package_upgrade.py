@@ -1,4 +1,4 @@
-"""The package upgrades release 1.1.0 in the middle of a drain, with `ceph.client` and that release's helper in place.
+"""The package upgrades release 1.2.0 in the middle of a drain, with that release's helper in place.
 
 The old program is built once from git's history, unoptimised, and kept in the tests' cache. Its own `init` and service make the
 configuration, the helper and the store. The sandbox is that of first_drain.py.
@@ -17,16 +17,11 @@ import served_proxmox
 from checks import check
 from first_drain import PAGES, TOP, Host, Terminal
 
-RELEASED_COMMIT = "0802e103"
+RELEASED_COMMIT = "83923627"
 HELPER = pathlib.Path("/usr/local/sbin/pitlane-hand")
 HELPER_SOURCE = "src/adapters/helper/pitlane-hand"
 CONFIG = "etc/pitlane/pitlane.yaml"
 GUESTS = [301, 302]
-# Ceph's real client cannot talk to the simulation, so the host asks a node's.
-CEPH_CLIENT = """\
-#!/bin/bash
-exec /usr/bin/ssh -F /dev/null -o BatchMode=yes -i /etc/ceph-client-key root@%s ceph "${@@Q}"
-""" % served_proxmox.FIRST_NODE
 
 
 def build_release() -> pathlib.Path:
@@ -88,12 +83,9 @@ def is_safe_to_power_off(host: Host) -> bool:
 
 def set_release_up(host: Host, release: pathlib.Path) -> None:
     first_drain.type_install(host, host.package_program(release / "pitlane", release))
-    Terminal(host, "pitlane --version").check_end("pitlane 1.1.0 ")
+    Terminal(host, "pitlane --version").check_end("pitlane 1.2.0 ")
 
-    labkit.put(host.path("usr/bin/ceph"), CEPH_CLIENT, mode=0o755)
-    host.works("install", "-m", "0600", "-o", "pitlane", "/root/.ssh/id_ed25519", "/etc/ceph-client-key")
-    first_drain.type_init(host)
-    check("the release uses ceph.client", "\n  client: " in host.path(CONFIG).read_text())
+    first_drain.type_init(host, offers_repairs=False)
 
     # One guest at a time, so that the drain has a middle.
     with host.path(CONFIG).open("a") as config:
@@ -129,12 +121,9 @@ def check_handover_and_return(host: Host, round_trips: int) -> None:
     check("no migration was repeated", migrated == sorted(GUESTS * 2 * round_trips), migrated)
 
 
-def change_to_helper(host: Host) -> None:
-    """The changelog's steps. Without a client, only the helper can reach Ceph."""
-    replace_once(host.path(CONFIG), r"^  client: .*\n", "")
+def update_helper(host: Host) -> None:
+    """The changelog's step."""
     Terminal(host, "pitlane init root@%s --yes" % served_proxmox.FIRST_NODE).check_end()
-    Terminal(host, "pitlane reload").check_end()
-    host.path("usr/bin/ceph").unlink()
     check("init has replaced the helper", has_helper_of(TOP))
 
 
@@ -151,7 +140,7 @@ def upgrade_during_drain(host: Host, package: pathlib.Path | None, _scenario: st
     check("the configuration is the release's", host.read_configuration() == configuration)
     check("the helper is the release's", has_helper_of(release))
 
-    change_to_helper(host)
+    update_helper(host)
     Terminal(host, "pitlane drain pve3 --yes --when-clear").check_end()
     check_handover_and_return(host, round_trips=2)
     first_drain.kill_service(service)
