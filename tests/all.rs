@@ -1,6 +1,6 @@
 //! The integration tests, apart from the stories' histories and the generators, in one binary that is linked once.
 //!
-//! `cargo test --test all stories::` runs one kind. `tests/run --list` shows the tier of each.
+//! `cargo test --profile sim --test all stories::` runs one kind. `tests/run --list` shows the tier of each.
 
 #[path = "support/child_test.rs"]
 mod child_test;

@@ -32,8 +32,13 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           rustup component add clippy rustfmt
+      - name: Run the two commands of README
+        run: |
+          cargo run -- demo
+          tests/run
       - name: Test with real services
-        run: tests/run quick ci real recovery_pages round_pages
+        if: ${{ !cancelled() }}
+        run: tests/run full ci real recovery_pages round_pages
       - name: Play 1,000 fresh sequences
         if: ${{ !cancelled() }}
         run: PITLANE_SEQUENCES=1000 PITLANE_SEQUENCES_FROM=$((GITHUB_RUN_NUMBER * 1000)) tests/run generated.sequences

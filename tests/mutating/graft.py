@@ -139,7 +139,7 @@ def build(root, tree, target, mutants, known):
 
 def compiled(tree, target):
     """The test programs by package or target, or the compiler's errors: each a text and the places (file, byte) that it is about."""
-    command = ["cargo", "test", "--workspace", "--locked", "--release", "--tests", "--no-run", "--message-format=json"]
+    command = ["cargo", "test", "--workspace", "--locked", "--release", "--lib", "--test", "*", "--no-run", "--message-format=json"]
     for key, value in PROFILE.items():
         command += ["--config", f"profile.release.{key}={value}"]
     # Some lints are errors only because the mutated code is certain to fail when it runs.

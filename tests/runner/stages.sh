@@ -15,7 +15,8 @@ stages=() lane_pids=()
 declare -A group_of=() limit_of=() needs_of=() command_of=() selected=() lane_of=()
 stage_pid='' stage_mark='' lane_name=main niceness=0
 
-# stage GROUP NAME LIMIT NEEDS COMMAND...: declares a stage. NEEDS lists the stages that must have passed before it.
+# stage GROUP NAME LIMIT NEEDS COMMAND...: declares a stage. GROUP may be several, with commas. NEEDS lists the stages that must have
+# passed before it.
 # LIMIT is a duration such as 5m, or idle:SECONDS for a stage that may take any time, unless it does nothing for that long.
 stage() {
     stages+=("$2")
@@ -26,7 +27,7 @@ stage() {
 list_stages() {
     local name
     for name in "${stages[@]}"; do
-        printf '%-8s %-28s %s\n' "${group_of[$name]}" "$name" "${command_of[$name]}"
+        printf '%-10s %-28s %s\n' "${group_of[$name]}" "$name" "${command_of[$name]}"
     done
 }
 
@@ -40,7 +41,7 @@ select_stage() {
 select_by_name() {
     local name found=''
     for name in "${stages[@]}"; do
-        if [[ $1 == "$name" || $1 == "${name%%.*}" || $1 == "${group_of[$name]}" ]]; then
+        if [[ $1 == "$name" || $1 == "${name%%.*}" || ,${group_of[$name]}, == *,"$1",* ]]; then
             select_stage "$name"
             found=yes
         fi

@@ -18,7 +18,7 @@ long package_build install tests/lab/package-test --build-only
 long package.debian package_build tests/lab/package-test --packages target/release-files
 # apt install, init, drain and done at a terminal, with the shipped soak of ten minutes.
 long package.first_drain 'package_build build' tests/lab/package-test --first-drain --packages target/release-files
-# Its first run builds release 1.1.0 from git's history.
+# Its first run builds release 1.2.0 from git's history.
 long package.upgrade 'package_build build' tests/lab/package-test --upgrade --packages target/release-files
 long package.cargo_install install tests/lab/package-test --cargo-install
 # The chart's image and the commands of its README, on a real Kubernetes.
@@ -45,13 +45,13 @@ stage long monitoring_packages "$patient" install tests/lab/install monitoring-s
 long monitoring_systems "$labs monitoring_packages" "${serial[@]}" end_to_end::monitoring_systems::real_systems::
 # From `init` to the repair of a fan, which pitlane sees through /dev/ipmi0 of a node in QEMU.
 stage long qemu_packages "$patient" install tests/lab/install qemu
-long in_band 'build qemu_packages' env PITLANE_PROGRAM=target/debug/pitlane tests/lab/in-band-test
+long in_band 'build qemu_packages' env PITLANE_PROGRAM=target/sim/pitlane tests/lab/in-band-test
 # Restore tests, the monthly report and a failed node's page, in the demo with a real browser.
-long recovery_pages "$browser" "$python" tests/pages/recovery.py demo target/debug/pitlane
+long recovery_pages "$browser" "$python" tests/pages/recovery.py demo target/sim/pitlane
 # Schedules, and a scheduled update from its plan to its report, in the demo with a real browser.
-long round_pages "$browser" "$python" tests/pages/rounds.py demo target/debug/pitlane
+long round_pages "$browser" "$python" tests/pages/rounds.py demo target/sim/pitlane
 # The first screen of six pages for bad days, on a desktop and on a phone.
-long layouts "$browser" "$python" tests/pages/layouts.py target/debug/pitlane
+long layouts "$browser" "$python" tests/pages/layouts.py target/sim/pitlane
 # The real program, killed 200 times in front of servers that speak HTTP and ssh.
 long kills "$labs" env PITLANE_KILLS=200 "${ignored[@]}" end_to_end::kills:: --nocapture
 # `drain` and `done` without a service, killed 100 times.
@@ -63,22 +63,22 @@ for part in {1..6}; do
 done
 
 # These stages take millions of turns, so they use a release build, which also samples nothing.
-long release_build '' "${cargo_test[@]}" --release --test all --test stories --test generated --no-run
+long release_build '' "${any_profile[@]}" --release --test all --test stories --test generated --no-run
 long leases release_build "${release[@]}" leases:: --include-ignored
-long all_stories.histories release_build "${cargo_test[@]}" --release --test stories
+long all_stories.histories release_build "${any_profile[@]}" --release --test stories
 long all_stories.others 'release_build install' "${release[@]}" stories:: --skip stories::crash::
 long_in_parts all_crashes 10 release_build "${release[@]}" stories::crash::
 # 20,000 sequences. Each part must reach every pair of an activity and a trouble.
 for part in {1..4}; do
     long "all_sequences.$part" release_build env PITLANE_SEQUENCES=5000 PITLANE_SEQUENCES_FROM=$(((part - 1) * 5000)) \
-        "${cargo_test[@]}" --release --test generated -- sequences:: --show-output
+        "${any_profile[@]}" --release --test generated -- sequences:: --show-output
 done
 # 2,000 clusters whose guests have changed since their backups.
 long all_sequences.restores release_build env PITLANE_CLUSTERS=2000 \
-    "${cargo_test[@]}" --release --test generated -- clusters::changed_guests --show-output
+    "${any_profile[@]}" --release --test generated -- clusters::changed_guests --show-output
 # Stories and crashes over the real stores. All pairs would take hours there: every single crash, every eleventh pair and 200 seeds.
 for store in sqlite postgres; do
-    long $store 'release_build install' env PITLANE_STORE=$store "${cargo_test[@]}" --release --test stories
+    long $store 'release_build install' env PITLANE_STORE=$store "${any_profile[@]}" --release --test stories
 done
 sample=(PITLANE_PAIRS_APART=11 PITLANE_SEEDS=200 "${release[@]}" stories::crash:: --test-threads=1)
 long sqlite_crashes 'release_build install' env PITLANE_STORE=sqlite "${sample[@]}"

@@ -31,11 +31,11 @@ stage real cluster_suite 20m 'build install' "${short[@]}" end_to_end::cluster_s
 stage real end_to_end.tickets 20m 'build chroots' "${short[@]}" "${real_tickets[@]}" --test-threads=1
 browser='build install python'
 # The web pages in a real browser, in front of the demo's cluster.
-stage real pages         20m "$browser" "$python" tests/pages/walk.py target/debug/pitlane
+stage real pages         20m "$browser" "$python" tests/pages/walk.py target/sim/pitlane
 # Forms that a browser sends after somebody else has changed their subject.
-stage real old_pages     10m "$browser" "$python" tests/pages/old_pages.py target/debug/pitlane
+stage real old_pages     10m "$browser" "$python" tests/pages/old_pages.py target/sim/pitlane
 # Every form of the demo's pages, sent from an old page.
-stage real forms         15m "$browser" "$python" tests/pages/forms.py target/debug/pitlane
+stage real forms         15m "$browser" "$python" tests/pages/forms.py target/sim/pitlane
 # The status page during an incident, with the real program, rsync, git, feed readers and a browser.
-stage real status_page   10m "$browser" "$python" tests/pages/status.py target/debug/pitlane
+stage real status_page   10m "$browser" "$python" tests/pages/status.py target/sim/pitlane
 stage real ceph          25m "$labs ceph_chroot" "${short[@]}" "${real_ceph[@]}" --test-threads=1

@@ -4,10 +4,11 @@
 //! `PITLANE_BLESS=1` rewrites the histories; review the diff as you would an incident report. `PITLANE_STORE=sqlite` or
 //! `PITLANE_STORE=postgres` uses a real store and must give the same histories. `STORY=TEXT` runs only the stories
 //! whose name contains the text; commas separate several texts. `PITLANE_FACTS=1` prints the facts that `expect` lines
-//! can refer to.
+//! can refer to. Without `STORY`, an unoptimised build plays only a sample.
 
 mod changed_lines;
 mod claim_forms;
+mod sample;
 
 use std::cmp::Reverse;
 use std::fs;
@@ -26,6 +27,9 @@ fn every_story_has_its_expected_history() {
     let only = std::env::var("STORY").unwrap_or_default();
     let _database = story_store::database_if_selected();
     let mut selected = selected_stories(&only);
+    if only.is_empty() && sample::is_build_unoptimized() {
+        selected = sample::take_sample(selected);
+    }
     // A long story that starts last would leave the other cores idle.
     selected.sort_by_cached_key(|folder| Reverse(recorded_minutes(folder)));
     let changed_lines = Mutex::default();

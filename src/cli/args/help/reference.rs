@@ -12,7 +12,7 @@ use super::layout::{
 
 const INTRODUCTION: &str = "# Commands
 
-<!-- Generated from the program. To rewrite it: PITLANE_BLESS=1 cargo test -p pitlane-cli reference -->
+<!-- Generated from the program. To rewrite it: PITLANE_BLESS=1 cargo test --lib help::reference -->
 
 Every command with its options and examples, as `pitlane help COMMAND` shows them. [Command line](cli.md) explains how to connect, which
 role a command needs, times, exit codes and JSON.

@@ -1,0 +1,39 @@
+//! The stories that an unoptimised build plays, because all of them would take too long.
+
+use std::collections::BTreeMap;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use super::{recorded_minutes, story_name};
+
+const STORIES_APART: usize = 20;
+/// A story's cost follows its simulated time.
+const MINUTES_MAX: u64 = 180;
+/// From the alert to the node's return.
+const WHOLE_REPAIR: &str = "fan-repair-sends-three-notifications";
+
+/// Cargo tells a test no profile, and some optimised ones have debug assertions.
+pub(crate) fn is_build_unoptimized() -> bool {
+    let program = std::env::current_exe().expect("the test knows its own file");
+    program.parent().is_some_and(|folder| folder.ends_with("debug/deps"))
+}
+
+/// Takes the first short story of each folder, and every twentieth after it.
+pub(crate) fn take_sample(all: Vec<PathBuf>) -> Vec<PathBuf> {
+    let mut by_feature: BTreeMap<Option<&Path>, Vec<&PathBuf>> = BTreeMap::new();
+    let (whole_repair, others): (Vec<&PathBuf>, Vec<&PathBuf>) =
+        all.iter().partition(|story| story_name(story) == WHOLE_REPAIR);
+    assert_eq!(whole_repair.len(), 1, "there is no story {WHOLE_REPAIR}");
+
+    for story in others.into_iter().filter(|story| recorded_minutes(story) <= MINUTES_MAX) {
+        by_feature.entry(story.parent()).or_default().push(story);
+    }
+    let sampled = by_feature.into_values().flat_map(|stories| stories.into_iter().step_by(STORIES_APART));
+    let sample: Vec<PathBuf> = sampled.chain(whole_repair).cloned().collect();
+
+    // The test harness would hide `eprintln!`.
+    let count = format!("{} of {} stories", sample.len(), all.len());
+    writeln!(std::io::stderr(), "Playing {count}. For all: cargo test --profile sim --test stories")
+        .expect("the error output is open");
+    sample
+}
