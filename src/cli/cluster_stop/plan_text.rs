@@ -14,8 +14,8 @@ pub(super) fn format_stop_plan(plan: &StopPlan) -> Message {
     let kept = plan.scope.owed_guests().filter(|(id, _)| plan.scope.is_kept_running(*id, plan.options.powers_off()));
     out.extend(kept.map(|(guest, _)| message!("Guest {guest} of recovery.first goes down with its node.\n")));
     if let Some(within) = plan.options.within {
-        out.push(message!("The nodes are off within {within}. If time is short, a guest waits only for those of its own node. One that is too \
-             slow is stopped by force.\n"));
+        out.push(message!("The nodes are to be off within {within}. If time is short, a guest waits only for those of its own node. One that \
+             is too slow is stopped by force, or keeps its node on for longer.\n"));
     }
     if plan.needs_second_person {
         out.push("A second person has to order the same.\n");

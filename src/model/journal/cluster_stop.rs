@@ -81,7 +81,7 @@ fn describe_order(order: &StopOrder, guests: usize, nodes: usize) -> Message {
         None => format!("{} stops", order.by),
     };
     let power = match order.options.within {
-        Some(within) => message!(" The nodes are off within {within}."),
+        Some(within) => message!(" The nodes are to be off within {within}."),
         None if order.options.power_off => message!(" The nodes are switched off."),
         None => Message::new(),
     };

@@ -114,15 +114,18 @@ fn would_nodes_keep_storage(
     }
     let hosts = context.stop.scope.nodes.iter().filter(|(_, node)| node.is_needed_by_others);
     let (busy, idle): (Vec<_>, Vec<_>) = hosts.partition(|(name, _)| runs_above(name, None));
-    client.is_independent || busy.len() >= idle.len()
+    // Ceph needs most of these hosts, and a share only one.
+    let needed = if client.is_free_of_ceph { 1 } else { idle.len() };
+    client.is_independent || busy.len() >= needed
 }
 
-/// Whether the node's own shutdown would still wait for `earlier` before it asks `guest`.
+/// Whether the node's own shutdown would still wait for `earlier` before it asks `guest`. HA asks all its guests at once.
 fn would_node_wait_for(context: &StopContext, earlier: &RunningGuest, guest: &RunningGuest) -> bool {
     let earlier = stored(context, earlier);
     let guest = stored(context, guest);
     let is_in_time = earlier.asked_at.is_some_and(|at| is_within_last(context.view.now, at, earlier.shutdown_time.0));
-    is_in_time && queue_of(earlier) == queue_of(guest) && earlier.proxmox_rank() > guest.proxmox_rank()
+    let is_ahead = queue_of(earlier) == queue_of(guest) && earlier.proxmox_rank() > guest.proxmox_rank();
+    is_in_time && is_ahead && !guest.is_ha_resource
 }
 
 /// A node shuts HA's guests down apart from the others.
@@ -252,7 +255,9 @@ fn release_next_ranks(context: &mut StopContext, pending: &[&RunningGuest], end:
         let may_begin =
             if are_flags_set { is_hurried || Some(rank) == highest } else { is_hurried && !needs_disarmed_ha };
 
-        let share = share_of_time(rank, &longest_by_rank, available);
+        // HA knows no order, so its last guest must still get the time that HA would give it.
+        let kept_back = if needs_disarmed_ha { HA_SHUTDOWN_TIME } else { Duration::ZERO };
+        let share = share_of_time(rank, &longest_by_rank, available).min(available.saturating_sub(kept_back));
         for (id, guest) in members.filter(|(_, guest)| may_begin && guest.stop_rank() == rank) {
             let until = time_after(now, guest.shutdown_time.0.min(share));
             context.stop.scope.guests.entry(*id).and_modify(|stored| {

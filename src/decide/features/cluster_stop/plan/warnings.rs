@@ -81,7 +81,7 @@ fn warn_of_ha_guests_at_boot(scope: &StopScope, view: &DecisionView) -> Vec<Mess
 
         let StopGuest { kind, node, .. } = &scope.guests[first];
         let command = format!("{} set {first} --onboot {}", kind.cli_command(), u8::from(should_run));
-        let others = if ids.len() > 1 { ", and likewise for the others" } else { "" };
+        let others = if ids.len() > 1 { ", and qm or pct for each other one on its node" } else { "" };
         warnings.push(message!("{consequence}: {}; run [$ {command}] as root on {node}{others}", name_guests(&ids)));
     }
     warnings
