@@ -1,7 +1,7 @@
 # The image that the chart runs, from pitlane's Debian package. In the top directory of pitlane:
 #
 #   .ci/release
-#   docker build -t registry.example.org/pitlane:1.2.0 -f helm/Dockerfile target/release-files
+#   docker build -t registry.example.org/pitlane:1.3.0 -f helm/Dockerfile target/release-files
 FROM debian:13-slim
 
 # Before the package, which would take another id. ssh wants the user to have a name.
