@@ -23,7 +23,7 @@ def main() -> int:
         page.goto(base)
         page.screenshot(
             path=PLACE / "overview.png",
-            clip={"x": 0, "y": 0, "width": 1280, "height": 760},
+            clip={"x": 0, "y": 0, "width": 1280, "height": 808},
         )
         browser.close()
     return 0
