@@ -65,3 +65,26 @@ async fn a_silent_ceph_is_unknown_unless_it_has_neither_a_storage_nor_a_disk() {
         assert_eq!(does_pve2_run_ceph(cluster).await, expected, "{storage} {osd}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_ceph_that_has_its_configuration_but_not_its_directory_is_unknown() {
+    let cluster = |refusal| {
+        healthy_cluster()
+            .with_reply("GET /cluster/ceph/*", Error(500, refusal))
+            .with_reply(OWN_STATUS, Error(500, refusal))
+            .with_reply("GET /storage", Data(json!([{"storage": "vms", "type": "rbd"}])))
+    };
+    let without_directory = || cluster("pveceph configuration not initialized - missing '/etc/pve/ceph'");
+
+    assert_eq!(does_pve2_run_ceph(without_directory()).await, None);
+    let detected = scripted_adapter(&Arc::new(without_directory())).detect_ceph().await;
+    assert!(matches!(detected, DetectedCeph::Unclear { .. }), "{detected:?}");
+
+    for without_configuration in [
+        "pveceph configuration not initialized",
+        "pveceph configuration not initialized - missing '/etc/pve/ceph.conf'",
+        "pveceph configuration not initialized - missing '/etc/pve/ceph.conf', missing '/etc/pve/ceph'",
+    ] {
+        assert_eq!(does_pve2_run_ceph(cluster(without_configuration)).await, Some(false), "{without_configuration}");
+    }
+}

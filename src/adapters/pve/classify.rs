@@ -70,6 +70,9 @@ fn classify_refusal(text: &str) -> PveRefusal {
         PveRefusal::GroupsAreRules
     } else if text.starts_with("no such user (") {
         PveRefusal::NoSuchUser
+    } else if contains("not initialized - missing '/etc/pve/ceph'") {
+        // Only the directory is missing. `ceph.conf` exists, so Ceph may run although the API refuses to ask it.
+        PveRefusal::Other
     } else if contains("pveceph configuration not initialized") || contains("binary not installed: /usr/bin/ceph") {
         PveRefusal::CephNotConfigured
     } else if contains("zfsutils-linux not installed") {
