@@ -291,8 +291,8 @@ pub struct WorkOrderText {
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Prove")]
 pub struct ProofRule {
-    /// How long the checks must keep passing. At least `confirm.within`, so that a flapping part has time to fail
-    /// again.
+    /// How long the checks must keep passing. If the policy matches alerts, at least `confirm.within`, so that a
+    /// flapping part has time to fail again.
     pub soak: Period,
     /// The health checks to run.
     #[schemars(length(min = 1))]
