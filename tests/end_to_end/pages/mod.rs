@@ -93,9 +93,14 @@ fn the_first_drain_of_the_readme_is_that_of_the_guides() {
     // The guide also asks again before the node is switched off.
     let followed = followed.replace("pitlane show pve3\n", "");
 
-    let readme = blocks::read_doc_blocks("../README.md#Use it");
+    let readme = blocks::read_doc_blocks("../README.md");
+    let lines = || readme.iter().flat_map(|block| block.text.lines());
+    let init = lines().find(|line| line.starts_with("pitlane init")).and_then(|line| line.split("  #").next());
+    let drain = lines().find_map(|line| line.strip_prefix("# "));
+    let done = lines().find_map(|line| line.strip_prefix("When the work is done: "));
+    let commands = [init, drain, done].map(|command| command.expect("README shows the command").trim());
     // README links to the installation.
-    let readme = format!("src/packaging/install\n{}", readme[0].text);
+    let readme = format!("src/packaging/install\n{}\n", commands.join("\n"));
 
     assert!(followed.starts_with(&readme), "README:\n{readme}\nthe guides:\n{followed}");
 }
