@@ -16,7 +16,7 @@ use super::evidence::is_unreadable;
 use super::flags::{are_flags_undone, arm_ha, clear_noout};
 use super::guest_starts::{WaitingGuest, start_guests};
 use super::power_off::STOPS_ANSWERING_WITHIN;
-use super::start_obstacles::is_cluster_still_booting;
+use super::start_obstacles::{has_dead_storage, is_cluster_still_booting};
 use crate::rules::cluster_stop::{ensure_pgs_are_active, has_rebooted};
 use crate::view::Reading;
 
@@ -85,7 +85,12 @@ fn ensure_ha_may_be_armed(context: &StopContext, missing: Vec<NodeName>, waiting
 
     // HA would try to start such a guest, and leave it in the state error. Only guests that need HA to start outweigh that.
     let scope = &context.stop.scope;
-    let is_ha_needed = scope.owed_guests().any(|(_, guest)| guest.was_stopped_through_ha);
+    let is_ha_needed = scope.guests.values().any(|guest| match guest.debt {
+        StartDebt::Owed => guest.was_stopped_through_ha,
+        // HA tries another node.
+        StartDebt::GivenUp { .. } => guest.is_ha_resource && has_dead_storage(context, guest),
+        StartDebt::None | StartDebt::Paid { .. } => false,
+    });
     let blocked = waiting.iter().find(|guest| guest.is_off && scope.guests[&guest.id].is_ha_resource);
     if let Some(guest) = blocked.filter(|_| !is_ha_needed) {
         return Err(guest.wait.clone());
