@@ -45,6 +45,8 @@ pub(super) fn note_node_evidence(context: &mut StopContext) {
     let view = context.view;
     let members = view.cluster_even_without_quorum().if_known("the evidence stays as it is");
     let is_any_in_reach = members.is_some() || !context.answering_nodes().is_empty();
+    // A node that the stop has left out may be outside corosync, and then takes all others for offline.
+    let members = members.filter(|members| context.stop.scope.nodes.keys().any(|node| members.is_online(node)));
 
     for (name, mut node) in context.stop.scope.nodes.clone() {
         let is_answering = view.node_activity(&name).is_ok();
