@@ -2,6 +2,9 @@
 //!
 //! - `interface all vmbr1 bonded`: a bridge for all VLANs on `bond0`, which has the ports `ens1f0` and `ens1f1`.
 //! - `interface pve2 vmbr8 bridge`: a bridge that is not VLAN-aware.
+//! - `interface all vmbr9 inner`: a bridge without ports.
+//! - `interface pve2 bond0.210 vlan`: takes that VLAN away from the bridge on `bond0`.
+//! - `interfaces pve2 unlisted`: the API does not list them; also `listed`.
 //! - `interface pve2 bond0 down`; also `up`, and for a port `unplugged`, `miswired`, `plugged` and `speed 1000`, which the
 //!   API does not show.
 //! - `interface pve2 vmbr1 vlans 100-199,310`; with `vlans none` the bridge is not VLAN-aware.
@@ -25,7 +28,7 @@ use crate::setup::parse_number;
 pub(crate) fn apply_node_change_command(world: &mut SimCluster, words: &[&str]) -> Option<Result<(), String>> {
     let now = world.now;
     Some(match words {
-        [subject @ ("interface" | "virtualization" | "root-space"), nodes, rest @ ..] => {
+        [subject @ ("interface" | "interfaces" | "virtualization" | "root-space"), nodes, rest @ ..] => {
             parse_node_change(subject, rest)
                 .and_then(|change| change_nodes(world, nodes, |node| node.apply_change(&change, now)))
         }
@@ -59,6 +62,7 @@ fn change_nodes(world: &mut SimCluster, name: &str, change: impl Fn(&mut SimNode
 fn parse_node_change(subject: &str, words: &[&str]) -> Result<SimNodeChange, String> {
     Ok(match (subject, words) {
         ("interface", [name, rest @ ..]) => SimNodeChange::Interface((*name).to_owned(), parse_interface_change(rest)?),
+        ("interfaces", [state @ ("listed" | "unlisted")]) => SimNodeChange::ListsInterfaces(*state == "listed"),
         ("service", [name, "stops"]) => SimNodeChange::StopService((*name).to_owned()),
         ("virtualization", [state @ ("on" | "off")]) => SimNodeChange::Virtualization(*state == "on"),
         ("root-space", [state @ ("full" | "free")]) => SimNodeChange::RootFull(*state == "full"),
@@ -69,6 +73,8 @@ fn parse_node_change(subject: &str, words: &[&str]) -> Result<SimNodeChange, Str
 fn parse_interface_change(words: &[&str]) -> Result<SimInterfaceChange, String> {
     Ok(match words {
         ["bridge"] => SimInterfaceChange::CreatePlainBridge,
+        ["inner"] => SimInterfaceChange::CreateInnerBridge,
+        ["vlan"] => SimInterfaceChange::CreateVlan,
         ["bonded"] => SimInterfaceChange::CreateBondedBridge,
         [state @ ("up" | "down")] => SimInterfaceChange::Active(*state == "up"),
         ["unplugged"] => SimInterfaceChange::Unplug,

@@ -4,7 +4,7 @@
 //! - `ceph 2`: two OSDs per host. pitlane reaches them through the helper, unless `ceph client` follows.
 //! - `vm 101 on pve2 gib 8 ha`, or `ct` or `stopped` instead of `vm`. Further properties are `cpus N`, `device X`,
 //!   `cdrom X`, `disk N` (local, in GiB), `lock X`, `template` and `deaf`.
-//! - `mode act`; also `observe` and `approve`.
+//! - `mode act`; also `observe` and `approve`. `mode approve for psu` sets it for one policy.
 //! - `at 10m alarm pve2 FAN3`: an alarm starts to fire.
 //! - `after handed-over 5m …`: an event that long after the phase was first entered.
 //! - `until closed`; also `until 2h`, and `until cluster-stopped` for a phase of the cluster's stop.

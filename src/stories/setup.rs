@@ -224,6 +224,11 @@ fn apply_setup_line(
             rules.mode = parse_mode(mode)?;
             builder
         }
+        ["mode", mode, "for", name] => {
+            let policy = rules.policies.iter_mut().find(|policy| policy.name.as_str() == *name);
+            policy.ok_or("no such policy")?.respond.mode = parse_mode(mode)?;
+            builder
+        }
         ["containers", "restart"] => {
             rules.policies.iter_mut().for_each(|p| p.respond.containers = ContainerPolicy::Restart);
             builder

@@ -178,7 +178,9 @@ impl SimCluster {
         let Some(node) = self.nodes.get(name) else { return NodeCapabilities::default() };
         let mut network = self.listed_network(name);
         network.interfaces.retain(|name, interface| !interface.kind.is_bridge() || self.may_see_bridge(name));
-        let bridges = network.interfaces.iter().filter(|(_, interface)| interface.kind.is_bridge());
+        let network = (!node.network.is_unlisted).then_some(network);
+        let interfaces = network.iter().flat_map(|network| &network.interfaces);
+        let bridges = interfaces.filter(|(_, interface)| interface.kind.is_bridge());
         let bridges = bridges.map(|(name, _)| name.clone()).collect();
         let down = node.storages.iter().filter(|(_, storage)| storage.inactive);
         let storages_down = down.map(|(storage, _)| storage.clone()).collect();
@@ -188,7 +190,7 @@ impl SimCluster {
             version: node.version.clone(),
             bridges,
             storages_down,
-            network: Some(network),
+            network,
             services: node.services.clone(),
             ..machine
         }

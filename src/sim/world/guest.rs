@@ -373,9 +373,15 @@ impl SimCluster {
         }
         let has_quorum = self.has_quorum(node);
         self.nodes.entry(node.clone()).and_modify(|member| member.awaits_quorum = !has_quorum);
+        starting.retain(|id| has_quorum && !self.ha.keeps_from_starting_at_boot(*id));
+        if !starting.is_empty() {
+            self.start_bulk_task(node, "startall", 1);
+        }
         for id in starting {
-            if !self.ha.keeps_from_starting_at_boot(id) && has_quorum {
-                self.try_start_guest(SimActor::Human, id);
+            let kind = if self.guests[&id].kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
+            if self.try_start_guest(SimActor::Human, id) {
+                let task = TimedTask { kind, secs: 1, status: "OK", then: TaskEndAction::Nothing };
+                self.start_timed_task(SimActor::Human, node, Some(id), task);
             }
         }
     }

@@ -28,6 +28,9 @@ pub struct SimNetwork {
     /// The changes that the API already shows and that the next boot applies.
     pub staged: Vec<(String, SimInterfaceChange)>,
     pub changed_at: Option<Time>,
+    /// The API's list of the interfaces times out.
+    #[serde(default)]
+    pub is_unlisted: bool,
 }
 
 impl Default for SimNetwork {
@@ -39,6 +42,7 @@ impl Default for SimNetwork {
             miswired: BTreeSet::new(),
             staged: Vec::new(),
             changed_at: None,
+            is_unlisted: false,
         };
         network.add_plain_bridge(DEFAULT_BRIDGE);
         network
@@ -62,6 +66,13 @@ impl SimNetwork {
         let Some(interface) = self.interfaces.get(name) else { return true };
         let has_uplink = interface.uplinks.is_empty() || interface.uplinks.iter().any(|uplink| self.has_link(uplink));
         interface.is_active && !self.unplugged.contains(name) && has_uplink
+    }
+
+    /// Whether a VLAN interface on a port of the bridge gets the VLAN's packets before the bridge does.
+    fn is_vlan_diverted(&self, bridge: &str, vlan: u16) -> bool {
+        let bridge = self.interfaces.get(bridge).filter(|bridge| bridge.is_vlan_aware);
+        let mut ports = bridge.into_iter().flat_map(|bridge| &bridge.uplinks);
+        ports.any(|port| self.interfaces.contains_key(&format!("{port}.{vlan}")))
     }
 
     pub(super) fn card_refusal_message(&self, card: &NetworkCard) -> Option<String> {
@@ -131,7 +142,8 @@ impl SimCluster {
         let card = guest.network_card();
         let vlans = node.network.interfaces.get(&card.bridge).and_then(|bridge| bridge.vlans.as_ref());
         let drops_vlan = vlans.is_some_and(|vlans| card.vlans().any(|vlan| !vlans.contains(vlan)));
-        drops_vlan || !node.network.has_link(&card.bridge)
+        let is_diverted = card.tag.is_some_and(|tag| node.network.is_vlan_diverted(&card.bridge, tag));
+        drops_vlan || is_diverted || !node.network.has_link(&card.bridge)
     }
 
     pub(super) fn assert_guest_keeps_its_network(&mut self, id: GuestId, to: &NodeName) {

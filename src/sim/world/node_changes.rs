@@ -13,6 +13,8 @@ pub enum SimNodeChange {
     StopService(String),
     Virtualization(bool),
     RootFull(bool),
+    /// Whether the API answers when it is asked for the node's interfaces.
+    ListsInterfaces(bool),
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -20,6 +22,10 @@ pub enum SimInterfaceChange {
     /// Creates a VLAN-aware bridge for all VLANs on `bond0`, which has the ports `ens1f0` and `ens1f1`.
     CreateBondedBridge,
     CreatePlainBridge,
+    /// Creates a bridge without ports, which connects only the guests of its own node.
+    CreateInnerBridge,
+    /// Creates a VLAN interface such as `bond0.210`, which takes that VLAN away from a VLAN-aware bridge on its parent.
+    CreateVlan,
     Active(bool),
     Unplug,
     PlugIn,
@@ -37,6 +43,8 @@ impl SimInterfaceChange {
             Self::Mtu(_) => Some(StagedSetting::Mtu),
             Self::CreateBondedBridge => Some(StagedSetting::VlanAwareness),
             Self::CreatePlainBridge
+            | Self::CreateInnerBridge
+            | Self::CreateVlan
             | Self::Active(_)
             | Self::Unplug
             | Self::PlugIn
@@ -52,6 +60,11 @@ impl SimNetwork {
         match change {
             SimInterfaceChange::CreateBondedBridge => self.add_bonded_bridge(name),
             SimInterfaceChange::CreatePlainBridge => self.add_plain_bridge(name),
+            SimInterfaceChange::CreateInnerBridge => self.add_interface(name, InterfaceKind::Bridge, &[]),
+            SimInterfaceChange::CreateVlan => {
+                let parent = name.rsplit_once('.').map(|(parent, _)| parent);
+                self.add_interface(name, InterfaceKind::Vlan, parent.as_slice());
+            }
             SimInterfaceChange::Active(is_active) => interface.is_active = *is_active,
             SimInterfaceChange::Unplug => self.unplugged.extend([name.to_owned()]),
             SimInterfaceChange::PlugIn => {
@@ -98,6 +111,7 @@ impl SimNode {
             }
             SimNodeChange::Virtualization(is_on) => self.machine.has_virtualization = Some(*is_on),
             SimNodeChange::RootFull(is_full) => self.machine.is_root_full = *is_full,
+            SimNodeChange::ListsInterfaces(is_listed) => self.network.is_unlisted = !is_listed,
         }
     }
 

@@ -7,6 +7,7 @@
 //! - A guest with a green card runs again after its node dies, through the printed plan or HA ([`node_failure`]).
 //! - The restore of a guest that has changed loses no more than was said, and fits ([`changed_guests`]).
 //! - On a healthy cluster, harmless events cause no NO, no drain and no lasting wait ([`healthy`]).
+//! - Work that nobody attends harms no guest, and a healthy cluster needs no person for it ([`unattended`]).
 //!
 //! `PITLANE_CLUSTERS=5000` sets the number of seeds and `PITLANE_CLUSTERS_FROM` the first one. A failure prints its
 //! seed and a minimized story script.
@@ -19,6 +20,7 @@ mod healthy;
 mod node_failure;
 mod obstacles;
 mod trial;
+mod unattended;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};

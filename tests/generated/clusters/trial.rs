@@ -23,6 +23,8 @@ pub(crate) enum TrialOutcome {
     Refused,
     Recovered,
     Updated,
+    /// The work waits for a person.
+    Asked,
     NoGreenCard,
     FailuresReported,
     /// Has an entry for each time that a property was judged.
@@ -41,6 +43,7 @@ pub(crate) enum TrialFailureKind {
     LostProcessorFeature,
     LostNetwork,
     LostStorage,
+    OtherPowerState,
     Unfinished,
     NotHome,
     FalseNo,

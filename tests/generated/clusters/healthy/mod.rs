@@ -5,13 +5,13 @@ mod events;
 mod failing_guests;
 mod ha_rules;
 mod judge;
-mod site;
+pub(super) mod site;
 
 use super::trial::{TrialFn, TrialOutcome};
 use super::{assert_share, selected_seeds, try_seeds};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Work {
+pub(super) enum Work {
     Drain,
     Update,
     Recovery,

@@ -11,8 +11,8 @@ const UNUSABLE_GIB: u64 = 10;
 const GUESTS_PER_NODE_MAX: u64 = 8;
 const EVENT_PERCENT: u8 = 25;
 
-pub(super) struct HealthySite {
-    pub work: Work,
+pub(crate) struct HealthySite {
+    pub(super) work: Work,
     pub nodes: Vec<String>,
     /// The node that is drained, is updated or dies.
     pub subject: String,
@@ -23,12 +23,12 @@ pub(super) struct HealthySite {
 }
 
 pub(super) fn draw_healthy_cluster(seed: u64) -> GeneratedCluster {
-    draw_site_and_cluster(seed).1
+    draw_site_and_cluster(seed, Work::of_seed(seed)).1
 }
 
 /// The seed's healthy cluster, in which some VMs fail at or after one of their moves.
 pub(super) fn draw_cluster_with_failing_guests(seed: u64) -> GeneratedCluster {
-    let (site, mut cluster) = draw_site_and_cluster(seed);
+    let (site, mut cluster) = draw_site_and_cluster(seed, Work::of_seed(seed));
     let mut rng = RandomStream::from_seed(seed).stream("failing guests");
     for id in site.vms.iter().take(2) {
         let nth = 1 + rng.next_below(2);
@@ -41,7 +41,7 @@ pub(super) fn draw_cluster_with_failing_guests(seed: u64) -> GeneratedCluster {
     cluster
 }
 
-fn draw_site_and_cluster(seed: u64) -> (HealthySite, GeneratedCluster) {
+pub(in crate::clusters) fn draw_site_and_cluster(seed: u64, work: Work) -> (HealthySite, GeneratedCluster) {
     let seed_rng = RandomStream::from_seed(seed);
     let mut rng = seed_rng.stream("healthy site");
     let count = rng.pick_one(&[3, 3, 4, 5, 6]);
@@ -50,8 +50,7 @@ fn draw_site_and_cluster(seed: u64) -> (HealthySite, GeneratedCluster) {
     let nodes: Vec<String> = (1..=count).map(|number| format!("pve{number}")).collect();
     let subject = rng.pick_one(&nodes);
     let has_ceph = rng.roll_percent(50);
-    let mut site =
-        HealthySite { work: Work::of_seed(seed), nodes, subject, has_ceph, vms: Vec::new(), ha_guests: Vec::new() };
+    let mut site = HealthySite { work, nodes, subject, has_ceph, vms: Vec::new(), ha_guests: Vec::new() };
 
     let mut header = format!("nodes {count} gib {node_gib}\nchannels pager ops\nsoak 10s\nbmc\nmonitor proxmox bmc\n");
     header += if has_ceph { "ceph 2\n" } else { "" };
