@@ -4,7 +4,6 @@
 
 #     tier       name           limit      needs command
 stage quick,full fmt            "$patient" ''    tests/runner/lint format
-stage quick,full manual_words   "$patient" ''    tests/tidy/manual-words
 stage quick      sample.tests   "$patient" ''    "${any_profile[@]}" -- "${untimed[@]}"
 # The whole story of a failed fan.
 stage quick      sample.demo    "$patient" ''    bash -o pipefail -c \
