@@ -119,6 +119,12 @@ pub(crate) async fn schedule_drain(
     let node = super::parse_node_name(&args.node)?;
     let reason = args.reason.clone();
     let shut_down = args.guests_to_shut_down();
+    // The date may be planned while the cluster cannot be read.
+    if args.yes
+        && let Ok(judged) = super::plan::fetch_plan(client, &node, &shut_down).await
+    {
+        super::drain::print_warnings_for_yes(judged.for_manual_drain(), args.wait.wait, printer);
+    }
     let request =
         RequestKind::Schedule { node, reason, yes: args.yes, at: start_time, lasts: args.date.lasts, shut_down };
     let case = request::submit_and_await_acceptance(client, &request, None).await?;

@@ -177,6 +177,7 @@ pub(crate) fn apply_infrastructure_command(world: &mut SimCluster, words: &[Stri
         ["mds", "standby-replay", "for", filesystem] => {
             world.ceph.as_mut().ok_or("no Ceph")?.standby_replay.insert((*filesystem).to_owned());
         }
+        ["mds", "standby-replay", "off"] => world.ceph.as_mut().ok_or("no Ceph")?.standby_replay.clear(),
         ["mds", node, rest @ ..] => {
             let serves = match rest {
                 [] => None,

@@ -117,6 +117,9 @@ impl<'a> Drain<'a> {
         if self.may_ask() && observes {
             return self.show_plan_in_observe_mode(judged);
         }
+        if args.yes {
+            print_warnings_for_yes(judged, self.needs_following(), *printer);
+        }
         let scheduled = open.as_ref().filter(|case| case.schedule.pending_date().is_some());
         let consent = self.obtain_consent(judged, open.as_ref()).await?;
         let begins_early = scheduled.filter(|_| args.now || matches!(consent, Consent::ToPlan(_)));
@@ -378,6 +381,15 @@ impl<'a> Drain<'a> {
 fn is_returning_node_to_service(case: &Case) -> bool {
     let is_after_work = matches!(case.phase, Phase::Proving { .. } | Phase::GivingBack { .. });
     is_after_work && case.in_place.is_none() && case.conversation.hold().is_none()
+}
+
+/// `--yes` answers a question that is not shown. A command that follows the case prints the plan's warnings from the
+/// journal.
+pub(crate) fn print_warnings_for_yes(judged: &VerdictWithPlan, follows_case: bool, printer: Printer) {
+    let warnings = judged.verdict.planned_downtime().chain(judged.verdict.warnings());
+    for warning in warnings.filter(|warning| !follows_case || warning.is_transient_warning()) {
+        printer.print_hint(message!("{}: {warning}.", warning.label_in_plan()));
+    }
 }
 
 /// Says that `--yes` approved nothing, if the case does not hold it. The cluster or the case's policy then observes.

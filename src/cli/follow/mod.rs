@@ -135,7 +135,7 @@ impl<'a> CaseFollower<'a> {
             match deadline.run_before_deadline(self.read_case()).await {
                 Ok(view) => {
                     seen_at = Instant::now();
-                    display.show_case(&view);
+                    display.show_case(&view, self.is_plan_unseen);
                     if let Some(end) = result_if_wait_over(&view.case, self.goal) {
                         drop(display);
                         end?;

@@ -66,9 +66,10 @@ impl ProgressDisplay {
     }
 
     /// Prints the view's journal entries, and shows its state.
-    pub(crate) fn show_case(&self, view: &CaseView) {
+    pub(crate) fn show_case(&self, view: &CaseView, is_plan_unseen: bool) {
         // While the plan waits for its approval, the question shows the warnings.
-        let is_asked = self.printer.is_interactive() && view.case.phase.name() == PhaseName::Preparing;
+        let is_asked =
+            !is_plan_unseen && self.printer.is_interactive() && view.case.phase.name() == PhaseName::Preparing;
         let is_warning = |line: &JournalLine| matches!(line.note.what, JournalEvent::Plan(PlanEvent::Warned { .. }));
         view.story.iter().filter(|line| !(is_asked && is_warning(line))).for_each(|line| self.print_entry(line));
         self.announce_soak(view);

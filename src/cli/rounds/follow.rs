@@ -33,6 +33,8 @@ pub(super) struct RoundFollower<'a> {
     may_ask: bool,
     /// The plan to which that person has said yes. With `second_person` it goes on waiting.
     agreed: Option<PlanHash>,
+    /// `--yes` has approved a plan whose warnings have not been printed yet.
+    has_unread_warnings: bool,
     /// The command that follows the round again.
     follow_again: Message,
 }
@@ -48,6 +50,7 @@ impl<'a> RoundFollower<'a> {
             printer,
             may_ask: false,
             agreed: None,
+            has_unread_warnings: false,
             follow_again: message!("[pitlane update show {name}]"),
         }
     }
@@ -58,7 +61,8 @@ impl<'a> RoundFollower<'a> {
     }
 
     pub(super) async fn start_and_follow(mut self, start: RoundRequest) -> CliResult {
-        if let RoundRequest::Start { hash, .. } = &start {
+        if let RoundRequest::Start { hash, yes, .. } = &start {
+            self.has_unread_warnings = *yes;
             self.agreed.clone_from(hash);
         }
         request_and_await_reply(self.client, &RequestKind::Round(start), Some(&self.deadline), self.printer).await?;
@@ -99,6 +103,12 @@ impl<'a> RoundFollower<'a> {
                 continue;
             }
 
+            if let Some(plan) = &view.plan
+                && std::mem::take(&mut self.has_unread_warnings)
+                && !view.shows_plan()
+            {
+                plan.describe_warnings().for_each(|warning| printer.print_hint(warning));
+            }
             if let Some(changes) = describe_round_changes(client, &view, last.as_ref(), &mut printed_texts).await {
                 let text = screen::fit_to_terminal(changes.trim_end());
                 printer.print_event(&text, || json!({"event": "round", "round": view.to_json_value()}));

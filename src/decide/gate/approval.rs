@@ -5,6 +5,7 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::cluster_stop::StopAction;
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::owed::StoppedGuest;
 use pitlane_model::plan::{MoveMethod, Plan};
 use pitlane_model::recovery::PowerOrderState;
 use pitlane_model::rules::rounds::{RebootMode, RoundWork};
@@ -63,9 +64,15 @@ pub(crate) fn ensure_move_is_in_plan(
 }
 
 fn ensure_shutdown_is_approved(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
-    let plan = approved_plan(intent)?;
     ensure_own_guest_keeps_running(intent, view)?;
-    intent.guests.iter().try_for_each(|(guest, _)| ensure_guest_is_covered(*guest, plan.stops.contains_key(guest)))
+    for (guest, _) in &intent.guests {
+        // The drain's approval also covers undoing what the node's boot has done.
+        let state = intent.case.and_then(|case| case.owed.stopped_guests.get(guest));
+        if state != Some(&StoppedGuest::StartedByBoot) {
+            ensure_guest_is_covered(*guest, approved_plan(intent)?.stops.contains_key(guest))?;
+        }
+    }
+    Ok(())
 }
 
 /// No approval covers a stop of pitlane's own guest. A plan can have one if it is older than the setting `self`.

@@ -1,5 +1,6 @@
 //! A node with a firing fault whose policy drains is no target, whatever became of its case. Neither is a node whose
-//! update in place has begun and has not passed its health checks.
+//! update in place has begun and has not passed its health checks. A drain may use a node that is only doubtful, if a
+//! person has accepted that risk.
 
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::fault::Fault;
@@ -9,13 +10,15 @@ use pitlane_model::wait::Wait;
 
 use super::intent::{ActionKind, Intent};
 use super::{RuleScope, refuse_target};
-use crate::rules::targets::{MigrationObstacle, find_faulty_targets};
+use crate::rules::target_risks::find_unaccepted_risk;
+use crate::rules::targets::{MigrationObstacle, find_faulty_targets, find_unfit_targets};
 use crate::view::{DecisionView, latest_period_start};
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;
     match kind {
-        Evacuate | HaEvacuate | Return | Failback | RestoreTest => RuleScope::Checked(ensure_targets_are_sound),
+        Evacuate | HaEvacuate => RuleScope::Checked(ensure_risks_are_accepted),
+        Return | Failback | RestoreTest => RuleScope::Checked(ensure_targets_are_sound),
         HaReturn => RuleScope::Checked(ensure_abort_covers_faults),
         Recover => RuleScope::Exempt("the guest is down, so the plan takes a faulty node if no other fits"),
         MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
@@ -23,6 +26,15 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
         Shutdown | NodeJob | Power | DisarmHa | ClusterShutdown | ForceStop | NodeOff | Hold | Chore | Release
         | CallOff => RuleScope::Unrelated,
     }
+}
+
+fn ensure_risks_are_accepted(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let Some(case) = intent.case else { return ensure_targets_are_sound(intent, view) };
+    for (guest, node) in &intent.guests {
+        refuse_target(*guest, node, find_unfit_targets(Some(&case.node), view)?.remove(node))?;
+        refuse_target(*guest, node, find_unaccepted_risk(*guest, node, case, view)?)?;
+    }
+    Ok(())
 }
 
 fn ensure_targets_are_sound(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {

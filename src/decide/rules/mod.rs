@@ -37,6 +37,7 @@ pub(crate) mod replication;
 pub(crate) mod residents;
 pub(crate) mod return_obstacles;
 pub(crate) mod shared_budgets;
+pub(crate) mod target_risks;
 pub(crate) mod targets;
 pub(crate) mod task_evidence;
 pub(crate) mod time_box;

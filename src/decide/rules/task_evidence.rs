@@ -29,9 +29,9 @@ pub(crate) fn ensure_no_migration_to(node: &NodeName, view: &DecisionView) -> Re
     Ok(())
 }
 
-/// Waits for the migrations that have not named their target, if they began before the node was empty for
-/// `empty_apart`. A later one counts only once it names the node: otherwise a balancer that keeps moving guests among
-/// the other nodes would hold up the work forever.
+/// Waits for the migrations that have not named their target. A VM's names it within seconds, so one that began after the
+/// node was empty for `empty_apart` counts only once it names the node: otherwise a balancer that keeps moving guests
+/// among the other nodes would hold up the work forever. A container's names it only after the container's shutdown.
 ///
 /// # Errors
 /// Such a migration is running.
@@ -40,7 +40,8 @@ pub(crate) fn wait_for_unknown_targets(node: &NodeName, empty_since: Time, view:
     let latest_start = time_after(empty_since, view.rules.limits.empty_apart.0);
 
     for (guest, task) in list_migrations_that_can_reach(node, tasks, view.cluster()?) {
-        if task.started <= latest_start && !is_target_known(guest, task, tasks, view)? {
+        let is_container = task.kind == "vzmigrate";
+        if (is_container || task.started <= latest_start) && !is_target_known(guest, task, tasks, view)? {
             return Err(DrainWait::MigrationTargetUnknown { guest, node: node.clone() }.into());
         }
     }
@@ -212,8 +213,19 @@ mod tests {
     }
 
     #[test]
-    fn a_late_migration_counts_only_once_it_names_the_node() {
-        let migrating_to = |target| observe_tasks(&[("pve1", "vzmigrate")], target);
+    fn a_late_migration_of_a_container_counts_until_it_names_its_target() {
+        let wait = |target| {
+            let observed = observe_tasks(&[("pve1", "vzmigrate")], target);
+            let empty_since = observed.at - Duration::from_secs(60);
+            judge_pve2(&observed, |node, view| wait_for_unknown_targets(node, empty_since, view))
+        };
+        assert!(wait(None).is_err());
+        assert!(wait(Some("pve3")).is_ok());
+    }
+
+    #[test]
+    fn a_late_migration_of_a_vm_counts_only_once_it_names_the_node() {
+        let migrating_to = |target| observe_tasks(&[("pve1", "qmigrate")], target);
         let unnamed = migrating_to(None);
         let wait =
             |empty_since: Time| judge_pve2(&unnamed, |node, view| wait_for_unknown_targets(node, empty_since, view));

@@ -19,11 +19,9 @@ use crate::view::{DecisionView, LastReading, MemberMatch, fault_confirmation, fi
 /// Ended alerts are kept for several days, so a case younger than this still has its alerts on record.
 const ALERTS_ON_RECORD: Duration = Duration::from_secs(24 * 3600);
 
-/// Whether an operator must approve this case's plan, regardless of the mode.
-pub(crate) fn needs_approval(case: &Case, view: &DecisionView) -> bool {
-    // Once the case's alerts are deleted, their domain cannot be checked.
-    let forgotten = age_at(view.now, case.opened_at) > ALERTS_ON_RECORD && faults_of_case(case, view).next().is_none();
-    forgotten || unknown_domain_warning(case, view).is_some()
+/// Once the case's alerts are deleted, their domain cannot be checked, and an operator must approve its plan.
+pub(crate) fn are_alerts_forgotten(case: &Case, view: &DecisionView) -> bool {
+    age_at(view.now, case.opened_at) > ALERTS_ON_RECORD && faults_of_case(case, view).next().is_none()
 }
 
 /// Returns a warning for the plan if the case depends on an alert from an unknown domain. Returns `None` if the other

@@ -94,7 +94,7 @@ pub(crate) struct DecisionView<'a> {
     /// A cache for the same reason.
     alarming_nodes: OnceCell<BTreeSet<NodeName>>,
     /// A cache, because the faults of targets are asked for every guest.
-    draining_faults: OnceCell<BTreeMap<NodeName, FaultKey>>,
+    draining_faults: OnceCell<BTreeMap<NodeName, Vec<FaultKey>>>,
 }
 
 impl<'a> DecisionView<'a> {
@@ -308,15 +308,18 @@ impl<'a> DecisionView<'a> {
         Ok(self.derived.firing_faults())
     }
 
-    /// The first firing fault of each node whose policy drains.
-    pub(crate) fn first_draining_fault_by_node(&self) -> Result<&BTreeMap<NodeName, FaultKey>, Wait> {
+    /// The first firing fault of each class whose policy drains, for each node.
+    pub(crate) fn draining_faults_by_node(&self) -> Result<&BTreeMap<NodeName, Vec<FaultKey>>, Wait> {
         let firing = self.firing_faults()?;
         Ok(self.draining_faults.get_or_init(|| {
-            let mut first = BTreeMap::new();
+            let mut by_node: BTreeMap<NodeName, Vec<FaultKey>> = BTreeMap::new();
             for fault in firing.filter(|fault| self.does_fault_drain(fault)) {
-                first.entry(fault.key.node.clone()).or_insert_with(|| fault.key.clone());
+                let faults = by_node.entry(fault.key.node.clone()).or_default();
+                if faults.iter().all(|known| known.class != fault.key.class) {
+                    faults.push(fault.key.clone());
+                }
             }
-            first
+            by_node
         }))
     }
 

@@ -11,7 +11,7 @@ use crate::harm::GuestHarm;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::plan::{PlanApproval, TimingChanges};
 use crate::time::{Time, age_at, time_after};
-use crate::wait::{CustomerWait, Wait};
+use crate::wait::{CustomerWait, TargetWait, Wait};
 
 /// The scheduling state of a case. It is empty if the case begins as soon as possible and the cluster has no customers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,13 +83,21 @@ pub struct ApprovedEffect {
     pub approval: PlanApproval,
     /// The approved harm to each guest that is affected at all.
     pub harm: BTreeMap<GuestId, GuestHarm>,
-    /// The names of the approved warnings.
+    /// What [`ApprovedEffect::names_of`] gives for the approved warnings.
     pub warnings: BTreeSet<String>,
 }
 
 impl ApprovedEffect {
     pub fn covers_warning(&self, warning: &Wait) -> bool {
-        self.warnings.contains(warning.name())
+        Self::names_of(warning).iter().all(|name| self.warnings.contains(name))
+    }
+
+    /// A warning is approved by its name, whatever it is about. Each risk of a target is a decision of its own.
+    pub fn names_of(warning: &Wait) -> Vec<String> {
+        match warning {
+            Wait::Target(TargetWait::TargetAtRisk { .. }) => warning.consent_keys(),
+            _ => vec![warning.name().to_owned()],
+        }
     }
 }
 

@@ -123,6 +123,11 @@ pub enum DrainEvent {
         name: String,
         node: NodeName,
     },
+    /// The guest was off before the case, and is shut down again.
+    StartedByBoot {
+        guest: GuestId,
+        name: String,
+    },
     RunsAgain {
         guest: GuestId,
         name: String,
@@ -234,6 +239,9 @@ impl ToMessage for DrainEvent {
             Self::AnswersAgain { guest, name } => message!("Guest {guest} ({name}) shows signs of life again."),
             Self::GuestResumed { guest, name, node } => {
                 message!("Guest {guest} ({name}) is paused on {node} and not locked; it is resumed.")
+            }
+            Self::StartedByBoot { guest, name } => {
+                message!("Guest {guest} ({name}) was off, and the node's boot has started it; it is shut down again.")
             }
             Self::RunsAgain { guest, name } => message!("Guest {guest} ({name}) runs again."),
             Self::BroughtBack { guest, name, from, to, why } => {

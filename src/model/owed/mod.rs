@@ -43,6 +43,9 @@ pub struct Owed {
     /// Guests that pitlane shut down and that were then seen running, such as those that their node starts at boot.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub running_again: BTreeSet<GuestId>,
+    /// The node's guests that were off when the drain began. Its boot may start them, and they are shut down again.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub stopped_guests: BTreeMap<GuestId, StoppedGuest>,
     /// HA guests that HA's rules keep from returning by themselves, such as those that are kept together.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub held_by_ha_rules: BTreeSet<GuestId>,
@@ -78,6 +81,14 @@ pub struct Owed {
     /// When the case was aborted, if that was before `GivingBack` began.
     #[serde(rename = "aborted_at", default, skip_serializing_if = "Option::is_none")]
     pub abort_before_giving_back: Option<Time>,
+}
+
+/// The state of a guest that has to be off after the case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StoppedGuest {
+    Off,
+    StartedByBoot,
 }
 
 /// The health checks that a node has to pass again before more guests return to it.

@@ -33,21 +33,21 @@ impl MultiMdsFilesystems {
         self.0.is_empty()
     }
 
-    /// For each filesystem a short statement of what it has, and the warning with the commands.
-    pub fn statements_and_warnings(&self) -> impl Iterator<Item = (String, String)> {
-        self.0.iter().map(|(name, settings)| {
+    /// For each filesystem what it has, with the commands that change that.
+    pub fn list_warnings(&self) -> Vec<String> {
+        let warnings = self.0.iter().map(|(name, settings)| {
             let changes = setting_changes(name, *settings);
             let has = format!("CephFS {name} has {}", format_list(changes.iter().map(|change| &change.found)));
             let reduce: Vec<&str> = changes.iter().map(|change| change.reduce.as_str()).collect();
             let restore = restore_commands(changes.iter());
             let afterwards = if restore.is_empty() { String::new() } else { format!(". Afterwards: {restore}") };
-            let warning = format!(
+            format!(
                 "{has}, and metadata servers of two Ceph versions can crash each other. Before the update: {}, and \
                  wait until ceph status shows one active{afterwards}",
                 reduce.join("; ")
-            );
-            (has, warning)
-        })
+            )
+        });
+        warnings.collect()
     }
 
     /// The commands that bring back the settings as they were found; empty if there are none.
@@ -104,8 +104,7 @@ mod tests {
         });
         let ceph = CephView { mds: mds.collect(), filesystems: settings.into_iter().collect(), ..CephView::default() };
         let found = MultiMdsFilesystems::from_ceph(&ceph);
-        let statements: Vec<String> = found.statements_and_warnings().map(|(statement, _)| statement).collect();
-        statements.into_iter().next()
+        Some(found.list_warnings().first()?.split(", and metadata servers").next()?.to_owned())
     }
 
     #[test]

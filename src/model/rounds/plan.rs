@@ -40,7 +40,7 @@ pub struct RoundPlan {
     /// Some node is rebooted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reboots: bool,
-    /// What no standing approval covers. Each is a phrase that ends "the standing approval does not cover".
+    /// The consent keys of the warnings that are not harmless. A person's approval accepts them, a standing one does not.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub needs_person: BTreeSet<String>,
     /// The nodes that are not drained: they are updated in place, or have nothing to do.
@@ -73,6 +73,9 @@ pub struct RoundNodePlan {
     pub start_at_boot: Vec<GuestId>,
     /// The warnings and refusals of the node's verdict at planning time.
     pub warnings: Vec<String>,
+    /// The consent keys of those warnings that are not harmless.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub needs_person: BTreeSet<String>,
     /// Why the round must not begin while it includes this node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<String>,

@@ -8,6 +8,7 @@ use super::ResolvedBy;
 use super::reason::{CaseArgument, Reason};
 use crate::ids::{GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message, name_guests};
+use crate::time::Time;
 
 /// A reason to wait that concerns backups and replication.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -36,6 +37,17 @@ pub enum BackupWait {
         node: NodeName,
         is_node_back: bool,
     },
+    /// A backup job that takes guests only on this node starts `at` a time when they would be away.
+    BoundJobDue {
+        job: String,
+        at: Time,
+    },
+    /// The same, for work that cannot wait for the run.
+    BoundJobMissed {
+        job: String,
+        at: Time,
+        guests: Vec<GuestId>,
+    },
 }
 
 impl ToMessage for BackupWait {
@@ -46,6 +58,13 @@ impl ToMessage for BackupWait {
             Self::ReplicationInterrupted { job, node, .. } => {
                 message!("the maintenance of {node} interrupted replication job {job}, which Proxmox will retry")
             }
+            Self::BoundJobDue { job, at } => {
+                message!("backup job {job} runs at {at}, and takes guests only while they are on this node")
+            }
+            Self::BoundJobMissed { job, at, guests } => message!(
+                "backup job {job} runs at {at} only on this node, and leaves out {} if the work lasts until then",
+                name_guests(guests)
+            ),
             Self::ReplicationUnseen { why } => message!("replication cannot be checked: {why:stored}"),
             Self::ReplicationUnhealthy { guests, ill } => {
                 message!("replication of {} {ill}", name_guests(guests))
@@ -64,6 +83,10 @@ impl Reason for BackupWait {
             Self::ReplicationInterrupted { job, node, .. } => {
                 message!("wait; once {node} is back, pvesr schedule-now {job} on the guest's node retries at once")
             }
+            Self::BoundJobDue { .. } => {
+                message!("wait until it has run, or let the job run on all nodes in Datacenter, Backup")
+            }
+            Self::BoundJobMissed { .. } => message!("let the job run on all nodes in Datacenter, Backup"),
             Self::ReplicationUnseen { .. } => message!("check pvesr status on the node"),
             Self::ReplicationUnhealthy { .. } => {
                 message!(
@@ -78,8 +101,9 @@ impl Reason for BackupWait {
             Self::BackupsUnseen { .. }
             | Self::NoGoodBackup { .. }
             | Self::ReplicationUnseen { .. }
-            | Self::ReplicationUnhealthy { .. } => ResolvedBy::Operator,
-            Self::ReplicationInterrupted { is_node_back: true, .. } => ResolvedBy::Time,
+            | Self::ReplicationUnhealthy { .. }
+            | Self::BoundJobMissed { .. } => ResolvedBy::Operator,
+            Self::ReplicationInterrupted { is_node_back: true, .. } | Self::BoundJobDue { .. } => ResolvedBy::Time,
             Self::ReplicationInterrupted { is_node_back: false, .. } => ResolvedBy::OtherCase,
         }
     }
@@ -89,6 +113,7 @@ impl Reason for BackupWait {
             Self::NoGoodBackup { guests, lack } => Some(format!("{lack:?}/{guests:?}")),
             Self::ReplicationUnhealthy { guests, ill } => Some(format!("{ill:?}/{guests:?}")),
             Self::ReplicationInterrupted { node, .. } => Some(node.to_string()),
+            Self::BoundJobDue { job, .. } | Self::BoundJobMissed { job, .. } => Some(job.clone()),
             Self::BackupsUnseen { .. } | Self::ReplicationUnseen { .. } => None,
         }
     }

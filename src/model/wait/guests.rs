@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::reason::{CaseArgument, Reason};
 use super::shared_texts::NOTHING_TO_DO;
-use super::{CephWait, GuestDownCause, ResolvedBy, TargetWait, Wait};
+use super::{BackupWait, CephWait, GuestDownCause, ResolvedBy, TargetWait, Wait};
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message, name_guests};
 use crate::observed::GuestKind;
@@ -94,6 +94,19 @@ pub enum GuestWait {
     ShutsDown {
         guest: GuestId,
     },
+    /// The guests are off, stay on the node, and have "Start at boot".
+    StartsAtBoot {
+        guests: Vec<GuestId>,
+        /// pitlane itself reboots the node.
+        is_rebooted: bool,
+    },
+    /// The guest was off before the case, and the node's boot has started it. `error` is set once pitlane has given up
+    /// shutting it down.
+    StartedByBoot {
+        guest: GuestId,
+        kind: GuestKind,
+        error: Option<String>,
+    },
 }
 
 impl ToMessage for GuestWait {
@@ -136,6 +149,17 @@ impl ToMessage for GuestWait {
             Self::ContainerRestarts { guest } => message!("container {guest} has to restart to move"),
             Self::ShutsDown { guest } => {
                 message!("guest {guest} will be shut down during the maintenance")
+            }
+            Self::StartsAtBoot { guests, is_rebooted } => message!(
+                "{} starts the stopped {}, which pitlane then shuts down again",
+                if *is_rebooted { "the reboot" } else { "a boot of the node" },
+                name_guests(guests)
+            ),
+            Self::StartedByBoot { guest, error: None, .. } => {
+                message!("guest {guest} was off before the node's boot, and is being shut down again")
+            }
+            Self::StartedByBoot { guest, error: Some(error), .. } => {
+                message!("guest {guest} was off before the node's boot, and does not shut down: {error:stored}")
             }
         }
     }
@@ -190,13 +214,21 @@ impl Reason for GuestWait {
             Self::ShutsDown { .. } => {
                 message!("accept this with [pitlane approve {case}], or set immovable: block in the policy")
             }
+            Self::StartsAtBoot { .. } => {
+                message!("switch \"Start at boot\" off in the options of each guest that has to stay off")
+            }
+            Self::StartedByBoot { error: None, .. } => NOTHING_TO_DO.into(),
+            Self::StartedByBoot { guest, kind, .. } => message!(
+                "shut it down from inside, or with [$ {} stop {guest}] as root on its node",
+                kind.cli_command()
+            ),
         }
     }
 
     fn resolved_by(&self) -> ResolvedBy {
         match self {
             Self::BackupRunning { .. } | Self::ForeignMove { .. } => ResolvedBy::Time,
-            Self::SignOfLifeAwaited { .. } => ResolvedBy::Itself,
+            Self::SignOfLifeAwaited { .. } | Self::StartedByBoot { error: None, .. } => ResolvedBy::Itself,
             Self::Unmovable { .. }
             | Self::GuestLocked { .. }
             | Self::LockLeftBehind { .. }
@@ -208,7 +240,9 @@ impl Reason for GuestWait {
             | Self::ForeignMoves { .. }
             | Self::MovedHere { .. }
             | Self::ContainerRestarts { .. }
-            | Self::ShutsDown { .. } => ResolvedBy::Operator,
+            | Self::ShutsDown { .. }
+            | Self::StartsAtBoot { .. }
+            | Self::StartedByBoot { .. } => ResolvedBy::Operator,
         }
     }
 
@@ -227,6 +261,9 @@ impl Reason for GuestWait {
             | Self::RestoredUnderOtherId { guest, .. }
             | Self::MovedHere { guest, .. } => Some(guest.to_string()),
             Self::BackupRunning { node } => Some(node.to_string()),
+            Self::StartsAtBoot { guests, .. } => Some(format!("{guests:?}")),
+            Self::StartedByBoot { guest, error: None, .. } => Some(guest.to_string()),
+            Self::StartedByBoot { guest, .. } => Some(format!("{guest}/failed")),
             Self::ForeignMoves { .. } | Self::SignOfLifeAwaited { .. } => None,
         }
     }
@@ -265,6 +302,7 @@ impl Wait {
         matches!(
             self,
             Wait::Guest(GuestWait::ForeignMoves { .. })
+                | Wait::Backup(BackupWait::BoundJobMissed { .. })
                 | Wait::Ceph(CephWait::PgsMisplaced { .. })
                 | Wait::Target(TargetWait::TargetsOverloaded { .. })
         )

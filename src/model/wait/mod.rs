@@ -36,6 +36,7 @@ mod rounds;
 mod shared_texts;
 mod source;
 mod storage;
+mod target_risk;
 mod targets;
 #[cfg(test)]
 mod tests;
@@ -71,6 +72,7 @@ pub use self::round_reason::RoundWaitReason;
 pub use self::rounds::RoundWait;
 pub use self::source::ReadingSource;
 pub use self::storage::StorageWait;
+pub use self::target_risk::TargetRisk;
 pub use self::targets::{TargetWait, staged_network_remedy};
 pub use self::work::{InterruptedWork, WorkWait};
 use crate::flat_enum::flat_enum;
@@ -132,6 +134,19 @@ impl Wait {
     /// A coarser form of [`Wait::deduplication_key`]. A wait is reported to people again only when this key changes.
     pub fn notification_key(&self) -> String {
         self.as_subject().coarser_key(self.name()).unwrap_or_else(|| self.deduplication_key())
+    }
+
+    /// Identifies what a person accepts with this warning, for an approval that outlasts the plan.
+    pub fn consent_keys(&self) -> Vec<String> {
+        match self {
+            Self::Target(TargetWait::TargetAtRisk { node, guests, risk, .. }) => {
+                guests.iter().map(|guest| risk.consent_key(*guest, node)).collect()
+            }
+            Self::Guest(GuestWait::StartsAtBoot { guests, .. }) => {
+                guests.iter().map(|guest| format!("{}/{guest}", self.name())).collect()
+            }
+            _ => vec![self.deduplication_key()],
+        }
     }
 
     /// Whether operators are told that they are needed.

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::ResolvedBy;
 use super::reason::{CaseArgument, Reason};
 use super::shared_texts::HARM_OF_UNFIT_TARGET;
+use super::{ResolvedBy, TargetRisk};
 use crate::ids::{GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message, name_guests};
 use crate::text::words::format_list;
@@ -20,10 +20,19 @@ pub enum TargetWait {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         help: Option<String>,
     },
-    /// Something that the guest needs cannot be verified on its target node.
+    /// Something that the guest needs cannot be verified on its target node. If it is missing, Proxmox refuses the
+    /// migration or the start.
     TargetInDoubt {
         guest: GuestId,
         node: NodeName,
+        why: String,
+        help: String,
+    },
+    /// The guests would arrive on the node, and could come to harm there.
+    TargetAtRisk {
+        node: NodeName,
+        guests: Vec<GuestId>,
+        risk: TargetRisk,
         why: String,
         help: String,
     },
@@ -74,6 +83,9 @@ impl ToMessage for TargetWait {
             Self::TargetInDoubt { guest, node, why, .. } => {
                 message!("guest {guest} may go to {node}, which {why:stored}")
             }
+            Self::TargetAtRisk { node, guests, why, .. } => {
+                message!("{} may go to {node}, which {why:stored}", name_guests(guests))
+            }
             Self::TargetsOverloaded { percent_by_node } => {
                 let loads =
                     percent_by_node.iter().map(|(node, percent)| format!("{percent} % of the processors of {node}"));
@@ -117,7 +129,7 @@ impl Reason for TargetWait {
             Self::NoTarget { help, .. } => {
                 help.as_deref().unwrap_or("free memory or vCPUs elsewhere, or shut the guest down").into()
             }
-            Self::TargetInDoubt { help, .. } => help.into(),
+            Self::TargetInDoubt { help, .. } | Self::TargetAtRisk { help, .. } => help.into(),
             Self::TargetsOverloaded { .. } => {
                 message!("drain at a quieter time, or shut down guests that you can spare")
             }
@@ -148,6 +160,7 @@ impl Reason for TargetWait {
         match self {
             Self::NoTarget { .. }
             | Self::TargetInDoubt { .. }
+            | Self::TargetAtRisk { .. }
             | Self::TargetsOverloaded { .. }
             | Self::NetworkChangesStaged { .. }
             | Self::StorageNotBack { .. }
@@ -162,6 +175,7 @@ impl Reason for TargetWait {
     fn key_suffix(&self) -> Option<String> {
         match self {
             Self::NoTarget { guest, .. } => Some(guest.to_string()),
+            Self::TargetAtRisk { node, guests, risk, .. } => Some(format!("{risk:?}/{node}/{guests:?}")),
             Self::TargetsOverloaded { .. } => None,
             Self::NetworkChangesStaged { node } => Some(node.to_string()),
             Self::TargetInDoubt { guest, node, .. } | Self::HaTargetCpuDiffers { guest, node, .. } => {

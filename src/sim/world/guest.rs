@@ -380,6 +380,7 @@ impl SimCluster {
         for id in starting {
             let kind = if self.guests[&id].kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
             if self.try_start_guest(SimActor::Human, id) {
+                self.safety.started_by_boot.insert(id);
                 let task = TimedTask { kind, secs: 1, status: "OK", then: TaskEndAction::Nothing };
                 self.start_timed_task(SimActor::Human, node, Some(id), task);
             }

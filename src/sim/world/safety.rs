@@ -64,6 +64,9 @@ pub struct SafetyMonitor {
     pub slots_in: usize,
     /// The guests that a policy and a person have allowed pitlane to shut down.
     pub may_shut_down: BTreeSet<GuestId>,
+    /// The guests that the boot of their node has started.
+    #[serde(default)]
+    pub(super) started_by_boot: BTreeSet<GuestId>,
     /// Spare members. One that is switched off does not count as out of service.
     #[serde(default)]
     pub spare_nodes: BTreeSet<NodeName>,
@@ -113,6 +116,7 @@ impl Default for SafetyMonitor {
             slots_out: 3,
             slots_in: 2,
             may_shut_down: BTreeSet::new(),
+            started_by_boot: BTreeSet::new(),
             spare_nodes: BTreeSet::new(),
             cleared_by_human: BTreeSet::new(),
             out_of_memory: BTreeSet::new(),
@@ -333,7 +337,11 @@ impl SimCluster {
     pub(super) fn assert_guest_shutdown_is_safe(&mut self, actor: SimActor, guest: GuestId) {
         if actor == SimActor::Pitlane {
             self.assert_kill_switch_not_pulled("shutting down a guest");
-            let allowed = self.safety.may_shut_down.contains(&guest) || self.safety.cluster_stop.covers_guest(guest);
+            let was_off = self.origin.get(&guest).is_some_and(|(_, power)| *power == PowerState::Stopped);
+            let is_boot_undone = was_off && self.safety.started_by_boot.contains(&guest);
+            let allowed = is_boot_undone
+                || self.safety.may_shut_down.contains(&guest)
+                || self.safety.cluster_stop.covers_guest(guest);
             self.panic_if_safety_violated(!allowed, || format!("guest {guest} is shut down, and nobody allowed it"));
             if !self.safety.cluster_stop.has_deadline() {
                 self.assert_storage_provider_is_unused(&SimStorageProvider::Guest(guest), "is shut down");

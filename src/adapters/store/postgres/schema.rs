@@ -18,13 +18,14 @@ struct SchemaMigration {
 }
 
 /// All migrations, in order. Never edit a released one; append a new one.
-const MIGRATIONS: [SchemaMigration; 6] = [
+const MIGRATIONS: [SchemaMigration; 7] = [
     SchemaMigration { statements: include_str!("schema/0001_begin.sql"), oldest_reader: 1 },
     SchemaMigration { statements: include_str!("schema/0002_records.sql"), oldest_reader: 1 },
     SchemaMigration { statements: include_str!("schema/0003_takeovers.sql"), oldest_reader: 1 },
     SchemaMigration { statements: include_str!("schema/0004_guest_choices.sql"), oldest_reader: 1 },
     SchemaMigration { statements: include_str!("schema/0005_newer_waits.sql"), oldest_reader: 1 },
     SchemaMigration { statements: include_str!("schema/0006_guest_watch.sql"), oldest_reader: 1 },
+    SchemaMigration { statements: include_str!("schema/0007_stopped_guests.sql"), oldest_reader: 1 },
 ];
 
 /// The newest schema version that this build knows.
@@ -32,7 +33,7 @@ pub(super) const SCHEMA_VERSION: i64 = MIGRATIONS.len() as i64;
 
 /// The oldest schema version whose instances understand what a leader of this build stores. It takes effect with the
 /// first lease, so that a command or a standby instance of this build does not stop an older leader.
-pub(super) const OLDEST_READER_OF_DECISIONS: i64 = 6;
+pub(super) const OLDEST_READER_OF_DECISIONS: i64 = 7;
 
 /// Migrates the database to `SCHEMA_VERSION` if it is older, and otherwise checks that it is compatible.
 pub(super) async fn ensure_schema(pool: &Arc<ConnectionPool>) -> Result<(), StoreError> {

@@ -11,7 +11,7 @@ use super::error::StoreError;
 const APPLICATION_ID: i64 = 0x5049_544c;
 
 /// All migrations, in order. Never edit a released one; append a new one.
-pub(super) const MIGRATIONS: [&str; 11] = [
+pub(super) const MIGRATIONS: [&str; 12] = [
     include_str!("schema/0001_begin.sql"),
     include_str!("schema/0002_notices.sql"),
     include_str!("schema/0003_measured.sql"),
@@ -23,6 +23,7 @@ pub(super) const MIGRATIONS: [&str; 11] = [
     include_str!("schema/0009_guest_choices.sql"),
     include_str!("schema/0010_newer_waits.sql"),
     include_str!("schema/0011_guest_watch.sql"),
+    include_str!("schema/0012_stopped_guests.sql"),
 ];
 
 /// The schema version that lacks only the table `records`. Read-only commands can use it without an upgrade.

@@ -103,7 +103,7 @@ pub(crate) fn store_approved_effects(context: &mut CaseContext, plan: &Plan, app
     if schedule.approval_for_date.as_ref().is_none_or(|before| exceeds_approved_harm(&harm, &before.harm)) {
         context.case.schedule.waived_guests.clear();
     }
-    let warnings = plan.warnings.iter().map(|wait| wait.name().to_owned()).collect();
+    let warnings = plan.warnings.iter().flat_map(ApprovedEffect::names_of).collect();
     context.case.schedule.approval_for_date = Some(ApprovedEffect { approval, harm, warnings });
     context.case.schedule.unapproved_changes.clear();
 }

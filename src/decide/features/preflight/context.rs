@@ -11,6 +11,7 @@ use pitlane_model::time::{Period, age_at};
 use pitlane_model::verdict::{CheckAnswer, CheckName, VerdictCheck};
 use pitlane_model::wait::{BackupWait, CephWait, Wait};
 
+use crate::rules::consent::{WarningKind, classify_warning};
 use crate::rules::drain_plan::PlanWithProblems;
 use crate::view::DecisionView;
 
@@ -47,9 +48,14 @@ impl CheckResult {
         self.notes.push(reason.into());
     }
 
-    /// Adds something that is worse than designed. Its remedy must name something to do.
+    /// Adds something that is worse than designed. Its remedy must name something to do, and its kind says whether it
+    /// blocks.
     pub(crate) fn add_warning(&mut self, reason: impl Into<Wait>) {
-        self.warnings.push(reason.into());
+        let reason = reason.into();
+        match classify_warning(&reason) {
+            WarningKind::Harmless | WarningKind::NeedsPerson => self.warnings.push(reason),
+            WarningKind::MustEndFirst => self.reasons.push(reason),
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 //! refusal.
 
 mod alarms;
+mod bound_backup_jobs;
 mod budgets;
 mod capacity;
 mod ceph_flags;
@@ -89,7 +90,7 @@ pub(crate) fn verdict_and_plan(
     checks.extend(storage::check_served_storage(&question));
     checks.extend(network::check_network(&question));
     checks.extend(channel::check_channels(&question));
-    let (recoverability, cards) = recoverability::check_recoverability(&question);
+    let (recoverability, cards) = recoverability::check_recoverability(&question, policy);
     checks.push(recoverability);
     checks.push(window::evaluate_work_window_check(&question, Ok(policy)));
     let verdict = Verdict { node: node.clone(), at: view.now, checks, cards };

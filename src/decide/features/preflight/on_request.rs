@@ -77,7 +77,7 @@ pub fn preview_drain_by_policy(
     let fault = FaultKey { node: node.clone(), class: policy.class.clone(), component: String::new() };
     let trial = Case { origin: CaseOrigin::Alarm { fault }, ..Case::trial_of_manual_drain(node.clone(), view.now) };
     let needs_approval = is_reviewed_by_person(Some(&trial), policy, rules)
-        || plan.as_ref().is_some_and(|plan| needs_consent(plan, policy, &view).or_assume(true, "it is only shown"));
+        || plan.as_ref().is_some_and(|plan| needs_consent(plan, policy));
     (VerdictWithPlan::new(verdict, plan), needs_approval)
 }
 

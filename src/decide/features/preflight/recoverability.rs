@@ -5,19 +5,20 @@ use std::collections::BTreeMap;
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::recovery::{LastBackup, RecoverabilityCard, ReplicaState};
-use pitlane_model::rules::BackupRequired;
+use pitlane_model::rules::{BackupRequired, Policy};
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{BackupProblem, BackupWait, ReplicationProblem, Wait};
 
+use super::bound_backup_jobs::list_runs_during_work;
 use super::context::{CheckContext, CheckResult};
 use crate::features::recovery::guest_cards_for_verdict;
 use crate::view::Reading;
 
 /// Returns the check, and the cards that it is based on.
-pub(super) fn check_recoverability(context: &CheckContext) -> (VerdictCheck, Vec<RecoverabilityCard>) {
+pub(super) fn check_recoverability(context: &CheckContext, policy: &Policy) -> (VerdictCheck, Vec<RecoverabilityCard>) {
     let cards = guest_cards_for_verdict(context.node, context.view);
-    let result = cards.as_ref().map_err(Wait::clone).map(|cards| evaluate_recoverability(context, cards));
+    let result = cards.as_ref().map_err(Wait::clone).map(|cards| evaluate_recoverability(context, cards, policy));
     let source = context.view.seen.surveys.get(context.node).map(|survey| &survey.stores);
     let check = match source {
         Some(stores) => context.finish_check(CheckName::Recoverability, stores, result),
@@ -26,7 +27,7 @@ pub(super) fn check_recoverability(context: &CheckContext) -> (VerdictCheck, Vec
     (check, cards.or_assume(Vec::new(), "the check reports it"))
 }
 
-fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard]) -> CheckResult {
+fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard], policy: &Policy) -> CheckResult {
     let good = cards.iter().filter(|card| matches!(card.backup, LastBackup::Good { .. })).count();
     let replicated = cards.iter().filter(|card| !card.replicas.is_empty()).count();
     let mut result = CheckResult::new(format!(
@@ -85,6 +86,9 @@ fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard])
     }
     for (ill, guests) in ill {
         result.add_warning(BackupWait::ReplicationUnhealthy { guests, ill });
+    }
+    for run in list_runs_during_work(context, policy) {
+        result.add_warning(run);
     }
 
     result

@@ -10,6 +10,8 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 
 use super::software_checks::{outdated_osds_reason, pending_upgrade, reboot_reason};
+use super::warnings::RoundWarning;
+use crate::rules::consent::UpdateWarning;
 use crate::view::DecisionView;
 
 /// Whether the round restarts the node's Ceph daemons with another version.
@@ -120,15 +122,11 @@ pub(super) fn ceph_order_warnings(
     Ok(warnings)
 }
 
-/// Adds the filesystems with several metadata servers that the plan does not know yet, and returns what they have.
-/// Only a person can accept that risk.
-pub(super) fn add_multi_mds_filesystems(plan: &mut RoundPlan, view: &DecisionView) -> Result<Vec<String>, Wait> {
-    let mut found = MultiMdsFilesystems::from_ceph(view.ceph_status()?);
-    found.0.retain(|name, _| !plan.filesystems.0.contains_key(name));
-    let (statements, warnings): (Vec<String>, Vec<String>) = found.statements_and_warnings().unzip();
-    plan.needs_person.extend(statements.iter().map(|statement| format!("a new Ceph version while {statement}")));
-    // Notifications show only the first few warnings.
-    plan.warnings.splice(..0, warnings);
-    plan.filesystems.0.extend(found.0);
-    Ok(statements)
+/// Warns of the filesystems with several metadata servers, and records their settings for the round's last message.
+pub(super) fn add_multi_mds_filesystems(plan: &mut RoundPlan, view: &DecisionView) -> Result<(), Wait> {
+    plan.filesystems = MultiMdsFilesystems::from_ceph(view.ceph_status()?);
+    for text in plan.filesystems.list_warnings() {
+        RoundWarning::new(UpdateWarning::SeveralMetadataServers, text).add_to_plan(plan);
+    }
+    Ok(())
 }

@@ -5,12 +5,12 @@ use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::UpdateEvent;
 use pitlane_model::observed::software::NodeSoftware;
-use pitlane_model::rounds::Round;
+use pitlane_model::rounds::{MultiMdsFilesystems, Round};
 use pitlane_model::rules::rounds::StopOn;
 use pitlane_model::time::time_after;
 use pitlane_model::wait::{BudgetWait, ReadingSource, RoundWait, RoundWaitReason, Wait};
 
-use super::ceph_order::{add_multi_mds_filesystems, changes_ceph_version};
+use super::ceph_order::changes_ceph_version;
 use super::in_place_update::{add_needed_drains_to_offer, align_node_plans};
 use super::precedent::ensure_other_cluster_went_first;
 use super::round_turn::RoundContext;
@@ -123,19 +123,15 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     let mut refusals = reasons_to_refuse_work(&context.round.file, software);
     refusals.extend(describe_script_mismatch(&context.round.file, approved, software));
     refusals.extend(why_running_versions_forbid_work(&context.round, approved, node, software, view)?);
+    if changes_ceph_version(&context.round.file, software, view) {
+        refusals.extend(MultiMdsFilesystems::from_ceph(view.ceph_status()?).list_warnings());
+    }
 
     let other = adjusted_plan_and_package_differences(&context.round.file, approved, software);
     let other = add_needed_drains_to_offer(&context.round, node, software, other, view);
     let other = add_unapproved_reboot_to_offer(&context.round, software, other, view);
-    let (mut offer, differences) = other.filter(|_| refusals.is_empty()).unzip();
+    let (offer, differences) = other.filter(|_| refusals.is_empty()).unzip();
     let adds_drains = offer.as_ref().is_some_and(|offer| !offer.nodes_newly_drained(approved).is_empty());
-
-    let mut ceph_news = Vec::new();
-    if refusals.is_empty() && changes_ceph_version(&context.round.file, software, view) {
-        let mut plan = offer.as_ref().unwrap_or(approved).clone();
-        ceph_news = add_multi_mds_filesystems(&mut plan, view)?;
-        offer = if ceph_news.is_empty() { offer } else { Some(plan) };
-    }
 
     match offer {
         Some(plan) => context.round.plan.offer_plan_for_approval(plan),
@@ -146,12 +142,7 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     if !refusals.is_empty() {
         return Err(node_unfit_wait(&context.round, node, refusals.join(". Also: ")));
     }
-    let differences = differences.map(|differences| format!("{node} would end with {differences}"));
-    if !ceph_news.is_empty() {
-        ceph_news.extend(differences);
-        return context.ensure_no_plan_awaits_approval(ceph_news.join("; ")).map(|()| software);
-    }
-    let Some(differences) = differences else {
+    let Some(differences) = differences.map(|differences| format!("{node} would end with {differences}")) else {
         return Ok(software);
     };
 

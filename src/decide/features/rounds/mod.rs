@@ -37,6 +37,7 @@ mod schedules;
 mod software_checks;
 mod standing_approval;
 mod versions;
+mod warnings;
 mod working;
 
 pub(crate) use announcement::{

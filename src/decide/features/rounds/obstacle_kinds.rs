@@ -89,6 +89,7 @@ fn classify_backup_wait(reason: &BackupWait) -> ObstacleKind {
         | BackupWait::ReplicationUnseen { .. }
         | BackupWait::ReplicationUnhealthy { .. }
         | BackupWait::ReplicationInterrupted { .. } => ObstacleKind::GuestState,
+        BackupWait::BoundJobDue { .. } | BackupWait::BoundJobMissed { .. } => ObstacleKind::Temporary,
     }
 }
 
@@ -249,6 +250,8 @@ fn classify_guest_wait(reason: &GuestWait) -> ObstacleKind {
         | GuestWait::ForeignMoves { .. }
         | GuestWait::MovedHere { .. }
         | GuestWait::ContainerRestarts { .. }
+        | GuestWait::StartsAtBoot { .. }
+        | GuestWait::StartedByBoot { .. }
         | GuestWait::ShutsDown { .. } => ObstacleKind::Temporary,
     }
 }
@@ -329,6 +332,7 @@ fn classify_target_wait(reason: &TargetWait) -> ObstacleKind {
         TargetWait::NetworkChangesStaged { .. } => ObstacleKind::OfNode,
         TargetWait::NoTarget { .. } | TargetWait::HaTargetCpuDiffers { .. } => ObstacleKind::MissingTarget,
         TargetWait::TargetInDoubt { .. }
+        | TargetWait::TargetAtRisk { .. }
         | TargetWait::TargetsOverloaded { .. }
         | TargetWait::StorageNotBack { .. }
         | TargetWait::HookscriptNeeded { .. }

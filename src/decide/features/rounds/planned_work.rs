@@ -8,8 +8,10 @@ use pitlane_model::time::{Time, format_timestamp};
 use pitlane_model::wait::{ApprovalWait, CustomerWait, RoundWait, Wait};
 
 use super::round_turn::RoundContext;
+use super::warnings::RoundWarning;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::escalate_faults_and_ensure_date_holds;
+use crate::rules::consent::UpdateWarning;
 use crate::rules::planned_work::time_until_scheduled_date;
 use crate::view::{DecisionView, Reading};
 
@@ -130,18 +132,18 @@ pub(super) fn add_planned_work_warnings(
                 describe_order_of_other_nodes(node, update_begins, &timeline)
             ),
         };
-        plan.warnings.push(format!("{node}: case {id} {text}"));
+        RoundWarning::new(UpdateWarning::WillWait, format!("{node}: case {id} {text}")).add_to_plan(plan);
 
         let may_begin_before_date = timeline.first().is_none_or(|slot| slot.begins < date.begins);
         if let Some(guests) = one_way_guests
             && may_begin_before_date
             && !is_updated_first
         {
-            plan.warnings.push(format!(
+            let text = format!(
                 "{node}: {guests} that leave it for case {id} cannot return from the newer Proxmox; update \
                  the cluster after that maintenance, or move them back later"
-            ));
-            plan.needs_person.insert(format!("a new Proxmox release around the maintenance of {node}"));
+            );
+            RoundWarning::new(UpdateWarning::OneWayGuestsOfPlannedWork, text).add_to_plan(plan);
         }
     }
 }

@@ -1,14 +1,13 @@
 //! Builds the plan of a round. That takes several observations, each of which reads the guests and the software of a
 //! few nodes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use pitlane_model::case::rounds::WorkResult;
-use pitlane_model::ids::{GuestId, NodeName, Person};
+use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::observation::Observed;
-use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::observed::software::{NodeSoftware, PROXMOX_PACKAGE};
-use pitlane_model::plan::{Plan, PlanEffect};
+use pitlane_model::plan::PlanEffect;
 use pitlane_model::rounds::{
     PlannedDowntime, Round, RoundEnding, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundPlanState,
     RoundStatus,
@@ -16,8 +15,7 @@ use pitlane_model::rounds::{
 use pitlane_model::rules::rounds::{RebootMode, RoundFile, RoundWork};
 use pitlane_model::rules::{DeclaredLocation, MANUAL_POLICY, Rules};
 use pitlane_model::state::StoredState;
-use pitlane_model::text::words::{format_guest_ids, format_list};
-use pitlane_model::wait::{ApprovalWait, BudgetWait, HaWait, Wait};
+use pitlane_model::wait::{ApprovalWait, BudgetWait, GuestWait, HaWait, Wait};
 
 use super::ceph_order::{
     add_multi_mds_filesystems, ceph_order_warnings, ceph_rank_of_node, changes_ceph_version, position_in_order,
@@ -26,7 +24,7 @@ use super::drain_obstacles::{DrainObstacles, judge_missing_targets};
 use super::in_place_update::plan_node_in_place;
 use super::kept_back::{describe_unmet_dependencies, kept_back_packages, why_node_stays_behind};
 use super::obstacles::obstacle_warnings;
-use super::own_check::{describe_drain_warning, reason_to_refuse_check};
+use super::own_check::reason_to_refuse_check;
 use super::planned_work::add_planned_work_warnings;
 use super::precedent::add_precedent_warnings;
 use super::repositories::repository_warnings;
@@ -38,11 +36,13 @@ use super::software_checks::{
 use super::versions::{
     example_host_by_running_version, proxmox_and_ceph_versions, refusal_if_three_ceph_versions_coexist,
 };
+use super::warnings::{NodesByMessage, RoundWarning, put_marked_warnings_first};
 use crate::features::preflight::{find_staged_network_changes, verdict_and_plan};
 use crate::rules::cluster_needs::is_off_on_purpose;
+use crate::rules::consent::UpdateWarning;
 use crate::rules::own_guest::find_guest_running_pitlane;
 use crate::rules::placement::proxmox_version::{is_older_release, would_drop_guest_identity};
-use crate::view::{DecisionView, Reading};
+use crate::view::DecisionView;
 
 /// The number of nodes whose guests are read in one observation. Each node costs several hundred API calls.
 pub(crate) const NODES_PER_READ: usize = 4;
@@ -169,19 +169,17 @@ pub(super) fn plan_round(context: &mut RoundContext) -> Result<(), Wait> {
         refusals.add_messages(node, reasons_to_refuse_work(&file, software));
         refusals.add_messages(node, Vec::from_iter(reason_to_refuse_check(&file, &plan, software)));
         refusals.add_messages(node, differences_from_first_node(&file, &plan, software, &all[0]));
-        warnings.add_messages(node, software_warnings(&file, software, own.reboot.is_some()));
+        for warning in software_warnings(&file, software, own.reboot.is_some()) {
+            warning.add_for_node(node, &mut warnings, &mut plan);
+        }
         if own.reboot.is_some() && !own.start_at_boot.is_empty() {
-            warnings.add_messages(
-                node,
-                vec![format!(
-                    "the reboot starts the stopped {}; switch onboot off to keep that from happening",
-                    format_guest_ids(&own.start_at_boot)
-                )],
-            );
+            let started = GuestWait::StartsAtBoot { guests: own.start_at_boot.clone(), is_rebooted: true };
+            RoundWarning::of_drain(&started.into(), &file).add_for_node(node, &mut warnings, &mut plan);
         }
         let of_verdict = std::mem::take(&mut own.warnings);
         if !own.idle {
             warnings.add_messages(node, of_verdict);
+            plan.needs_person.extend(own.needs_person.iter().cloned());
             refusals.add_messages(node, std::mem::take(&mut own.refusals));
             plan.downtime.0.extend(&own.downtime.0);
             plan.reboots |= own.reboot.is_some();
@@ -196,26 +194,39 @@ pub(super) fn plan_round(context: &mut RoundContext) -> Result<(), Wait> {
     if file.work == RoundWork::Upgrade {
         let channel_refusals = super::repositories::channel_refusals(&all);
         if channel_refusals.is_empty() {
-            warnings.extend(repository_warnings(&all));
+            for (node, text) in repository_warnings(&all) {
+                RoundWarning::new(UpdateWarning::RepositoriesDiffer, text).add_for_node(
+                    &node,
+                    &mut warnings,
+                    &mut plan,
+                );
+            }
         }
-        refusals.extend(channel_refusals);
+        for (node, text) in channel_refusals {
+            refusals.add_messages(&node, vec![text]);
+        }
     }
     let changing = all.iter().filter(|(_, software)| changes_ceph_version(&file, software, view));
     let changing: Vec<&NodeName> = changing.map(|(node, _)| node).collect();
     if !changing.is_empty() {
         add_multi_mds_filesystems(&mut plan, view)?;
-        plan.warnings.extend(ceph_order_warnings(round, &changing, view)?);
+        for text in ceph_order_warnings(round, &changing, view)? {
+            RoundWarning::new(UpdateWarning::CephOrder, text).add_to_plan(&mut plan);
+        }
     }
     let one_way_guests = describe_one_way_guests(&plan, &all);
     add_planned_work_warnings(&mut plan, round, one_way_guests, view);
     add_precedent_warnings(&mut plan, round, view)?;
     if file.refresh && round.preparation.pass.is_none() {
-        plan.warnings
-            .push("a preview does not refresh the package lists, so the real plan may have other packages".to_owned());
+        let text = "a preview does not refresh the package lists, so the real plan may have other packages";
+        RoundWarning::new(UpdateWarning::OnlyPreview, text.to_owned()).add_to_plan(&mut plan);
     }
-    plan.warnings.extend(obstacle_warnings(round, view));
-    warnings.0.retain(|text, nodes| refusals.0.get(text) != Some(&*nodes));
+    for text in obstacle_warnings(round, view) {
+        RoundWarning::new(UpdateWarning::WillWait, text).add_to_plan(&mut plan);
+    }
+    warnings.remove_messages_of(&refusals);
     plan.warnings.extend(warnings.into_lines(all.len()));
+    put_marked_warnings_first(&mut plan);
     plan.refusals.extend(refusals.into_lines(all.len()));
     let refused = !plan.refusals.is_empty();
     round.plan.offer_plan_for_approval(plan);
@@ -268,16 +279,7 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
     }
     let obstacles = DrainObstacles::from_reasons(node, &reasons, !planned.guests_to_read.is_empty(), view);
 
-    let mut warnings = obstacles.warnings;
-    for warning in &plan.warnings {
-        // The obstacles and the plan's downtime already say these.
-        if reasons.contains(warning) || warning.is_planned_downtime() {
-            continue;
-        }
-        warnings.push(describe_drain_warning(warning, file));
-    }
-
-    Ok(RoundNodePlan {
+    let mut node_plan = RoundNodePlan {
         guests: plan.moves.len() + plan.ha.len(),
         has_blocked_guests: !planned.stuck.is_empty() || !planned.unplaced.is_empty(),
         move_secs: plan.forecast.map_or(0, |forecast| forecast.secs),
@@ -286,27 +288,30 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
         restart_pauses: super::obstacles::restart_pauses(&plan, view),
         runs_pitlane: own_guest.is_some(),
         needs_announcement: super::obstacles::needs_announcement(&plan, view),
-        start_at_boot: staying_guests_that_start_at_boot(&plan, cluster, view),
-        warnings,
         refusals: obstacles.refusals,
         missing_targets: obstacles.missing_targets,
         goes_last: obstacles.goes_last,
         ..RoundNodePlan::default()
-    })
+    };
+
+    for text in obstacles.warnings {
+        RoundWarning::new(UpdateWarning::WillWait, text).add_to_node(&mut node_plan);
+    }
+    // The obstacles and the plan's downtime already say the others.
+    for warning in plan.warnings.iter().filter(|warning| !reasons.contains(warning) && !warning.is_planned_downtime()) {
+        match warning {
+            // It matters only if the node is rebooted, which is not known yet.
+            Wait::Guest(GuestWait::StartsAtBoot { guests, .. }) => node_plan.start_at_boot.clone_from(guests),
+            _ => RoundWarning::of_drain(warning, file).add_to_node(&mut node_plan),
+        }
+    }
+    Ok(node_plan)
 }
 
 /// Whether a reason against a single drain also counts against the node in a round.
 fn is_obstacle_in_round(reason: &Wait) -> bool {
     // A round has its own window, and reports disarmed HA once for all nodes.
     !matches!(reason, Wait::Budget(BudgetWait::OutsideWindow { .. }) | Wait::Ha(HaWait::HaDisarmed))
-}
-
-fn staying_guests_that_start_at_boot(plan: &Plan, cluster: &ClusterSnapshot, view: &DecisionView) -> Vec<GuestId> {
-    let staying = plan.stays.keys().copied();
-    staying
-        .filter(|id| cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template))
-        .filter(|id| view.guest_detail(*id).is_known_and("the plan waits for a guest that is unread", |it| it.onboot))
-        .collect()
 }
 
 /// Plans the work that all nodes share. `software_by_node` is in the order of the work; the first node's packages and
@@ -344,7 +349,10 @@ fn plan_work_common_to_all_nodes(
     if let Some(guests) = describe_one_way_guests(&plan, software_by_node)
         && let Some(new) = plan.packages.get(PROXMOX_PACKAGE)
     {
-        plan.warnings.push(format!("{guests} cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));
+        let text = format!(
+            "{guests} cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"
+        );
+        RoundWarning::new(UpdateWarning::OneWayGuests, text).add_to_plan(&mut plan);
     }
 
     Ok(plan)
@@ -384,30 +392,5 @@ fn differences_from_first_node(
         Vec::from_iter(
             other.map(|(_, mismatch)| format!("it would end with {mismatch}; run apt-get update on every node")),
         )
-    }
-}
-
-/// Groups nodes by message, so that a message that applies to many nodes appears once.
-#[derive(Default)]
-struct NodesByMessage(BTreeMap<String, BTreeSet<NodeName>>);
-
-impl NodesByMessage {
-    fn add_messages(&mut self, node: &NodeName, texts: Vec<String>) {
-        for text in texts {
-            self.0.entry(text).or_default().insert(node.clone());
-        }
-    }
-
-    fn extend(&mut self, messages: Vec<(NodeName, String)>) {
-        for (node, text) in messages {
-            self.0.entry(text).or_default().insert(node);
-        }
-    }
-
-    fn into_lines(self, node_count: usize) -> impl Iterator<Item = String> {
-        self.0.into_iter().map(move |(text, nodes)| match nodes.len() {
-            n if n == node_count && n > 1 => format!("each node: {text}"),
-            _ => format!("{}: {text}", format_list(nodes)),
-        })
     }
 }

@@ -9,6 +9,8 @@ use pitlane_model::rounds::RoundPlan;
 use pitlane_model::rules::rounds::{RebootMode, RoundFile, RoundWork};
 use pitlane_model::text::words::format_list;
 
+use super::warnings::RoundWarning;
+use crate::rules::consent::UpdateWarning;
 use crate::view::{DecisionView, Reading};
 
 /// The maximum age of apt's package lists, in seconds. Proxmox's `pveupgrade` has the same limit. It does not apply
@@ -104,26 +106,28 @@ pub(crate) fn reasons_to_refuse_work(file: &RoundFile, software: &NodeSoftware) 
     all
 }
 
-pub(crate) fn software_warnings(file: &RoundFile, software: &NodeSoftware, will_reboot: bool) -> Vec<String> {
+pub(super) fn software_warnings(file: &RoundFile, software: &NodeSoftware, will_reboot: bool) -> Vec<RoundWarning> {
     let mut all = Vec::new();
+    let mut warn = |warning, text| all.push(RoundWarning::new(warning, text));
+
     if let Some(kernel) = &software.pinned_kernel {
-        all.push(format!("kernel {kernel} is pinned, so no other one boots"));
+        warn(UpdateWarning::PinnedKernel, format!("kernel {kernel} is pinned, so no other one boots"));
     }
     if let Some(kept_back) = pending_upgrade(file, software).and_then(|upgrade| upgrade.kept_back.as_ref()) {
-        all.extend(kept_back.describe_by_reason());
+        for text in kept_back.describe_by_reason() {
+            warn(UpdateWarning::PackagesStayBehind, text);
+        }
     } else if file.work == RoundWork::Upgrade && !software.held.is_empty() {
-        all.push(format!("held packages stay behind: {}", abbreviated_list(software.held.iter().cloned())));
+        let held = abbreviated_list(software.held.iter().cloned());
+        warn(UpdateWarning::PackagesStayBehind, format!("held packages stay behind: {held}"));
     }
 
-    if will_reboot {
-        let rules = [
-            (software.next_kernel.is_none(), "it is unknown which kernel boots next".to_owned()),
-            (
-                !software.dkms.is_empty(),
-                format!("DKMS modules may not fit a new kernel: {}", format_list(&software.dkms)),
-            ),
-        ];
-        all.extend(rules.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text));
+    if will_reboot && software.next_kernel.is_none() {
+        warn(UpdateWarning::NextKernelUnknown, "it is unknown which kernel boots next".to_owned());
+    }
+    if will_reboot && !software.dkms.is_empty() {
+        let modules = format_list(&software.dkms);
+        warn(UpdateWarning::DkmsModules, format!("DKMS modules may not fit a new kernel: {modules}"));
     }
     all
 }

@@ -117,5 +117,6 @@ fn describe_uncovered(
         }
     });
     let downtime = needed.downtime.difference(&standing.downtime).map(|kind| format!("downtime by {}", kind.name()));
-    changes.chain(downtime).chain(plan.needs_person.difference(&settled.needs_person).cloned()).collect()
+    let has_new_warning = !plan.needs_person.is_subset(&settled.needs_person);
+    changes.chain(downtime).chain(has_new_warning.then(|| "the warnings that need a person".to_owned())).collect()
 }

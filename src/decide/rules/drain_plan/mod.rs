@@ -1,11 +1,17 @@
 //! The plan for one node: the one that is shown, approved and carried out.
 
 mod departures;
+mod doubtful_targets;
+mod guest_placer;
+mod inner_networks;
 mod one_way_moves;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use departures::DeparturePlanner;
+use doubtful_targets::{avoid_doubtful_targets, warn_of_risks};
+use guest_placer::{GuestPlacer, PlacedGuests};
+use inner_networks::group_guests_by_inner_bridge;
 use one_way_moves::avoid_one_way_moves;
 use pitlane_model::case::Case;
 use pitlane_model::ids::{GuestId, NodeName};
@@ -18,15 +24,13 @@ use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{AccessWait, DrainWait, HaWait, ReadingSource, TargetWait, Wait};
 
 use crate::rules::capacity::processor_load::overload_warning;
-use crate::rules::consent::is_reviewed_by_person;
 use crate::rules::ha::HaForecast;
 use crate::rules::migratability::{
     Migratability, MigrationTargets, forecast_ha_moves_after_shutdowns, migratability_in_case,
 };
 use crate::rules::own_guest::move_guest_running_pitlane_first;
 use crate::rules::pending_moves::targets_planned_by_other_cases;
-use crate::rules::planner_input::{GuestDeparture, PlacedMove, PlacementRequest, place_guests};
-use crate::rules::residents::{choose_guests_that_might_make_room, guests_movable_to_make_room, guests_wanting_room};
+use crate::rules::planner_input::{GuestDeparture, PlacedMove, PlacementRequest};
 use crate::rules::targets::MigrationObstacle;
 use crate::view::{DecisionView, Reading};
 
@@ -193,19 +197,16 @@ fn build_plan(
     if is_first_plan {
         request.promised = targets_planned_by_other_cases(node, view);
     }
-    let mut placement = place_guests(&request, view)?;
-    let mut guests_to_read = choose_guests_that_might_make_room(node, &placement, view)?;
-    // Guests that may make room count with their real use, also if they stay. That could spoil a plan that fits.
-    if is_first_plan && !guests_wanting_room(&placement, view).is_empty() {
-        let is_reviewed = is_reviewed_by_person(case, policy, view.rules);
-        request.residents = guests_movable_to_make_room(node, &guests_to_read, policy, is_reviewed, view)?;
-        if !request.residents.is_empty() {
-            placement = place_guests(&request, view)?;
-        }
+    let placer = GuestPlacer { node, case, policy, view, is_first_plan };
+    let together = group_guests_by_inner_bridge(node, &request, prior.map(|prior| prior.approved), view);
+    let mut placed = placer.place(PlacementRequest { together, ..request.clone() })?;
+    // If no node takes them all, a person decides whether they may part.
+    if is_first_plan && !placed.placement.left.is_empty() && !placed.request.together.is_empty() {
+        placed = placer.place(request)?;
     }
+    let PlacedGuests { request, placement, guests_to_read } = avoid_doubtful_targets(placed, &placer, prior)?;
     let placement = avoid_one_way_moves(placement, &request, node, case, view)?;
-    let lacks_room = !guests_wanting_room(&placement, view).is_empty();
-    guests_to_read.retain(|id| lacks_room && view.guest_detail(*id).is_err());
+    warnings.extend(warn_of_risks(&placement, &request.going, &plan, view)?);
 
     let stuck_guests = request.going.iter().filter(|(_, departure)| **departure == GuestDeparture::Stuck);
     let mut guests_in_the_way: BTreeSet<GuestId> = stuck_guests.map(|(id, _)| *id).collect();
@@ -332,7 +333,7 @@ fn no_target_wait(guest: GuestId, blockers: Vec<(NodeName, MigrationObstacle)>) 
     })
 }
 
-/// Warnings about requirements that the planned targets may not meet.
+/// Warnings about requirements that the planned targets may not meet, and that put the guest at no risk.
 fn target_warnings(
     moves_placed: &[PlacedMove],
     leaving: &NodeName,
@@ -347,7 +348,9 @@ fn target_warnings(
         };
 
         let targets = MigrationTargets::for_drain(*guest, row, detail, leaving, view)?;
-        for doubt in targets.unverified_needs(to, policy.respond.hookscripts_everywhere) {
+        let doubts = targets.unverified_needs(to, policy.respond.hookscripts_everywhere);
+        let is_off = detail.current_power(row.power) == PowerState::Stopped;
+        for doubt in doubts.into_iter().filter(|doubt| is_off || doubt.risk.is_none()) {
             all.push(Wait::Target(TargetWait::TargetInDoubt {
                 guest: *guest,
                 node: to.clone(),

@@ -8,13 +8,14 @@ use pitlane_model::wait::Wait;
 
 use crate::rules::planner_input::{GuestDeparture, GuestPlacement, PlacementRequest, place_guests};
 use crate::rules::return_obstacles::find_return_obstacles;
+use crate::rules::target_risks::list_move_risks;
 use crate::view::DecisionView;
 
 /// Each try runs the planner. The second usually succeeds, because it frees the guests that the first left over.
 const TRIES_MAX: usize = 4;
 
 /// Returns a placement that lets more guests return, or else `placement`. It never costs the spare capacity for a
-/// node's failure, or the move of a further guest.
+/// node's failure, the move of a further guest, or a risk.
 ///
 /// # Errors
 /// Something that the planner needs is not observed.
@@ -49,6 +50,7 @@ pub(super) fn avoid_one_way_moves(
         if other.left.is_empty() {
             let is_better = count_one_way(&other) < count_one_way(&placement)
                 && other.hops.len() <= placement.hops.len()
+                && !has_new_risk(&other, &placement, drained, view)?
                 && other.nodes_without_spare.len() <= placement.nodes_without_spare.len();
             return Ok(if is_better { other } else { placement });
         }
@@ -58,6 +60,21 @@ pub(super) fn avoid_one_way_moves(
         restricted.retain(|id| !other.left.contains_key(id));
     }
     Ok(placement)
+}
+
+fn has_new_risk(
+    other: &GuestPlacement,
+    placement: &GuestPlacement,
+    drained: &NodeName,
+    view: &DecisionView,
+) -> Result<bool, Wait> {
+    for hop in &other.hops {
+        let is_new = !placement.hops.iter().any(|old| old.guest == hop.guest && old.to == hop.to);
+        if is_new && !list_move_risks(hop.guest, [&hop.to], drained, view)?.is_empty() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// HA chooses for its own guests, and a running drain keeps the targets that still work.

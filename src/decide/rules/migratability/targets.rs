@@ -11,7 +11,7 @@ use pitlane_model::observed::{
 };
 use pitlane_model::recovery::Outage;
 use pitlane_model::text::words::format_size;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{TargetRisk, Wait};
 
 use super::replicas::{
     is_replication_failing_to, leftover_job_obstacle, missing_replica_obstacle, why_replication_prevents_migration_to,
@@ -26,6 +26,7 @@ use crate::rules::placement::{
 };
 use crate::rules::targets::{
     MigrationObstacle, find_disabled_replication_to, find_faulty_targets, find_lost_storage_of_guest,
+    find_unfit_targets,
 };
 use crate::view::{DecisionView, LastReading, Reading};
 
@@ -62,7 +63,7 @@ impl<'a> MigrationTargets<'a> {
             Worker::Helper(work) => Some((work, &case.node)),
         });
 
-        let faulty = find_faulty_targets(Some(leaving_node), view)?;
+        let faulty = find_unfit_targets(Some(leaving_node), view)?;
         Ok(Self {
             round,
             faulty,
@@ -174,12 +175,15 @@ impl<'a> MigrationTargets<'a> {
         others.filter_map(|node| self.refusal_by_node(node).map(|why| (node.clone(), why))).collect()
     }
 
-    /// Returns the nodes whose packages are not older than on the guest's node; empty if that holds for all.
+    /// Returns the nodes on which a migration is not more likely to fail than on others; empty if that holds for all.
     pub(crate) fn preferred_nodes(&self) -> Vec<&'a NodeName> {
-        let is_older = |node: &NodeName| {
-            self.node_offer(node).is_some_and(|offer| find_older_package(&self.needs, &offer).is_some())
+        let may_fail = |offer: NodeOffer| {
+            let is_partly_unread =
+                offer.machine.is_some_and(|machine| machine.storages_hang || machine.flags.is_empty());
+            is_partly_unread || find_older_package(&self.needs, &offer).is_some()
         };
-        let preferred: Vec<_> = self.cluster.nodes.keys().filter(|node| !is_older(node)).collect();
+        let nodes = self.cluster.nodes.keys();
+        let preferred: Vec<_> = nodes.filter(|node| !self.node_offer(node).is_some_and(may_fail)).collect();
         if preferred.len() == self.cluster.nodes.len() { Vec::new() } else { preferred }
     }
 
@@ -245,8 +249,23 @@ impl<'a> MigrationTargets<'a> {
             reason: format!("may lack the space for {volume}: Proxmox does not list its size"),
             remedy: format!("compare its size in pvesm list with the free space in pvesm status on {node}"),
             is_certain: false,
+            risk: None,
         }));
+        all.extend(self.find_unread_source_network());
         all
+    }
+
+    /// Without the interfaces of the guest's own node, none of its bridges is compared.
+    fn find_unread_source_network(&self) -> Option<UnmetRequirement> {
+        let is_unread = self.needs.source_machine?.network.is_none() && !self.detail.bridges.is_empty();
+        let source = self.needs.source;
+        is_unread.then(|| {
+            UnmetRequirement::new_risk(
+                TargetRisk::Unread,
+                format!("may lack the guest's network: {source} does not list its interfaces"),
+                format!("see whether pvesh get /nodes/{source}/network answers"),
+            )
+        })
     }
 
     fn why_replication_excludes_node(&self, node: &NodeName) -> Option<String> {

@@ -3,7 +3,7 @@
 
 use pitlane_model::observed::{InterfaceKind, NodeNetwork, StagedSetting};
 use pitlane_model::text::words::format_list;
-use pitlane_model::wait::staged_network_remedy;
+use pitlane_model::wait::{TargetRisk, staged_network_remedy};
 
 use super::links::find_missing_link;
 use super::needs::{GuestNeeds, NodeOffer};
@@ -25,7 +25,7 @@ pub(super) fn find_broken_bridge(guest: &GuestNeeds, node: &NodeOffer) -> Option
         let reason = format!("does not list its interfaces, so the uplink and VLANs of {bridge} are not checked");
         let remedy = format!("see whether pvesh get /nodes/{}/network answers", node.name);
         // Warn only if the guest's own node does list its interfaces.
-        return guest.source_network().map(|_| UnmetRequirement::new_possible(reason, remedy));
+        return guest.source_network().map(|_| UnmetRequirement::new_risk(TargetRisk::Unread, reason, remedy));
     };
     most_certain(guest.bridges.iter().filter_map(|name| match network.interfaces.get(*name)?.kind {
         InterfaceKind::VirtualNetwork => find_vnet_defect(name, guest, node, network),
@@ -75,6 +75,7 @@ fn find_first_defect(
             remedy: remedy(),
             // A guest that is cut off already loses nothing.
             is_certain: guest.source_network().is_none_or(|source| source.is_working(name)),
+            risk: None,
         });
     }
 
@@ -99,5 +100,5 @@ fn find_defect_of_staged_uplinks(name: &str, guest: &GuestNeeds, node: &NodeOffe
     }
 
     let reason = format!("has staged changes to its uplinks, so that of {name} is not checked");
-    Some(UnmetRequirement::new_possible(reason, staged_network_remedy(node.name)))
+    Some(UnmetRequirement::new_risk(TargetRisk::Network, reason, staged_network_remedy(node.name)))
 }

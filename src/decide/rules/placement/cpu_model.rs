@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::observed::GuestRequirements;
+use pitlane_model::wait::TargetRisk;
 
 use super::UnmetRequirement;
 use super::host_processor::{describe_cpu_features, missing_visible_flags};
@@ -61,7 +62,7 @@ pub(super) fn find_cpu_model_mismatch(guest: &GuestNeeds, node: &NodeOffer) -> O
             if source.flags.contains(flag) && !target.flags.contains(flag) {
                 let reason = format!("lacks the processor feature {flag}, which the guest uses for nested-virt");
                 let remedy = format!("remove the flag nested-virt from guest {}, and restart it", guest.id);
-                return Some(UnmetRequirement::new_possible(reason, remedy));
+                return Some(UnmetRequirement::new_risk(TargetRisk::Processor, reason, remedy));
             }
         }
     }

@@ -2,6 +2,7 @@
 //! shared, and copies disks onto the root file system where a mount is missing.
 
 use pitlane_model::observed::{FileRole, storage_name_of_volume};
+use pitlane_model::wait::TargetRisk;
 
 use super::needs::{GuestNeeds, NodeOffer};
 use super::{UnmetRequirement, most_certain};
@@ -22,11 +23,16 @@ fn check_directory(storage: &str, guest: &GuestNeeds, node: &NodeOffer) -> Optio
             reason: format!("has another file system than {} under the shared storage {storage}", guest.source),
             remedy: remedy("mount the same one on both nodes, or do not mark the storage as shared"),
             is_certain: !has_read_only_files_on(storage, guest),
+            risk: None,
         });
     }
     on_target.is_mount_missing(storage, on_source).then(|| {
         let reason = format!("has storage {storage} on its root file system, unlike {}", guest.source);
-        UnmetRequirement::new_possible(reason, remedy("mount its disk, and set is_mountpoint on the storage"))
+        UnmetRequirement::new_risk(
+            TargetRisk::MissingMount,
+            reason,
+            remedy("mount its disk, and set is_mountpoint on the storage"),
+        )
     })
 }
 

@@ -1,7 +1,7 @@
 //! Checks the node's services that a guest relies on. Proxmox moves a guest to a node on which they are dead.
 
 use pitlane_model::observed::GuestKind;
-use pitlane_model::wait::start_services_remedy;
+use pitlane_model::wait::{TargetRisk, start_services_remedy};
 
 use super::UnmetRequirement;
 use super::needs::{GuestNeeds, NodeOffer};
@@ -32,7 +32,11 @@ pub(super) fn find_stopped_service(guest: &GuestNeeds, node: &NodeOffer) -> Opti
 
     if is_unread {
         let reason = format!("does not list its services, so {service} is not checked");
-        return Some(UnmetRequirement::new_possible(reason, format!("check that {service} runs on {}", node.name)));
+        return Some(UnmetRequirement::new_risk(
+            TargetRisk::Unread,
+            reason,
+            format!("check that {service} runs on {}", node.name),
+        ));
     }
 
     let start = start_services_remedy(node.name, &[service.to_owned()]);
@@ -40,5 +44,6 @@ pub(super) fn find_stopped_service(guest: &GuestNeeds, node: &NodeOffer) -> Opti
         reason: format!("does not run {service}"),
         remedy: format!("{start}; if no guest needs it, add {service} to packing.every_node_offers"),
         is_certain: service != NFTABLES_FIREWALL,
+        risk: Some(TargetRisk::Network),
     })
 }

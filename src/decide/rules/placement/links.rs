@@ -1,5 +1,7 @@
 //! Checks that a bridge has a carrier, where the node's script can tell. Proxmox shows a port without one as active.
 
+use pitlane_model::wait::TargetRisk;
+
 use super::UnmetRequirement;
 use super::needs::{GuestNeeds, NodeOffer};
 
@@ -21,6 +23,7 @@ pub(super) fn find_missing_link(bridge: &str, guest: &GuestNeeds, node: &NodeOff
             remedy: remedy(),
             // A guest that is cut off already loses nothing.
             is_certain: guest.source_machine.is_none_or(|source| !source.is_unlinked(bridge)),
+            risk: None,
         });
     }
 
@@ -31,6 +34,6 @@ pub(super) fn find_missing_link(bridge: &str, guest: &GuestNeeds, node: &NodeOff
     // If the guest's own node shows the same, the cluster names its ports this way.
     guest.source_network()?.is_certainly_working(bridge).then(|| {
         let reason = format!("has a port on {bridge} that is down or configured by an alternative name");
-        UnmetRequirement::new_possible(reason, remedy())
+        UnmetRequirement::new_risk(TargetRisk::Network, reason, remedy())
     })
 }

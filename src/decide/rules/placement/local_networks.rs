@@ -2,6 +2,7 @@
 //! another network, unless routes or tunnels that the API does not show connect the two.
 
 use pitlane_model::observed::{InterfaceKind, NetworkInterface, NodeNetwork};
+use pitlane_model::wait::TargetRisk;
 
 use super::needs::{GuestNeeds, NodeOffer};
 use super::{UnmetRequirement, most_certain};
@@ -38,7 +39,11 @@ fn check_bridge(name: &str, guest: &GuestNeeds, node: &NodeOffer) -> Option<Unme
     }
 
     let reason = format!("has a separate {name}, without the guests, routes and port forwards on {}", guest.source);
-    Some(UnmetRequirement::new_possible(reason, remedy))
+    Some(UnmetRequirement::new_risk(TargetRisk::Network, reason, remedy))
+}
+
+pub(crate) fn list_node_local_bridges(network: &NodeNetwork) -> impl Iterator<Item = &String> {
+    network.interfaces.iter().filter(|(_, bridge)| is_node_local(bridge, network)).map(|(name, _)| name)
 }
 
 fn is_node_local(bridge: &NetworkInterface, network: &NodeNetwork) -> bool {

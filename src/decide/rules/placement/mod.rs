@@ -6,8 +6,8 @@
 //! separately ([`memory`]), because guests compete for it. HA's rules are in `rules::ha`, which also predicts the node
 //! that HA will choose.
 //!
-//! An unknown fact about a node rules it out only where the guest would be harmed. In the other cases Proxmox refuses
-//! the move itself.
+//! An unknown fact about a node rules it out or makes it doubtful where the guest could be harmed. In the other cases
+//! Proxmox refuses the move itself.
 
 mod architecture;
 mod bridges;
@@ -45,8 +45,10 @@ mod vlans;
 mod vnets;
 mod volume_owner;
 
+pub(crate) use local_networks::list_node_local_bridges;
 pub(crate) use needs::{ArrivalMethod, GuestNeeds, NodeOffer};
 use pitlane_model::ids::NodeName;
+use pitlane_model::wait::TargetRisk;
 
 /// Checks for what ties a guest to its node, whatever the other nodes offer.
 const BINDINGS: [fn(&GuestNeeds) -> Option<UnmetRequirement>; 4] = [
@@ -96,17 +98,24 @@ pub(crate) struct UnmetRequirement {
     pub reason: String,
     /// What the operator can do. If it is empty, the default advice is shown.
     pub remedy: String,
-    /// If `false`, pitlane cannot tell whether the requirement is met: it warns, and still uses the node.
+    /// If `false`, pitlane cannot tell whether the requirement is met, and the node is not ruled out.
     pub is_certain: bool,
+    /// For a requirement that is not certain: the harm that nothing would show. `None` if there is none, or if Proxmox
+    /// would refuse the migration or the start.
+    pub risk: Option<TargetRisk>,
 }
 
 impl UnmetRequirement {
     fn new_certain(reason: String, remedy: impl Into<String>) -> Self {
-        Self { reason, remedy: remedy.into(), is_certain: true }
+        Self { reason, remedy: remedy.into(), is_certain: true, risk: None }
     }
 
     pub(crate) fn new_possible(reason: String, remedy: impl Into<String>) -> Self {
-        Self { reason, remedy: remedy.into(), is_certain: false }
+        Self { reason, remedy: remedy.into(), is_certain: false, risk: None }
+    }
+
+    pub(crate) fn new_risk(risk: TargetRisk, reason: String, remedy: impl Into<String>) -> Self {
+        Self { risk: Some(risk), ..Self::new_possible(reason, remedy) }
     }
 
     /// Proxmox does not list all of a node's network configuration, so the operator may overrule a refusal that rests
@@ -114,6 +123,7 @@ impl UnmetRequirement {
     fn unless_declared(mut self, bridge: &str, guest: &GuestNeeds) -> Self {
         if guest.is_declared_on_every_node(bridge) {
             self.is_certain = false;
+            self.risk = None;
         } else if self.is_certain {
             self.remedy =
                 format!("{}; if {bridge} works on every node, add it to packing.every_node_offers", self.remedy);
@@ -127,9 +137,9 @@ impl UnmetRequirement {
     }
 }
 
-/// The first certain one, or else the first, so that a doubt about one network card cannot hide the failure of another.
+/// The first certain one, or else the first risk, so that a doubt about one network card cannot hide the failure of another.
 fn most_certain(unmet: impl Iterator<Item = UnmetRequirement>) -> Option<UnmetRequirement> {
-    unmet.min_by_key(|unmet| !unmet.is_certain)
+    unmet.min_by_key(|unmet| (!unmet.is_certain, !unmet.is_certain && unmet.risk.is_none()))
 }
 
 /// Why no other node can take the guest.

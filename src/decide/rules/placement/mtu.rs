@@ -2,7 +2,7 @@
 //! has a larger MTU than its bridge.
 
 use pitlane_model::observed::{DEFAULT_MTU, InterfaceKind, NodeNetwork, StagedSetting};
-use pitlane_model::wait::staged_network_remedy;
+use pitlane_model::wait::{TargetRisk, staged_network_remedy};
 
 use super::needs::{ArrivalMethod, GuestNeeds, NodeOffer};
 use super::{UnmetRequirement, most_certain};
@@ -39,6 +39,7 @@ fn check_bridge(bridge: &str, guest: &GuestNeeds, node: &NodeOffer, network: &No
             reason: format!("has MTU {offered} on {bridge}, less than the guest's {needed}"),
             remedy: format!("set MTU {needed} on {bridge} and its uplinks on {}", node.name),
             is_certain,
+            risk: Some(TargetRisk::Network),
         };
         return Some(unmet.unless_declared(bridge, guest));
     }
@@ -47,5 +48,6 @@ fn check_bridge(bridge: &str, guest: &GuestNeeds, node: &NodeOffer, network: &No
         reason: format!("has a staged change of an MTU, so that of {bridge} is unknown"),
         remedy: staged_network_remedy(node.name),
         is_certain,
+        risk: (!guest.is_declared_on_every_node(bridge)).then_some(TargetRisk::Network),
     })
 }

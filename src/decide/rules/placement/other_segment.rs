@@ -1,9 +1,10 @@
-//! Signs that a bridge of the same name does not lead to the guest's network. None is a proof, so each is a warning.
+//! Signs that a bridge of the same name does not lead to the guest's network. None is a proof, so each makes the node doubtful.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::observed::{InterfaceKind, NetworkInterface, NodeNetwork};
 use pitlane_model::text::words::format_list;
+use pitlane_model::wait::TargetRisk;
 
 use super::UnmetRequirement;
 use super::needs::{GuestNeeds, NodeOffer};
@@ -30,7 +31,7 @@ pub(super) fn find_signs_of_other_segment(guest: &GuestNeeds, node: &NodeOffer) 
             .or_else(|| find_other_subnet(name, source, target));
         if let Some(reason) = sign {
             let remedy = format!("configure {name} alike on both nodes, or add it to packing.every_node_offers");
-            return Some(UnmetRequirement::new_possible(reason, remedy));
+            return Some(UnmetRequirement::new_risk(TargetRisk::Network, reason, remedy));
         }
     }
     None

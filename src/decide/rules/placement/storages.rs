@@ -35,6 +35,7 @@ pub(super) fn find_unusable_storage(guest: &GuestNeeds, node: &NodeOffer) -> Opt
                 "see whether pvesm status hangs on {name}, and repair or disable the storage that makes it"
             ),
             is_certain: is_harmed_by_hanging_storage(guest),
+            risk: None,
         })
     })
 }

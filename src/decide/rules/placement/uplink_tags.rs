@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::observed::NodeNetwork;
 use pitlane_model::text::words::format_list;
+use pitlane_model::wait::TargetRisk;
 
 use super::needs::{GuestNeeds, NodeOffer};
 use super::{UnmetRequirement, most_certain};
@@ -26,6 +27,7 @@ pub(super) fn find_other_tagging(guest: &GuestNeeds, node: &NodeOffer) -> Option
             remedy: format!("configure {name} alike on both nodes, or add it to packing.every_node_offers"),
             // A switch may add the tag that one node leaves out.
             is_certain: !expected.is_subset(&offered) && !offered.is_subset(&expected),
+            risk: Some(TargetRisk::Network),
         })
     }))
 }

@@ -1,7 +1,7 @@
 //! Checks that the node's bridges carry the guest's VLANs. Proxmox starts a guest whose VLAN the bridge drops.
 
 use pitlane_model::observed::{InterfaceKind, NetworkCard, NodeNetwork, StagedSetting, VlanSet};
-use pitlane_model::wait::staged_network_remedy;
+use pitlane_model::wait::{TargetRisk, staged_network_remedy};
 
 use super::needs::{GuestNeeds, NodeOffer};
 use super::{UnmetRequirement, most_certain};
@@ -27,7 +27,8 @@ pub(super) fn find_narrower_trunk(guest: &GuestNeeds, node: &NodeOffer) -> Optio
 
         let card = NetworkCard { bridge: name.to_owned(), trunks: VlanSet::parse("2-4094")?, ..NetworkCard::default() };
         if let Some(vlan) = find_lost_vlan(&card, Some(source), target) {
-            return Some(UnmetRequirement::new_possible(
+            return Some(UnmetRequirement::new_risk(
+                TargetRisk::Network,
                 format!("lacks VLANs on {name}, such as {vlan}, which a card without a tag can use"),
                 format!(
                     "add them on {}; if no guest sets tags itself, add {name} to packing.every_node_offers",
@@ -78,7 +79,7 @@ pub(super) fn check_card(
     // The VLANs may also be configured on the bridge's ports.
     if bridge.is_vlan_aware && bridge.vlans.is_none() && source?.interfaces.get(name)?.vlans.is_some() {
         let remedy = format!("see whether bridge vlan show on {} has the guest's VLANs", node.name);
-        return Some(UnmetRequirement::new_possible(format!("lists no VLAN IDs for {name}"), remedy));
+        return Some(UnmetRequirement::new_risk(TargetRisk::Network, format!("lists no VLAN IDs for {name}"), remedy));
     }
     None
 }

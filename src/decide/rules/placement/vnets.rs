@@ -1,6 +1,7 @@
 //! Checks a VNet of Proxmox's SDN: its status on the node, and the bridge and VLAN of its zone.
 
 use pitlane_model::observed::{NetworkCard, NetworkInterface, NodeNetwork};
+use pitlane_model::wait::TargetRisk;
 
 use super::bridges::find_defect;
 use super::needs::{GuestNeeds, NodeOffer};
@@ -48,7 +49,13 @@ fn find_bad_status(
         ));
     }
     let is_pending = on_target.vnet.as_ref()?.is_pending;
-    is_pending.then(|| UnmetRequirement::new_possible(format!("has not applied the configuration of {name}"), remedy()))
+    is_pending.then(|| {
+        UnmetRequirement::new_risk(
+            TargetRisk::Network,
+            format!("has not applied the configuration of {name}"),
+            remedy(),
+        )
+    })
 }
 
 /// The VNet is attached to its zone's bridge like a network card with a VLAN tag.
@@ -83,7 +90,8 @@ fn find_any_lost_bridge(
             && !(network.interfaces.contains_key(*name) && network.is_working(name))
             && source.is_working(name)
     })?;
-    Some(UnmetRequirement::new_possible(
+    Some(UnmetRequirement::new_risk(
+        TargetRisk::Network,
         format!("has no working bridge {bridge}, which the virtual network {vnet} may use"),
         format!("repair {bridge} on {}, if the SDN zone of {vnet} uses it", node.name),
     ))

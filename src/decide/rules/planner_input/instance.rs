@@ -17,7 +17,7 @@ use super::capacity::{ClosedNodes, NodeRooms, free_capacity_of_targets, return_c
 use super::real_memory_use::{guests_worth_displacing, max_arriving_memory_bytes};
 use super::{GuestDeparture, LivePlanInput, PlacementRequest, plan_kind_of_request};
 use crate::rules::capacity::{NodeRoom, RoomUser, expected_arrivals, targets_of_moving_guests};
-use crate::rules::targets::find_faulty_targets;
+use crate::rules::targets::find_unfit_targets;
 use crate::view::{ArrivalCause, ConversionResult, DecisionView, GuestArrival, Reading};
 
 pub(super) const MIB: u64 = 1 << 20;
@@ -83,6 +83,9 @@ impl LivePlanInput {
         live.reserve_room_for_other_work(request, view)?;
         live.exclude_faulty_nodes_from_restarts(request, view)?;
         live.add_affinity_rules(view.ha_rules()?);
+        for (bridge, guests) in &request.together {
+            live.add_affinity_rule(bridge, PlannerAffinityKind::Together, guests);
+        }
 
         live.build_duration_forecast_input(view);
         live.set_planner_options(request, &moving, view);
@@ -182,7 +185,7 @@ impl LivePlanInput {
         Ok(())
     }
 
-    /// A node with a firing fault is no spare room for N+1. Its own loss is still checked.
+    /// A node that a fault makes unfit is no spare room for N+1. Its own loss is still checked.
     fn exclude_faulty_nodes_from_restarts(
         &mut self,
         request: &PlacementRequest,
@@ -191,7 +194,7 @@ impl LivePlanInput {
         if self.placing.params.n_plus_one == PlannerNPlusOne::Off {
             return Ok(());
         }
-        let faulty = self.sorted_node_indices(find_faulty_targets(request.leaving.as_ref(), view)?.keys());
+        let faulty = self.sorted_node_indices(find_unfit_targets(request.leaving.as_ref(), view)?.keys());
         if faulty.is_empty() {
             return Ok(());
         }
@@ -214,13 +217,17 @@ impl LivePlanInput {
 
     fn add_affinity_rules(&mut self, rules: &HaRules) {
         for rule in &rules.guests {
-            let guests: Vec<GuestIndex> = rule.guests.iter().filter_map(|id| self.guest_index(*id)).collect();
             let kind = match rule.kind {
                 AffinityKind::Together => PlannerAffinityKind::Together,
                 AffinityKind::Apart => PlannerAffinityKind::Apart,
             };
-            self.placing.rules.push(PlannerAffinityRule { id: rule.rule.clone(), kind, guests, strict: true });
+            self.add_affinity_rule(&rule.rule, kind, &rule.guests);
         }
+    }
+
+    fn add_affinity_rule(&mut self, name: &str, kind: PlannerAffinityKind, guests: &BTreeSet<GuestId>) {
+        let guests = guests.iter().filter_map(|id| self.guest_index(*id)).collect();
+        self.placing.rules.push(PlannerAffinityRule { id: name.to_owned(), kind, guests, strict: true });
     }
 
     /// Builds `timing`, the planner input that forecasts durations, from current readings. `placing`, which chooses

@@ -45,6 +45,8 @@ pub(crate) struct PlacementRequest {
     pub earlier_targets: BTreeMap<GuestId, NodeName>,
     /// The targets of other drains' guests that have not left yet. Those guests already count on their targets.
     pub promised: BTreeMap<GuestId, NodeName>,
+    /// The guests that have to share a node, by the bridge that ends there.
+    pub together: BTreeMap<String, BTreeSet<GuestId>>,
     /// Guests that have already moved.
     pub done: BTreeSet<GuestId>,
     pub canary: bool,

@@ -7,7 +7,7 @@ mod lost_storage;
 mod obstacle;
 mod old_disks;
 
-pub(crate) use faults::find_faulty_targets;
+pub(crate) use faults::{find_faulty_targets, find_unfit_targets, is_only_lost_redundancy};
 pub(crate) use in_service::{
     cases_taking_node_out, is_closed_to_recovery_by_case, why_node_is_being_emptied, why_node_is_out_of_service,
 };

@@ -172,6 +172,11 @@ impl RoundView {
         self.end.is_none() && self.date.is_some_and(|date| !date.is_reached)
     }
 
+    /// The text for the terminal includes the plan while it awaits approval or its date, or if it was refused.
+    pub fn shows_plan(&self) -> bool {
+        self.to_approve.is_some() || self.is_refused() || self.is_upcoming()
+    }
+
     pub fn is_refused(&self) -> bool {
         self.end.as_ref().is_some_and(|end| end.how == RoundEnding::Refused)
     }
@@ -313,7 +318,7 @@ fn node_progress(node: &RoundNode, case: Option<&Case>, is_round_running: bool) 
     NodeProgress { node: node.node.clone(), state, text, case: node.cases.last().copied(), lines: result.lines.clone() }
 }
 
-/// Formats the round for the terminal. The plan is included while it awaits approval or its date, or if it was refused.
+/// Formats the round for the terminal.
 impl ToMessage for RoundView {
     fn to_message(&self) -> Message {
         let mut out = Message::new();
@@ -323,9 +328,7 @@ impl ToMessage for RoundView {
             out.push(message!("  {node:width$}  {state:9}  {}\n", text.to_one_line()));
             lines.iter().for_each(|line| out.push(message!("    | {}\n", join_into_one_line(line))));
         }
-        if let Some(plan) =
-            self.plan.as_ref().filter(|_| self.to_approve.is_some() || self.is_refused() || self.is_upcoming())
-        {
+        if let Some(plan) = self.plan.as_ref().filter(|_| self.shows_plan()) {
             out.push(describe_plan(plan));
             out.extend((!self.is_refused()).then(|| describe_soaks(&self.file, self.nodes.len())));
         }
@@ -347,6 +350,12 @@ fn describe_soaks(file: &RoundFile, node_count: usize) -> Message {
     out + message!(".\n")
 }
 
+impl RoundPlan {
+    pub fn describe_warnings(&self) -> impl Iterator<Item = Message> {
+        self.warnings.iter().map(|text| message!("Warning: {:stored}.", join_into_one_line(text)))
+    }
+}
+
 fn describe_plan(plan: &RoundPlan) -> Message {
     let mut out = Message::new();
     if !plan.packages.is_empty() {
@@ -363,7 +372,7 @@ fn describe_plan(plan: &RoundPlan) -> Message {
         .iter()
         .for_each(|hash| out.push(message!("The script has the SHA-256 {}.\n", join_into_one_line(hash))));
     out.push(message!("{}.\n", capitalize_first(&plan.downtime.describe_downtime())));
-    plan.warnings.iter().for_each(|text| out.push(message!("Warning: {:stored}.\n", join_into_one_line(text))));
+    out.extend(plan.describe_warnings().map(|warning| warning + "\n"));
     plan.refusals.iter().for_each(|text| out.push(message!("Refused: {:stored}.\n", join_into_one_line(text))));
     out
 }

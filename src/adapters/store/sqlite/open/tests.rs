@@ -76,7 +76,7 @@ fn a_newer_schema_is_refused() {
     for error in
         [error_message(open_database_for_writing(dir.path())), error_message(open_database_for_reading(dir.path()))]
     {
-        assert!(error.contains("newer pitlane (schema 99, this one knows 11)"), "{error}");
+        assert!(error.contains("newer pitlane (schema 99, this one knows 12)"), "{error}");
     }
 }
 

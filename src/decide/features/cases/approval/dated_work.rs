@@ -11,7 +11,7 @@ use pitlane_model::harm::GuestHarm;
 use pitlane_model::journal::CustomerEvent;
 use pitlane_model::plan::Plan;
 use pitlane_model::time::time_after;
-use pitlane_model::wait::{BackupWait, CephWait, ClusterWait, DrainWait, FlagWait, TargetWait, Wait};
+use pitlane_model::wait::{BackupWait, CephWait, ClusterWait, DrainWait, FlagWait, TargetRisk, TargetWait, Wait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::cases::schedule::{VERDICT_LEAD_TIME, list_unapproved_harm};
@@ -78,6 +78,10 @@ fn may_pass_before_date(warning: &Wait) -> bool {
                 TargetWait::TargetCpuDiffers { .. }
                     | TargetWait::FailbackCpuMismatch { .. }
                     | TargetWait::HomeIsOlder { .. }
+                    | TargetWait::TargetAtRisk {
+                        risk: TargetRisk::LostRedundancy | TargetRisk::FailingDisk | TargetRisk::Unread,
+                        ..
+                    }
             )
     )
 }

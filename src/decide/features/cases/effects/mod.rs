@@ -20,6 +20,9 @@ pub(super) use evacuate::{
 pub(super) use guest_health::restart::{
     restart_evacuated_guests, restart_guests_on_home_node, wait_until_down_guests_reported,
 };
+pub(super) use guest_health::stopped_guests::{
+    ensure_stopped_guests_are_off, record_stopped_guests, shut_down_guests_started_by_boot,
+};
 pub(super) use guest_health::watched_guests::wait_for_last_look;
 pub(crate) use guest_health::{observe_guests, plan_guest_reads};
 pub(super) use holds::flags::{

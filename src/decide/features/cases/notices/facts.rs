@@ -15,6 +15,7 @@ use pitlane_model::wait::{ApprovalWait, Wait};
 use crate::features::case_context::CaseContext;
 use crate::features::customers::count_letter_recipients;
 use crate::features::notices::{format_line, format_warnings};
+use crate::rules::consent::{WarningKind, classify_warning};
 use crate::view::{DecisionView, Reading};
 
 pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
@@ -47,8 +48,10 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
                 customers.map(|count| format_line("Emails", &format!("to {}", format_count(count, "customer")))),
             );
             // The effect has already named the guests that restart or are off.
-            let others = plan.warnings.iter().filter(|wait| !wait.is_planned_downtime());
-            lines.extend(format_warnings(&others.map(Wait::to_string).collect::<Vec<_>>()));
+            let mut others: Vec<&Wait> = plan.warnings.iter().filter(|wait| !wait.is_planned_downtime()).collect();
+            // Only the first few are shown.
+            others.sort_by_key(|wait| classify_warning(wait) == WarningKind::Harmless);
+            lines.extend(format_warnings(&others.into_iter().map(Wait::to_string).collect::<Vec<_>>()));
         }
     }
 

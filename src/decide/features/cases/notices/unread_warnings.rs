@@ -9,7 +9,7 @@ use pitlane_model::wait::{TargetWait, Wait};
 use crate::features::case_context::CaseContext;
 use crate::features::notices::{NoticeText, format_warnings, notice_text};
 
-/// A doubt does not stop an unattended drain. Otherwise one new setting of Proxmox would keep guests on a failing node.
+/// A doubt that puts no guest at risk does not stop an unattended drain. Otherwise one new setting of Proxmox would keep guests on a failing node.
 pub(super) fn unchecked_needs_notice(context: &CaseContext) -> Option<NoticeText> {
     let case = &context.case;
     let Phase::Draining { clearance, .. } = &case.phase else { return None };

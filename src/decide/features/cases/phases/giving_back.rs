@@ -20,10 +20,10 @@ use super::recheck::recheck_node_after_outage;
 use super::work_hold::stop_return_if_held;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
-    close_work_order, ensure_ha_failback_is_compatible, ensure_no_return_has_failed, find_ha_guest_on_offline_node,
-    leave_guests_if_chosen, release_maintenance, release_noout, release_silence, return_guests, send_first_vm_home,
-    start_stopped_guests_at_home, switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages,
-    wait_for_last_look,
+    close_work_order, ensure_ha_failback_is_compatible, ensure_no_return_has_failed, ensure_stopped_guests_are_off,
+    find_ha_guest_on_offline_node, leave_guests_if_chosen, release_maintenance, release_noout, release_silence,
+    return_guests, send_first_vm_home, start_stopped_guests_at_home, switch_off_locate_leds, try_abandon_locate_leds,
+    wait_for_ha_storages, wait_for_last_look,
 };
 use crate::gate::is_refusal_final;
 use crate::rules::capacity::{RoomUser, expected_arrivals};
@@ -286,6 +286,7 @@ fn close_case(context: &mut CaseContext) -> Result<Phase, Wait> {
     let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(RepairWait::WorkOrderPending.into()) };
     let ending = why.clone();
     ensure_no_return_has_failed(context)?;
+    ensure_stopped_guests_are_off(context)?;
     wait_for_last_look(context)?;
 
     let took = whole_seconds(age_at(context.view.now, context.case.opened_at));

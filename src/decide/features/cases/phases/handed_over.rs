@@ -258,7 +258,8 @@ fn excuse_start_at_boot(wait: Wait, context: &CaseContext) -> Wait {
         let mut restores = view.state.outages.iter().filter_map(|outage| outage.find_restore(*id));
         let was_recovered = restores.any(|restore| matches!(restore.progress.result(), Some(Elsewhere | Marked)));
         let is_left_by_failure = has_died && !was_recovered && cluster.guests.get(id).is_some_and(|guest| !guest.ha);
-        is_left_by_failure || case.owed.guests.get(id).is_some_and(|debt| debt.at == GuestLocation::ShutDown)
+        let was_shut_down = case.owed.guests.get(id).is_some_and(|debt| debt.at == GuestLocation::ShutDown);
+        is_left_by_failure || was_shut_down || case.owed.stopped_guests.contains_key(id)
     };
 
     if has_booted && guests.iter().all(has_stayed) {

@@ -22,7 +22,7 @@ use pitlane_model::wait::Wait;
 pub(crate) use preparing::record_health_baseline;
 pub(crate) use proving::{reset_soak_timer, return_to_technician, run_proving_phase};
 
-use super::effects::restart_evacuated_guests;
+use super::effects::{restart_evacuated_guests, shut_down_guests_started_by_boot};
 use super::inventory::adopt_new_part_names;
 use super::node_comparison::note_outage_before_drain;
 use crate::features::case_context::CaseContext;
@@ -34,6 +34,8 @@ pub(crate) fn prepare_phase(context: &mut CaseContext) {
     if matches!(context.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. }) {
         restart_evacuated_guests(context);
     }
+    // No phase waits for that, except to close the case.
+    drop(shut_down_guests_started_by_boot(context));
 }
 
 /// Runs the case's current phase. Returns the next phase once a fresh observation shows that nothing is left to do.

@@ -24,7 +24,7 @@ use crate::features::cases::approval::{
     approval_given_in_advance, compare_plan_with_approval, ensure_fully_approved, renew_case_approval,
 };
 use crate::features::cases::deadlines::ensure_time_box_fits;
-use crate::features::cases::effects::restart_guests_on_home_node;
+use crate::features::cases::effects::{record_stopped_guests, restart_guests_on_home_node};
 use crate::features::cases::inventory::{journal_parts_baseline, record_parts_baseline, wait_for_first_parts_reading};
 use crate::features::cases::node_comparison::{record_active_storages, record_description, record_guest_bridges};
 use crate::features::cases::queue::ensure_not_held_in_queue;
@@ -42,7 +42,7 @@ use crate::rules::case_history::recurring_faults;
 use crate::rules::cluster_needs::find_excused_daemons;
 use crate::rules::consent::{is_reviewed_by_person, needs_consent};
 use crate::rules::drain_plan::PlanWithProblems;
-use crate::rules::unknown_domain::needs_approval;
+use crate::rules::unknown_domain::are_alerts_forgotten;
 use crate::view::{DecisionView, Reading};
 
 pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
@@ -93,7 +93,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     if context.view.rules.effective_mode(policy) == AutomationMode::Observe {
         return Err(ApprovalWait::ObserveOnly.into());
     }
-    if !may_start_without_approval(context, policy) || needs_consent(&plan, policy, context.view)? {
+    if !may_start_without_approval(context, policy) || needs_consent(&plan, policy) {
         ensure_fully_approved(context, approval.as_ref(), &plan)?;
     }
     context.approved = true;
@@ -147,7 +147,7 @@ fn may_start_without_approval(context: &CaseContext, policy: &Policy) -> bool {
         && !context.case.has_old_approval;
     // The configuration does not allow act mode together with the requirement that a second person approves. Check it
     // here as well, so that a plan that needs two approvals can never start without them.
-    is_automatic && !policy.respond.second_person && !needs_approval(&context.case, context.view)
+    is_automatic && !policy.respond.second_person && !are_alerts_forgotten(&context.case, context.view)
 }
 
 /// Keeps a case from starting while its fault is part of an alarm storm (the same fault on many nodes at once). A case
@@ -352,6 +352,9 @@ fn begin_drain(
     }
 
     record_health_baseline(context)?;
+    if plan.in_place.is_empty() {
+        record_stopped_guests(context)?;
+    }
     let hash = plan.approval_hash();
     let expected_duration = Duration::from_secs(plan.forecast.map_or(0, |forecast| forecast.secs));
     let osds: Vec<_> = plan.in_place.iter().copied().collect();

@@ -85,7 +85,12 @@ pub(crate) fn find_ha_start_obstacles(
     replica_nodes: Option<&BTreeSet<&NodeName>>,
     capacity: &RecoveryCapacity,
 ) -> Vec<UnmetRequirement> {
-    let unmet = |reason, remedy: &str, is_certain| UnmetRequirement { reason, remedy: remedy.to_owned(), is_certain };
+    let unmet = |reason, remedy: &str, is_certain| UnmetRequirement {
+        reason,
+        remedy: remedy.to_owned(),
+        is_certain,
+        risk: None,
+    };
     let candidates = match capacity.ha.allowed_nodes_or_reason(recovery_info) {
         Ok(candidates) => candidates,
         Err(why) => return vec![unmet(format!("HA has no node for it: {why}"), "change the HA rule", true)],

@@ -14,6 +14,8 @@ use pitlane_model::text::words::format_list;
 use super::phases::record_step;
 use crate::features::case_context::CaseContext;
 use crate::features::rounds::software_checks::{pending_upgrade, reboot_reason};
+use crate::features::rounds::warnings::{RoundWarning, put_marked_warnings_first};
+use crate::rules::consent::UpdateWarning;
 use crate::view::DecisionView;
 
 /// The number of packages that are named as the reason for a drain; the rest are only counted.
@@ -33,7 +35,7 @@ pub(crate) fn plan_node_in_place(
         return;
     }
     let Some(reason) = why_drain_is_needed(file, software, view) else { return node_plan.switch_to_in_place(true) };
-    node_plan.warnings.insert(0, format!("needs a drain {reason}"));
+    RoundWarning::new(UpdateWarning::NeedsDrain, format!("needs a drain {reason}")).add_to_node(node_plan);
     if view.rules.own.declared == DeclaredLocation::Node(node.clone()) {
         node_plan.refusals.push(format!("pitlane runs on it, and it needs a drain {reason}; write except: [{node}]"));
     }
@@ -93,6 +95,7 @@ pub(crate) fn add_needed_drains_to_offer(
         let (true, Some(own)) = (plan.in_place.remove(&entry.node), &entry.plan) else { continue };
         let drain = own.plan_with_drain();
         plan.downtime.0.extend(&drain.downtime.0);
+        plan.needs_person.extend(drain.needs_person.iter().cloned());
         warnings.extend(drain.refusals.iter().chain(&drain.warnings).map(|text| format!("{}: {text}", entry.node)));
         drained.push(&entry.node);
     }
@@ -100,8 +103,10 @@ pub(crate) fn add_needed_drains_to_offer(
     let reboots = reboot_reason(&round.file, software, view).is_some();
     plan.reboots |= reboots;
     let reboot = if reboots { " and rebooted" } else { "" };
-    plan.warnings.push(format!("{}: drained{reboot} instead of updated in place, {reason}", format_list(drained)));
+    let text = format!("{}: drained{reboot} instead of updated in place, {reason}", format_list(drained));
+    RoundWarning::new(UpdateWarning::NeedsDrain, text).add_to_plan(&mut plan);
     plan.warnings.extend(warnings);
+    put_marked_warnings_first(&mut plan);
     Some((plan, news))
 }
 

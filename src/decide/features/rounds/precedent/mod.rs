@@ -18,6 +18,8 @@ use pitlane_model::time::{Time, format_timestamp};
 use pitlane_model::wait::{PrecedentObstacle, PrecedentWait, ReadingSource, RoundWaitReason, Wait};
 
 use super::round_turn::RoundContext;
+use super::warnings::RoundWarning;
+use crate::rules::consent::UpdateWarning;
 use crate::view::{DecisionView, unread_source_wait};
 
 /// Checks the round's current packages, and the kernel that `node` will boot.
@@ -47,7 +49,8 @@ pub(super) fn add_precedent_warnings(plan: &mut RoundPlan, round: &mut Round, vi
     let judgement = judge_by_observation(after, &collect_demands(round, after, plan, view), view)?;
     if !judgement.lacking.is_empty() {
         let packages = format_list(&judgement.lacking);
-        plan.warnings.push(format!("no node of cluster {} has {packages}, so it cannot go first there", after.cluster));
+        let text = format!("no node of cluster {} has {packages}, so it cannot go first there", after.cluster);
+        RoundWarning::new(UpdateWarning::NoPrecedent, text).add_to_plan(plan);
     }
     round.preparation.precedent = judgement.outlook;
     let Some(obstacle) = judgement.obstacle else { return Ok(()) };
@@ -60,7 +63,8 @@ pub(super) fn add_precedent_warnings(plan: &mut RoundPlan, round: &mut Round, vi
         Some(date) => format!("the date {} may be missed", format_timestamp(date.begins)),
         None => "no node begins yet".to_owned(),
     };
-    plan.warnings.push(format!("{consequence}: {}", to_wait(after, obstacle)));
+    RoundWarning::new(UpdateWarning::WillWait, format!("{consequence}: {}", to_wait(after, obstacle)))
+        .add_to_plan(plan);
     Ok(())
 }
 

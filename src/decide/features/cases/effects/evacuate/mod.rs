@@ -17,7 +17,7 @@ use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
-use pitlane_model::wait::{ApprovalWait, ClusterWait, DrainWait, GuestWait, HaWait, TargetWait, Wait};
+use pitlane_model::wait::{ApprovalWait, ClusterWait, DrainWait, GuestWait, HaWait, TargetRisk, TargetWait, Wait};
 use replan::replan_lost_targets;
 use retarget::{carry_tries_into_new_plan, ensure_approved_targets_work, record_failed_target, retarget_failed_moves};
 pub(crate) use unmigrated_guests::shut_down_ha_guests;
@@ -40,6 +40,7 @@ use crate::rules::emptiness::active_guests_on;
 use crate::rules::guest_locks::{guest_locked_wait, may_run_only_for_backup};
 use crate::rules::migratability::{Migratability, MigrationTargets, migratability_in_case};
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
+use crate::rules::target_risks::find_unaccepted_risk;
 use crate::rules::targets::find_faulty_targets;
 
 /// Moves every guest of the plan off the node. Returns `Ok` when no guest is left that has to go.
@@ -181,8 +182,18 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
         Wait::Target(TargetWait::NoTarget { guest, .. }) if approved.ha.contains_key(guest) => Some(*guest),
         _ => None,
     });
+    let accepted: BTreeSet<String> = approved.warnings.iter().flat_map(Wait::consent_keys).collect();
+    let at_risk = now.warnings.iter().find_map(|wait| match wait {
+        // The gate waits for a list that is late.
+        Wait::Target(TargetWait::TargetAtRisk { node, guests, risk, .. }) if *risk != TargetRisk::Unread => {
+            let is_new =
+                |id: &GuestId| approved.ha.contains_key(id) && !accepted.contains(&risk.consent_key(*id, node));
+            guests.iter().copied().find(is_new)
+        }
+        _ => None,
+    });
     // `OutsideApproval` causes a new verdict, which says why the guest no longer fits.
-    refused.map_or(Ok(()), |guest| Err(Wait::Approval(ApprovalWait::OutsideApproval { guest })))
+    refused.or(at_risk).map_or(Ok(()), |guest| Err(Wait::Approval(ApprovalWait::OutsideApproval { guest })))
 }
 
 /// Waits for moves on other nodes that an earlier plan or an interrupted return started. Nothing new begins until they
@@ -413,6 +424,14 @@ fn start_migration(
         MigrationTargets::for_drain(id, guest, detail, &context.case.node, context.view)?.refusal_by_node(&to)
     {
         progress.lost_targets.insert(id, refusal.why);
+        return Ok(());
+    }
+    if let Some(risk) = find_unaccepted_risk(id, &to, &context.case, context.view)? {
+        // Nothing else has moved yet, so a new plan costs nothing.
+        if progress.must_move_before_ha_maintenance(id) {
+            return Err(ApprovalWait::OutsideApproval { guest: id }.into());
+        }
+        progress.lost_targets.insert(id, risk.why);
         return Ok(());
     }
     match progress.target_refusal(id, &to, method, context.view)? {

@@ -1,7 +1,5 @@
 //! Guests that pitlane does not migrate itself: HA's guests are watched, and those of the plan's shutdowns are shut down.
 
-use std::time::Duration;
-
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::DrainEvent;
@@ -15,7 +13,7 @@ use pitlane_model::wait::{DrainWait, GuestWait, HaWait, Wait, retry_command_with
 
 use super::most_important_wait;
 use crate::features::case_context::CaseContext;
-use crate::features::cases::effects::guest_health::owner_stops::last_shutdown_error;
+use crate::features::cases::effects::guest_health::owner_stops::{SHUTDOWN_SETTLE_TIME, last_shutdown_error};
 use crate::features::cases::effects::moves::guest::{record_guest_debt, set_guest_location};
 use crate::rules::ha::is_moved_by_ha;
 use crate::rules::migration_tasks::migration_tasks;
@@ -128,11 +126,10 @@ pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestI
     }
 
     record_guest_debt(context, id, guest, &node);
-    // Proxmox gives a guest 180 s to shut down, and would refuse a second request within that time.
     let planned = context.plan_step_if_due(
         &key,
         StepAction::Shutdown { guest: id, kind: guest.kind, on: node },
-        Duration::from_secs(200),
+        SHUTDOWN_SETTLE_TIME,
     );
 
     if planned && tries == 0 {

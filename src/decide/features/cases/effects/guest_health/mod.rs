@@ -7,6 +7,7 @@ pub(super) mod owner_stops;
 pub(super) mod restart;
 mod shut_down_guests;
 mod stop_cause;
+pub(super) mod stopped_guests;
 pub(super) mod watched_guests;
 
 use std::time::Duration;
@@ -69,6 +70,7 @@ pub(crate) fn plan_guest_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 /// nothing in the cluster.
 pub(crate) fn observe_guests(context: &mut CaseContext) {
     shut_down_guests::track_shut_down_guests(context);
+    stopped_guests::track_stopped_guests(context);
     let Some(cluster) = context.view.seen.pve.first.last_known("what is recorded stays") else { return };
 
     let debts: Vec<(GuestId, GuestDebt)> =

@@ -22,6 +22,9 @@ use crate::view::Reading;
 const STOP_TASK_KINDS: [&str; 4] = ["qmstop", "qmshutdown", "vzstop", "vzshutdown"];
 const START_TASK_KINDS: [&str; 2] = ["qmstart", "vzstart"];
 
+/// Proxmox gives a guest 180 s to shut down, and would refuse a second request within that time.
+pub(crate) const SHUTDOWN_SETTLE_TIME: Duration = Duration::from_secs(200);
+
 /// If a node is still up this long after stopping all its guests, a person stopped them on purpose.
 const NODE_SHUTDOWN_MAX: Duration = Duration::from_secs(300);
 
@@ -147,7 +150,9 @@ pub(crate) fn was_shut_down_and_started_since(context: &CaseContext, id: GuestId
 pub(super) fn track_owner_power_changes(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
     // If pitlane has requested a shutdown, the guest's last stop may not be the owner's.
     let shutdown_tried = context.last_attempt(&StepKey::Shutdown(id)).is_some();
-    if debt.at != GuestLocation::OnNode || debt.ha || guest.node != debt.home || shutdown_tried {
+    // The guest leaves that list if a person starts it, and stays in it if the boot does.
+    let is_kept_off = context.case.owed.stopped_guests.contains_key(&id);
+    if debt.at != GuestLocation::OnNode || debt.ha || guest.node != debt.home || shutdown_tried || is_kept_off {
         return;
     }
 
@@ -232,7 +237,11 @@ pub(crate) fn last_shutdown_error(context: &CaseContext, id: GuestId, node: &Nod
     task.ended.as_ref().filter(|end| !end.is_success()).map(|end| end.status.clone())
 }
 
-fn last_start_or_stop<'a>(context: &CaseContext, detail: &'a NodeDetail, id: GuestId) -> Option<&'a PveTask> {
+pub(super) fn last_start_or_stop<'a>(
+    context: &CaseContext,
+    detail: &'a NodeDetail,
+    id: GuestId,
+) -> Option<&'a PveTask> {
     let is_start_or_stop = |task: &&PveTask| STOP_TASK_KINDS.contains(&task.kind.as_str()) || is_start_task(task);
     let ours = detail.tasks.iter().filter(|task| task.guest == Some(id) && task.started >= context.case.active_since());
     ours.filter(is_start_or_stop).max_by_key(|task| task.started)

@@ -220,7 +220,12 @@ impl<'a> RecoveryCapacity<'a> {
             && let Some(short) = memory.and_then(|memory| memory.missing_huge_page_bytes(demand))
         {
             let reason = format!("{node} lacks {} of huge pages", format_size(short));
-            return Some(UnmetRequirement { reason, remedy: RESERVE_HUGE_PAGES.to_owned(), is_certain: true });
+            return Some(UnmetRequirement {
+                reason,
+                remedy: RESERVE_HUGE_PAGES.to_owned(),
+                is_certain: true,
+                risk: None,
+            });
         }
 
         let demand = memory.map_or(demand, |memory| memory.demand_outside_pool(demand));
@@ -236,7 +241,7 @@ impl<'a> RecoveryCapacity<'a> {
         let needs_huge_pages = needs.setup.requirements.needs_huge_pages();
         let key = memory.and_then(|memory| memory.config_hint_for_more_room(demand.by_use, needs_huge_pages));
         let remedy = key.map_or_else(String::new, |key| format!("free memory on another node; {key}"));
-        Some(UnmetRequirement { reason, remedy, is_certain: true })
+        Some(UnmetRequirement { reason, remedy, is_certain: true, risk: None })
     }
 
     /// Returns a requirement that `node` does not meet. Free memory is not considered.
@@ -256,6 +261,7 @@ impl<'a> RecoveryCapacity<'a> {
                 reason: format!("may have no device of the mapping {} left: guest {user} uses one", mapping.name),
                 remedy: "keep a device of that mapping free on another node".to_owned(),
                 is_certain: false,
+                risk: None,
             })
         }));
         all.into_iter().map(|unmet| unmet.with_node_name(node)).collect()

@@ -106,6 +106,7 @@ impl<'a> RecoveryCapacity<'a> {
             reason: format!("its backup uses bridge {bridge}, which no node lists"),
             remedy: BACK_UP_AGAIN.to_owned(),
             is_certain: false,
+            risk: None,
         })
     }
 
@@ -122,6 +123,7 @@ fn find_displaced_path(guest: &GuestRecoveryInfo, backup: &RecoveryNeeds<'_>) ->
         reason: format!("its backup has an earlier volume in the place of {key}, which must be {source} again"),
         remedy: BACK_UP_AGAIN.to_owned(),
         is_certain: true,
+        risk: None,
     })
 }
 

@@ -260,6 +260,7 @@ impl RestorePlanner<'_> {
             reason: format!("it is restored to storage {storage}, which stops while {node} is off"),
             remedy: "make room on another storage, or give Ceph enough monitors and copies".to_owned(),
             is_certain: false,
+            risk: None,
         })
     }
 }
@@ -275,7 +276,7 @@ fn describe_overbooking(storage: &str, size: u64, free: u64) -> UnmetRequirement
 }
 
 fn with_obstacles(mut plan: RestorePlan, obstacles: Vec<UnmetRequirement>) -> RestorePlan {
-    for UnmetRequirement { reason, remedy, is_certain } in obstacles {
+    for UnmetRequirement { reason, remedy, is_certain, .. } in obstacles {
         if is_certain {
             plan.obstacle = Some(reason);
             plan.remedy = Some(remedy).filter(|remedy| !remedy.is_empty());

@@ -1,0 +1,1 @@
+-- No table changes. An earlier version would not shut down again what a boot has started, and cannot read the newer reasons to wait.
