@@ -29,19 +29,35 @@ pub(crate) fn ensure_no_migration_to(node: &NodeName, view: &DecisionView) -> Re
     Ok(())
 }
 
-/// Waits for the migrations that have not named their target. A VM's names it within seconds, so one that began after the
-/// node was empty for `empty_apart` counts only once it names the node: otherwise a balancer that keeps moving guests
-/// among the other nodes would hold up the work forever. A container's names it only after the container's shutdown.
+/// Waits for the migrations that have not named their target, if they began before the node was empty for
+/// `empty_apart`. A later one counts only once it names the node: otherwise a balancer that keeps moving guests among
+/// the other nodes would hold up the work forever.
 ///
 /// # Errors
 /// Such a migration is running.
 pub(crate) fn wait_for_unknown_targets(node: &NodeName, empty_since: Time, view: &DecisionView) -> Result<(), Wait> {
-    let Some(tasks) = fresh_tasks(view) else { return Ok(()) };
     let latest_start = time_after(empty_since, view.rules.limits.empty_apart.0);
+    ensure_targets_are_known(node, view, |task| task.started <= latest_start)
+}
+
+/// A container's migration names its target only after the container's shutdown, and the container arrives moments
+/// later. So the node must not be switched off meanwhile.
+///
+/// # Errors
+/// Such a migration is running.
+pub(crate) fn wait_for_targets_of_containers(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
+    ensure_targets_are_known(node, view, |task| task.kind == "vzmigrate")
+}
+
+fn ensure_targets_are_known(
+    node: &NodeName,
+    view: &DecisionView,
+    counts: impl Fn(&PveTask) -> bool,
+) -> Result<(), Wait> {
+    let Some(tasks) = fresh_tasks(view) else { return Ok(()) };
 
     for (guest, task) in list_migrations_that_can_reach(node, tasks, view.cluster()?) {
-        let is_container = task.kind == "vzmigrate";
-        if (is_container || task.started <= latest_start) && !is_target_known(guest, task, tasks, view)? {
+        if counts(task) && !is_target_known(guest, task, tasks, view)? {
             return Err(DrainWait::MigrationTargetUnknown { guest, node: node.clone() }.into());
         }
     }
@@ -213,12 +229,9 @@ mod tests {
     }
 
     #[test]
-    fn a_late_migration_of_a_container_counts_until_it_names_its_target() {
-        let wait = |target| {
-            let observed = observe_tasks(&[("pve1", "vzmigrate")], target);
-            let empty_since = observed.at - Duration::from_secs(60);
-            judge_pve2(&observed, |node, view| wait_for_unknown_targets(node, empty_since, view))
-        };
+    fn a_migration_of_a_container_counts_until_it_names_its_target() {
+        let wait =
+            |target| judge_pve2(&observe_tasks(&[("pve1", "vzmigrate")], target), wait_for_targets_of_containers);
         assert!(wait(None).is_err());
         assert!(wait(Some("pve3")).is_ok());
     }

@@ -306,7 +306,7 @@ async fn released_versions_are_refused_only_once_this_one_leads() {
 
     client.batch_execute("UPDATE leases SET until = now() - INTERVAL '1 second'").await.expect("writes");
     assert!(fleet.leases().try_acquire_lease(&cluster).await.expect("asks").is_some());
-    assert_eq!(oldest_reader().await, 6);
+    assert_eq!(oldest_reader().await, 7);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,5 +1,6 @@
 //! Tests of the real program whose deadlines pass in real time, so that they can fail on an overloaded machine.
 
+mod answering_in_advance;
 mod answers;
 mod cancelling;
 mod cluster_stop;

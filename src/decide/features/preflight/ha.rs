@@ -20,11 +20,28 @@ use crate::rules::maintenance_route::{check_api_can_switch, other_nodes_in_maint
 use crate::rules::nodes_out::nodes_out_wait;
 use crate::view::{DecisionView, LastReading, Reading};
 
+const UNUSED: &str = "HA manages no guest";
+
 pub(super) fn check_ha(context: &CheckContext) -> VerdictCheck {
-    if context.view.ha_status().is_known_and("the check runs, and reports it", |ha| !ha.is_in_use()) {
-        return context.not_applicable_check(CheckName::Ha, "HA manages no guest");
+    let is_unused = context.view.ha_status().is_known_and("the check runs, and reports it", |ha| !ha.is_in_use());
+    let foreign_maintenance = find_foreign_maintenance(context);
+    if is_unused && foreign_maintenance.is_none() {
+        return context.not_applicable_check(CheckName::Ha, UNUSED);
     }
-    context.finish_check(CheckName::Ha, &context.view.seen.pve.ha, evaluate_ha(context))
+
+    let mut result = if is_unused { Ok(CheckResult::new(UNUSED)) } else { evaluate_ha(context) };
+    if let (Ok(result), Some(warning)) = (&mut result, foreign_maintenance) {
+        result.add_warning(warning);
+    }
+    context.finish_check(CheckName::Ha, &context.view.seen.pve.ha, result)
+}
+
+/// It says that somebody works on the node, also where HA has no guest to move.
+fn find_foreign_maintenance(context: &CheckContext) -> Option<MaintenanceWait> {
+    let ha = context.view.ha_status().if_known("the check reports it")?;
+    let is_ours = context.debts_for_node().any(|owed| owed.maintenance.is_some());
+    (ha.is_maintenance_requested(context.node) && !is_ours)
+        .then(|| MaintenanceWait::ForeignMaintenance { node: context.node.clone() })
 }
 
 fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
@@ -84,10 +101,6 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
         }
     }
 
-    let ours = context.debts_for_node().any(|owed| owed.maintenance.is_some());
-    if ha.is_maintenance_requested(context.node) && !ours {
-        result.add_warning(MaintenanceWait::ForeignMaintenance { node: context.node.clone() });
-    }
     for (rule, text) in &context.view.ha_rules()?.broken {
         result.add_warning(HaWait::HaRuleBroken { rule: rule.clone(), text: text.clone() });
     }

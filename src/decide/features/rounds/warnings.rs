@@ -9,8 +9,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 
 use super::own_check::describe_drain_warning;
-use crate::rules::approval::is_settled_by_update;
-use crate::rules::consent::{UpdateWarning, WarningKind, classify_warning};
+use crate::rules::consent::{UpdateWarning, WarningKind, classify_in_update};
 
 const NEEDS_PERSON_MARK: &str = " (needs a person)";
 
@@ -26,8 +25,7 @@ impl RoundWarning {
     }
 
     pub(super) fn of_drain(warning: &Wait, file: &RoundFile) -> Self {
-        let kind = if is_settled_by_update(warning, file) { WarningKind::Harmless } else { classify_warning(warning) };
-        Self::of_kind(kind, describe_drain_warning(warning, file), warning.consent_keys())
+        Self::of_kind(classify_in_update(warning, file), describe_drain_warning(warning, file), warning.consent_keys())
     }
 
     fn of_kind(kind: WarningKind, text: String, consent_keys: Vec<String>) -> Self {

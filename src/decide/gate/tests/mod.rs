@@ -63,7 +63,7 @@ fn each_trouble_alone_is_refused_with_its_reason() {
         (NodeJob, |seen, _| set_nodes_offline(seen, &["pve3"]), "pve3 is offline"),
         (Recover, |seen, _| set_nodes_offline(seen, &["pve2"]), "pve2: offline"),
         (Recover, |seen, _| seen.pve.ha = Seen::NotAsked, "HA"),
-        (Evacuate, |seen, _| seen.episodes = vec![part_alert("", "fan", "FAN3", NOW - 60)].into(), "fails"),
+        (Evacuate, |seen, _| seen.episodes = vec![part_alert("", "fan", "FAN3", NOW - 60)].into(), "fan FAN3"),
         (Failback, |seen, _| change_guest(seen, |guest| guest.lock = Some("backup".into())), "backup"),
         (
             HaReturn,

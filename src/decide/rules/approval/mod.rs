@@ -17,7 +17,7 @@ use pitlane_model::people::{People, PersonMatch};
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::{AutomationMode, MANUAL_POLICY, Policy};
 use pitlane_model::time::Period;
-pub(crate) use rounds::{approval_from_round, is_approved_by_schedule, is_settled_by_update, standing_approval_of};
+pub(crate) use rounds::{approval_from_round, is_approved_by_schedule, standing_approval_of};
 
 use crate::view::DecisionView;
 

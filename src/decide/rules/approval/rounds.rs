@@ -4,10 +4,10 @@ use pitlane_model::case::Case;
 use pitlane_model::harm::DowntimeKind;
 use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::rounds::{PlannedDowntime, Round};
-use pitlane_model::rules::rounds::{RoundFile, StandingApproval};
-use pitlane_model::wait::{StorageWait, TargetWait, Wait};
+use pitlane_model::rules::rounds::StandingApproval;
+use pitlane_model::wait::{CephWait, Wait};
 
-use crate::rules::consent::list_warnings_for_person;
+use crate::rules::consent::{WarningKind, classify_in_update};
 use crate::view::{DecisionView, Reading};
 
 /// Derives an approval of a node's drain plan from the approval of its round. Returns `None` if the plan causes a kind
@@ -17,9 +17,13 @@ pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView)
     // An approval to update the node in place does not cover a drain.
     let approved = round.plan.approved_plan().filter(|approved| !approved.plan.in_place.contains(&case.node))?;
 
-    let is_accepted =
-        |warning: &Wait| warning.consent_keys().iter().all(|key| approved.plan.needs_person.contains(key));
-    if !list_warnings_for_person(plan).filter(|warning| !is_settled_by_update(warning, &round.file)).all(is_accepted) {
+    let is_accepted = |warning: &Wait| match warning {
+        // Dead OSDs may be the first sign of a failing controller, so a person looks at the node when its turn comes.
+        Wait::Ceph(CephWait::OwnDaemonsDown { .. }) => false,
+        _ if classify_in_update(warning, &round.file) == WarningKind::Harmless => true,
+        _ => warning.consent_keys().iter().all(|key| approved.plan.needs_person.contains(key)),
+    };
+    if !plan.warnings.iter().all(is_accepted) {
         return None;
     }
 
@@ -42,17 +46,6 @@ pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView)
         return None;
     }
     covered.then_some(approval)
-}
-
-/// Whether a rolling update has a consent of its own for this warning of a drain.
-pub(crate) fn is_settled_by_update(warning: &Wait, file: &RoundFile) -> bool {
-    match warning {
-        // A container with a hook script has its own kind of downtime, and a VM's migration would only fail.
-        Wait::Target(TargetWait::HookscriptNeeded { .. }) => true,
-        Wait::Storage(StorageWait::StorageCopiesUnknown { .. }) => file.check.is_some(),
-        // Each kind of downtime is approved by its name.
-        _ => warning.is_planned_downtime(),
-    }
 }
 
 /// Whether the round's schedule, and no person, approved the plan that is in force.

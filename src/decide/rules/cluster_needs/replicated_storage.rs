@@ -25,3 +25,9 @@ pub(crate) fn may_store_data_on_members(storage_name: &str, store: &StorageDefin
         && !declared
         && (from_localhost || !WITHOUT_OWN_COPIES.contains(&store.kind.as_str()))
 }
+
+/// Whether a storage of this type that may store data on the members certainly does. A type without own copies is
+/// suspected only if each member mounts it from itself.
+pub(crate) fn is_known_to_be_on_members(kind: &str) -> bool {
+    ["drbd", "glusterfs"].contains(&kind) || WITHOUT_OWN_COPIES.contains(&kind)
+}

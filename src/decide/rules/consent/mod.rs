@@ -8,7 +8,7 @@ use pitlane_model::observed::GuestKind;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::{AutomationMode, ContainerPolicy, Policy, Rules};
 use pitlane_model::wait::{GuestWait, Wait};
-pub(crate) use warning_kinds::{UpdateWarning, WarningKind, classify_warning};
+pub(crate) use warning_kinds::{UpdateWarning, WarningKind, classify_in_update, classify_warning};
 
 use crate::view::{DecisionView, Reading};
 
@@ -27,7 +27,7 @@ pub(crate) fn needs_consent(plan: &Plan, policy: &Policy) -> bool {
     })
 }
 
-pub(crate) fn list_warnings_for_person(plan: &Plan) -> impl Iterator<Item = &Wait> {
+fn list_warnings_for_person(plan: &Plan) -> impl Iterator<Item = &Wait> {
     plan.warnings.iter().filter(|warning| classify_warning(warning) != WarningKind::Harmless)
 }
 

@@ -1,10 +1,13 @@
 //! What happens to each warning if nobody reads it. No match here has a default arm, so that the compiler asks about
 //! every new one.
 
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::wait::{
     AccessWait, AlarmWait, BackupWait, CephWait, ClusterWait, DrainWait, ExitNodeWait, FlagWait, GuestWait, HaWait,
     MaintenanceWait, StorageWait, TargetWait, Wait,
 };
+
+use crate::rules::cluster_needs::replicated_storage::is_known_to_be_on_members;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum WarningKind {
@@ -171,8 +174,8 @@ pub(crate) fn classify_warning(warning: &Wait) -> WarningKind {
             | HaWait::HaFailbackCpuMismatch { .. } => MustEndFirst,
         },
         Wait::Maintenance(reason) => match reason {
-            // Somebody may be working on the node.
-            MaintenanceWait::ForeignMaintenance { .. } => NeedsPerson,
+            // Whoever has set it wants the guests gone too, and it stays set.
+            MaintenanceWait::ForeignMaintenance { .. } => Harmless,
             MaintenanceWait::NoHelper { .. }
             | MaintenanceWait::NoMaintenanceCall { .. }
             | MaintenanceWait::MaintenancePending
@@ -183,7 +186,7 @@ pub(crate) fn classify_warning(warning: &Wait) -> WarningKind {
             // No running guest has a disk on it, and it comes back with the node.
             StorageWait::StorageGoesOffline { .. } => Harmless,
             // The node may have the only current copy.
-            StorageWait::StorageCopiesUnknown { kind, .. } if !["dir"].contains(&kind.as_str()) => NeedsPerson,
+            StorageWait::StorageCopiesUnknown { kind, .. } if is_known_to_be_on_members(kind) => NeedsPerson,
             // Nothing suggests copies on the nodes: most shared directories and plugins lead to a NAS or a SAN.
             StorageWait::StorageCopiesUnknown { .. } => Harmless,
             // The node may serve a storage that running guests use.
@@ -220,6 +223,22 @@ pub(crate) fn classify_warning(warning: &Wait) -> WarningKind {
         | Wait::Round(_)
         | Wait::Stop(_)
         | Wait::Work(_) => MustEndFirst,
+    }
+}
+
+/// The kind of a warning of a drain that is part of a rolling update.
+pub(crate) fn classify_in_update(warning: &Wait, file: &RoundFile) -> WarningKind {
+    use WarningKind::*;
+    match warning {
+        // Somebody may be working on the node that the update is about to change.
+        Wait::Maintenance(MaintenanceWait::ForeignMaintenance { .. }) => NeedsPerson,
+        // A container with a hook script has its own kind of downtime, and a VM's migration would only fail.
+        Wait::Target(TargetWait::HookscriptNeeded { .. }) => Harmless,
+        // The operator's check judges that storage.
+        Wait::Storage(StorageWait::StorageCopiesUnknown { .. }) if file.check.is_some() => Harmless,
+        // Each kind of downtime is approved by its name.
+        _ if warning.is_planned_downtime() => Harmless,
+        _ => classify_warning(warning),
     }
 }
 

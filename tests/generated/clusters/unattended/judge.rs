@@ -30,11 +30,12 @@ pub(super) fn try_unattended_work(cluster: &GeneratedCluster) -> Result<TrialOut
             let work = cases.iter().find(|case| case.node == *node);
             has_begun |= work.is_some_and(Case::is_holding_node);
 
+            let elapsed = story.elapsed_time();
             let world = story.teller.ports.lock_cluster();
             ensure_guests_reach_their_networks(&world)?;
             ensure_data_has_a_sound_place(&world, &before)?;
             let is_over = has_begun && work.is_some_and(|case| !case.is_open());
-            let is_asking = !has_begun && story.elapsed_time() > WORK_BEGINS_BY;
+            let is_asking = !has_begun && elapsed > WORK_BEGINS_BY;
             // A technician's boot starts a guest that has "Start at boot". pitlane's own reboot must not.
             if is_over || is_asking || is_update {
                 ensure_stopped_guests_are_off(&world, &before)?;
@@ -47,7 +48,7 @@ pub(super) fn try_unattended_work(cluster: &GeneratedCluster) -> Result<TrialOut
                 let outcome = if is_update { TrialOutcome::Updated } else { TrialOutcome::Drained };
                 return ensure_guests_are_as_before(&world).map(|()| outcome);
             }
-            if story.elapsed_time() > WORK_ENDS_BY {
+            if elapsed > WORK_ENDS_BY {
                 let wait = work.and_then(|case| case.wait.as_ref());
                 return Err(PropertyViolation(TrialFailureKind::Unfinished, format!("the work waits: {wait:?}")));
             }

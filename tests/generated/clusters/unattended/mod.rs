@@ -24,7 +24,7 @@ fn draw_site(seed: u64) -> (HealthySite, GeneratedCluster) {
     cluster.lines.push(if work_of_seed(seed) == Work::Update {
         format!(
             "{SCHEDULE_SETUP}\nschedule \"every: Monday\" \"plan_ahead: 1h\" \"nodes: [{node}]\" \"soak: 20s\" \
-             \"standing_approval: {{changes: [packages, kernel], downtime: [restart, disk_copy]}}\""
+             \"standing_approval: {{changes: [packages, kernel], downtime: [restart, disk-copy]}}\""
         )
     } else {
         format!(

@@ -78,6 +78,9 @@ fn page_for_stuck_work(wait: &Wait, case: &Case) -> Option<NoticeText> {
         Wait::Guest(GuestWait::Unmovable { guest, .. }) if case.is_holding_node() && !is_given_up(guest) => {
             (format!("unmovable-{guest}"), WAITS)
         }
+        Wait::Guest(GuestWait::StartedByBoot { guest, error: Some(_), .. }) => {
+            (format!("{}-{guest}", wait.name()), "does not stop it by force, and closes the case when it is off.")
+        }
         Wait::Customer(CustomerWait::HarmNotAnnounced { .. }) => (wait.name().to_owned(), WAITS),
         Wait::Repair(RepairWait::NodeDiffers { .. }) => {
             let subject = format!("{}-{}", wait.name(), short_hash(&wait.deduplication_key()));

@@ -34,7 +34,7 @@ use crate::rules::cluster_needs::{ensure_no_other_copy_is_missing, ensure_pools_
 use crate::rules::disk_service::find_disks_to_service;
 use crate::rules::drain_plan::needs_ha_maintenance;
 use crate::rules::emptiness::{active_guests_on, confirm_node_is_empty};
-use crate::rules::task_evidence::wait_for_unknown_targets;
+use crate::rules::task_evidence::{wait_for_targets_of_containers, wait_for_unknown_targets};
 use crate::view::{DecisionView, Reading};
 
 pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
@@ -326,6 +326,7 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
     if let Phase::HandedOver { handover: Handover::Drained { proof }, .. } = &case.phase {
         wait_for_unknown_targets(&case.node, proof.empty_since(), view)?;
     }
+    wait_for_targets_of_containers(&case.node, view)?;
     if let Some(wait) = find_second_failure(case, view)? {
         return Err(wait);
     }
