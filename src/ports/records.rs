@@ -17,6 +17,9 @@ pub trait RecordPort: Send + Sync {
     /// Applies `write` only if its key still holds the document `expected`, or no document if that is `None`. Returns
     /// whether it did. Of several instances that try this at once with different documents, exactly one succeeds.
     async fn compare_and_write_record(&self, expected: Option<String>, write: RecordWrite) -> Result<bool, PortError>;
+
+    /// Removes what is left of deleted records from pitlane's own files. It rewrites the whole store, so call it rarely.
+    async fn erase_deleted_records(&self) -> Result<(), PortError>;
 }
 
 impl dyn RecordPort + '_ {

@@ -106,4 +106,8 @@ impl RecordPort for CrashingPorts {
         }
         self.store.compare_and_write_record(expected, write).await
     }
+
+    async fn erase_deleted_records(&self) -> Result<(), PortError> {
+        self.store.erase_deleted_records().await
+    }
 }

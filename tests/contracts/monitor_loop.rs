@@ -136,6 +136,10 @@ impl RecordPort for FailingRecords {
         let is_written = self.store.compare_and_write_record(expected, write).await?;
         self.pass_point().map(|()| is_written)
     }
+
+    async fn erase_deleted_records(&self) -> Result<(), PortError> {
+        self.store.erase_deleted_records().await
+    }
 }
 
 /// The monitor does nothing more after a failed write, so a new process at that moment is like one after SIGKILL.

@@ -249,6 +249,9 @@ pub(super) trait SqlDatabase: Any + Send + Sync + 'static {
     /// See [`pitlane_ports::StorePort::read_change_counter`].
     async fn write_count(&self) -> Result<Option<u64>, StoreError>;
 
+    /// See [`pitlane_ports::RecordPort::erase_deleted_records`].
+    async fn erase_deleted_rows(&self) -> Result<(), StoreError>;
+
     /// Returns `true` if the stored alerts are known to be unchanged since `cursor`. It does not query the database.
     fn is_latest_change(&self, cursor: &ChangeCursor) -> bool;
 }

@@ -325,6 +325,10 @@ impl RecordPort for SqlStore {
             move |tx: &mut dyn SqlTransaction| records::compare_and_save_record(tx, expected.as_deref(), &write);
         Ok(self.database().run_transaction(TransactionMode::Ingest, "replacing a record", write).await?)
     }
+
+    async fn erase_deleted_records(&self) -> Result<(), PortError> {
+        Ok(self.database().erase_deleted_rows().await?)
+    }
 }
 
 #[async_trait]

@@ -314,8 +314,13 @@ pub(crate) async fn delete_customer_data_and_count_letters(
     Path(id): Path<CustomerId>,
 ) -> Result<Json<usize>, HttpRefusal> {
     caller.require_unchanged(&load_customer_facts(&web_state, &id, None).await?)?;
-    let Json(CustomerData { customer, letters, answers, opened }) =
-        export_customer_data(State(web_state.clone()), Path(id.clone())).await?;
+    let exported = export_customer_data(State(web_state.clone()), Path(id.clone())).await;
+    if matches!(exported, Err(HttpRefusal::Missing(_))) {
+        // An earlier call may have deleted the records without erasing them.
+        web_state.records.erase_deleted_records().await?;
+    }
+    let Json(CustomerData { customer, letters, answers, opened }) = exported?;
+
     let state = web_state.store.load_state().await?;
     if let Some(letter) = state.letters.iter().find(|letter| letter.customer == id && customer.is_some()) {
         let work = LetterSubject::find(&web_state, letter.case).await?;
@@ -329,5 +334,6 @@ pub(crate) async fn delete_customer_data_and_count_letters(
     writes.extend(answers.iter().map(Record::to_removal));
     writes.extend(opened.iter().map(Record::to_removal));
     web_state.records.write_records(writes).await?;
+    web_state.records.erase_deleted_records().await?;
     Ok(Json(letters.len()))
 }

@@ -108,6 +108,10 @@ impl RecordPort for FailingWithdrawals {
     async fn compare_and_write_record(&self, _: Option<String>, _: RecordWrite) -> Result<bool, PortError> {
         Err(PortError::Refused("the disk is full".to_owned()))
     }
+
+    async fn erase_deleted_records(&self) -> Result<(), PortError> {
+        self.0.erase_deleted_records().await
+    }
 }
 
 #[tokio::test]

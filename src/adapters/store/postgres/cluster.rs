@@ -91,6 +91,11 @@ impl SqlDatabase for ClusterDatabase {
         Ok(None)
     }
 
+    /// The files and logs are the server's own, and `pg_dump` copies no deleted row.
+    async fn erase_deleted_rows(&self) -> Result<(), StoreError> {
+        Ok(())
+    }
+
     fn is_latest_change(&self, _cursor: &ChangeCursor) -> bool {
         false
     }

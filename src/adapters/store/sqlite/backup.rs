@@ -24,6 +24,7 @@ use rusqlite::Connection;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::config::DbConfig;
 
+use super::erase::erase_deleted_rows;
 use super::error::{StoreError, map_sqlite_error};
 use super::inspect::{inspect_file, inspect_open_database};
 use super::swap::{chown_to_dir_owner, path_exists, replace_database_returning_old_path, sync_directory};
@@ -148,7 +149,7 @@ impl PartialCopy {
         Ok(Self(part))
     }
 
-    /// Copies a snapshot of `source`, upgrades it to the current schema, verifies it and syncs it to disk.
+    /// Copies a snapshot of `source`, without its deleted rows, upgrades it, verifies it and syncs it to disk.
     fn copy_from(&self, source: &Connection) -> Result<InspectionReport, StoreError> {
         let mut conn = self.open_connection()?;
         // Copy all pages in one step, so that concurrent writes neither wait nor restart the copy.
@@ -163,6 +164,9 @@ impl PartialCopy {
         conn.pragma_update_and_check(None, "journal_mode", "DELETE", |_| Ok(()))
             .map_err(map_sqlite_error("closing the copy"))?;
         schema::upgrade_to_latest_schema(&mut conn, &self.0)?;
+        // Check the pages before they are rebuilt, which could hide that the source is damaged.
+        open::check_integrity(&conn, &self.0)?;
+        erase_deleted_rows(&conn)?;
         let found = inspect_open_database(&conn, &self.0)?;
         drop(conn);
         self.sync_to_disk()?;

@@ -107,6 +107,11 @@ impl SqlDatabase for InMemoryDatabase {
         Ok(Some(self.write_count.load(Ordering::SeqCst)))
     }
 
+    /// It has no file.
+    async fn erase_deleted_rows(&self) -> Result<(), StoreError> {
+        Ok(())
+    }
+
     fn is_latest_change(&self, cursor: &ChangeCursor) -> bool {
         self.change_log.cursor_after_ended_transactions() == *cursor
     }

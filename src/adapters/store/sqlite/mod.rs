@@ -14,6 +14,7 @@ mod change_log;
 mod claims;
 mod commit_mark;
 mod connect;
+mod erase;
 mod export;
 mod inspect;
 mod last_configuration;
@@ -113,6 +114,13 @@ impl SqlDatabase for SqliteDatabase {
         match &self.writer {
             Some(writer) => writer.commit_count_if_writable().await.map(Some),
             None => Ok(None),
+        }
+    }
+
+    async fn erase_deleted_rows(&self) -> Result<(), StoreError> {
+        match &self.writer {
+            Some(writer) => writer.erase_deleted_rows().await,
+            None => Err(StoreError::Uncommitted("erasing deleted rows: the store was opened for reading".into())),
         }
     }
 

@@ -14,6 +14,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::change_log::EpisodeChangeLog;
 use super::commit_mark;
+use super::erase::{ERASING, erase_deleted_rows};
 use super::error::{StoreError, describe_commit_error};
 use super::open::WriteConnection;
 use super::transaction::SqliteTransaction;
@@ -91,8 +92,22 @@ impl WriterHandle {
 
     /// Runs `work` inside a transaction on the writer's thread, and returns when that is committed.
     pub(super) async fn run_write(&self, operation: &'static str, work: BoxedWork) -> BoxedResult {
+        self.queue_and_await(operation, work, AfterCommit::Nothing).await
+    }
+
+    /// Erases the rows that earlier writes have deleted. Other writes wait meanwhile.
+    pub(super) async fn erase_deleted_rows(&self) -> Result<(), StoreError> {
+        self.queue_and_await(ERASING, box_work(|_| Ok(())), AfterCommit::EraseDeletedRows).await.map(drop)
+    }
+
+    async fn queue_and_await(
+        &self,
+        operation: &'static str,
+        work: BoxedWork,
+        after_commit: AfterCommit,
+    ) -> BoxedResult {
         let (reply, answer) = oneshot::channel();
-        let job = QueuedWrite { operation, work, result: None, reply };
+        let job = QueuedWrite { operation, work, after_commit, result: None, reply };
         let write = async {
             let jobs = self.jobs.as_ref().ok_or(StoreError::ThreadEnded)?;
             jobs.send(job).await.map_err(|_| StoreError::ThreadEnded)?;
@@ -117,8 +132,16 @@ impl Drop for WriterHandle {
 struct QueuedWrite {
     operation: &'static str,
     work: BoxedWork,
+    after_commit: AfterCommit,
     result: Option<BoxedResult>,
     reply: oneshot::Sender<BoxedResult>,
+}
+
+/// What a write needs that SQLite cannot do inside a transaction.
+#[derive(PartialEq, Eq)]
+enum AfterCommit {
+    Nothing,
+    EraseDeletedRows,
 }
 
 impl QueuedWrite {
@@ -167,7 +190,12 @@ fn run_writer_loop(
         commit_count.fetch_add(1, Ordering::SeqCst);
         let committed = committed.map(|commits| connection.mark.write_commit_count(commits));
         let has_several_senders = group.len() > 1;
-        for job in group.drain(..) {
+        for mut job in group.drain(..) {
+            if job.after_commit == AfterCommit::EraseDeletedRows
+                && let Err(error) = erase_deleted_rows(&connection.conn)
+            {
+                job.result = Some(Err(error));
+            }
             job.send_result(committed.as_ref().copied().map_err(String::as_str));
         }
         if has_several_senders {

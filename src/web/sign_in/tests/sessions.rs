@@ -145,6 +145,10 @@ impl RecordPort for BreakableStore {
     async fn compare_and_write_record(&self, expected: Option<String>, write: RecordWrite) -> Result<bool, PortError> {
         self.working_store()?.compare_and_write_record(expected, write).await
     }
+
+    async fn erase_deleted_records(&self) -> Result<(), PortError> {
+        self.working_store()?.erase_deleted_records().await
+    }
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ mod backups;
 mod board;
 mod corruption;
 mod deciding;
+mod erasing;
 mod ingest;
 mod journal;
 mod retention;
