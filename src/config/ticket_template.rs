@@ -39,7 +39,9 @@ pub(crate) fn report_ticket_template_mistakes(
     if let Some(session) = &template.session {
         check.report_request_mistakes("session.open", &session.open, &[]);
         check.variables.insert("session", Value::from("x"));
-        check.report_request_mistakes("session.close", &session.close, &[]);
+        if let Some(close) = &session.close {
+            check.report_request_mistakes("session.close", close, &[]);
+        }
     }
     for (name, text) in &template.headers {
         check.report_unrenderable_text(&format!("headers.{name}"), text, &[], RenderFormat::Plain);

@@ -9,14 +9,24 @@ use crate::contracts::tickets_systems::{MockTicket, MockTicketStore};
 
 /// Znuny accepts the login in headers, which keeps it out of access logs.
 pub fn mock_znuny(tickets: &mut MockTicketStore, request: &TicketRequest) -> MockTicketResponse {
-    assert!(request.query_param("Password").is_empty(), "a password in an address");
     mock_generic_interface(tickets, request, request.authorization == "robotthe-password")
 }
 
-/// OTOBO accepts the login only in the query string.
+/// OTOBO reads a login or a session from the query string, and from the body of any request but a GET.
 pub fn mock_otobo(tickets: &mut MockTicketStore, request: &TicketRequest) -> MockTicketResponse {
-    let known = (request.query_param("UserLogin"), request.query_param("Password"));
-    mock_generic_interface(tickets, request, known == ("robot".to_owned(), "the-password".to_owned()))
+    const SESSION: &str = "r7HkZ0cVb2mQx9LtW4sNy6DfJ1aPe8Gu";
+    let parameter = |name: &str| match request.body[name].as_str() {
+        Some(value) if request.method != "GET" => value.to_owned(),
+        _ => request.query_param(name),
+    };
+    let has_login = parameter("UserLogin") == "robot" && parameter("Password") == "the-password";
+
+    if request.method == "POST" && request.path == "/Session" {
+        let error =
+            json!({"ErrorCode": "SessionCreate.AuthFail", "ErrorMessage": "SessionCreate: Authorization failing!"});
+        return Some((200, if has_login { json!({"SessionID": SESSION}) } else { json!({"Error": error}) }));
+    }
+    mock_generic_interface(tickets, request, has_login || parameter("SessionID") == SESSION)
 }
 
 /// Mocks the web service GenericTicketConnectorREST, which reports errors with HTTP status 200.

@@ -154,7 +154,7 @@ pub const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
         done: "closed successful",
         cancelled: Some("removed"),
         create_error: "Can not create tickets in given Queue",
-        auth_error: "OTOBO refused {} (200 OK): TicketSearch: Authorization failing!",
+        auth_error: "OTOBO refused logging in (200 OK): SessionCreate: Authorization failing!",
     },
     TicketSystemSetup {
         name: "freshservice",
@@ -236,6 +236,14 @@ impl TicketFixture {
 
     pub fn stored_tickets(&self) -> Vec<MockTicket> {
         self.tickets.lock().expect("unhurt").rows.clone()
+    }
+
+    /// Web servers and proxies log addresses.
+    fn assert_no_secret_was_in_an_address(&self) {
+        for request in self.requests.lock().expect("unhurt").iter() {
+            let address = format!("{} {:?}", request.path, request.query);
+            assert!(self.config.secrets.values().all(|secret| !address.contains(secret)), "{address}");
+        }
     }
 
     pub fn set_ticket_status(&self, status: &str) {
@@ -321,6 +329,7 @@ async fn a_work_order_is_opened_commented_reopened_and_closed() {
         assert!(last.contains("Closed: returned."), "{name}: {last}");
         assert_eq!(fixture.tickets.lock().expect("unhurt").open_sessions, 0, "{name}: sessions stay open");
         assert!(tickets.find_configuration_problems().await.is_empty(), "{name}");
+        fixture.assert_no_secret_was_in_an_address();
     }
 }
 

@@ -29,7 +29,7 @@ pub struct TicketTemplate {
     /// Sent with every request. May use `values`, `secrets` and `session`.
     #[serde(default)]
     pub headers: BTreeMap<String, String>,
-    /// Where every conversation begins with a login and ends with a logout.
+    /// Where every conversation begins with a login.
     pub session: Option<SessionTemplate>,
     pub find: FindTemplate,
     pub create: CreateTemplate,
@@ -108,7 +108,8 @@ pub struct SessionTemplate {
     pub open: RequestTemplate,
     /// In the answer: what is `session` afterwards.
     pub token: JsonPointer,
-    pub close: RequestTemplate,
+    /// Left out for a system that has no logout.
+    pub close: Option<RequestTemplate>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]

@@ -78,8 +78,10 @@ impl TemplatedClient {
     }
 
     async fn log_out(&self, context: &TemplateContext) -> Result<(), TicketError> {
-        let Some(session) = &self.template.session else { return Ok(()) };
-        self.render_and_send("logging out", &session.close, context, &self.template.headers).await.map(drop)
+        let Some(close) = self.template.session.as_ref().and_then(|session| session.close.as_ref()) else {
+            return Ok(());
+        };
+        self.render_and_send("logging out", close, context, &self.template.headers).await.map(drop)
     }
 
     async fn send_request_after_optional_lookup(
