@@ -879,7 +879,7 @@ components:
                     remedy: {type: string}
                     in_band_obstacle:
                       description: Why the BMC cannot be asked through the root helper.
-                      enum: [node-offline, node-starting, no-device, no-package, no-helper, old-helper, access-refused, helper-silent]
+                      enum: [node-offline, node-starting, no-device, no-package, watchdog, no-helper, old-helper, access-refused, helper-silent]
     MonitorSource: {enum: [disk-list, smart, zfs-pools, ceph-devices, bmc-summary, bmc-details, bmc-event-log]}
     PartHealth: {enum: [good, warning, critical, absent, unknown]}
     WatchedPart:

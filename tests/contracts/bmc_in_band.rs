@@ -134,6 +134,7 @@ async fn only_an_answer_of_freeipmi_or_its_time_limit_is_a_failure_of_the_bmc() 
         ("exit 4", None),
         ("exit 5", Some(NoDevice)),
         ("exit 6", Some(NoPackage)),
+        ("exit 7", Some(Watchdog)),
         ("exit 64", None),
         ("exit 127", Some(NoHelper)),
         ("echo 'Permission denied (publickey).' >&2; exit 255", Some(AccessRefused)),

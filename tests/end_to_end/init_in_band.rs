@@ -17,6 +17,7 @@ const APT_LOG: &str = "/run/apt-calls";
 const DEVICE: &str = "dev/ipmi0";
 const PACKAGE: &str = "usr/sbin/ipmi-sensors";
 const WATCHDOG: &str = "sys/module/ipmi_watchdog";
+const ACCEPTED_WATCHDOGS: &str = "/etc/pve/priv/pitlane-ipmi-watchdog";
 const NO_NETWORK: &str = "no-network";
 const IN_BAND: &str = "\nmonitor: {proxmox: true, bmc_in_band: true}\n";
 const OFFER: &str = "Watch the hardware? [Y/n]";
@@ -68,6 +69,10 @@ fn take_config() -> String {
 
 fn read_apt_calls() -> String {
     fs::read_to_string(APT_LOG).unwrap_or_default()
+}
+
+fn read_accepted_watchdogs() -> String {
+    fs::read_to_string(ACCEPTED_WATCHDOGS).unwrap_or_default()
 }
 
 #[track_caller]
@@ -161,7 +166,35 @@ fn the_watchdog_needs_a_yes_of_its_own() {
             assert_eq!(shown.contains(WATCHDOG_QUESTION), options.is_empty(), "{shown}");
             assert_eq!(take_config().contains(IN_BAND), is_accepted, "{shown}");
             assert_eq!(read_apt_calls().is_empty(), !is_accepted, "{shown}");
+            assert_eq!(read_accepted_watchdogs(), if is_accepted { "pve2\n" } else { "" }, "{shown}");
         }
+    });
+}
+
+#[test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
+fn a_watchdog_that_is_loaded_later_is_asked_about_until_it_is_accepted() {
+    run_in_sandbox(async {
+        let _cluster = serve_nodes([&[DEVICE, PACKAGE]; 3]).await;
+        run_init("--monitor --yes", "");
+        fs::create_dir_all(format!("/var/lib/members/pve3/{WATCHDOG}")).expect("our own machine");
+
+        for (options, typed) in [("--yes", ""), ("", "y\n\n")] {
+            let shown = run_init(options, typed);
+
+            assert_says(&shown, &["ipmi_watchdog is loaded on pve3.", &format!("pve3 >>{ACCEPTED_WATCHDOGS}")]);
+            assert_eq!(read_accepted_watchdogs(), "");
+        }
+
+        let shown = run_init("", "y\ny\n");
+        assert!(shown.contains(WATCHDOG_QUESTION) && !shown.contains("reads no BMC"), "{shown}");
+        assert_eq!(read_accepted_watchdogs(), "pve3\n");
+        assert!(!run_init("", "y\n").contains("ipmi_watchdog"));
+
+        let undo = ["init", "--undo", "--yes", "root@192.0.2.11"];
+        let program = std::env::var("PITLANE_PROGRAM").expect("the sandbox sets it");
+        assert!(Command::new(program).args(undo).status().expect("it starts").success());
+        assert!(!Path::new(ACCEPTED_WATCHDOGS).exists());
     });
 }
 

@@ -86,7 +86,7 @@ async fn a_missing_outdated_or_inaccessible_helper_is_reported_with_its_member()
     assert_eq!(found["ceph"]["lacks"], json!([]), "{found}");
 
     let old =
-        fs::read_to_string("src/adapters/helper/pitlane-hand").expect("ours").replace("\nVERSION=6\n", "\nVERSION=1\n");
+        fs::read_to_string("src/adapters/helper/pitlane-hand").expect("ours").replace("\nVERSION=7\n", "\nVERSION=1\n");
     crate::end_to_end::lab::write_script(&site.path("old-hand"), old.trim_start_matches("#!/bin/sh\n"));
     helpers.edit_authorized_key("pve1", |line| line.replace("src/adapters/helper/pitlane-hand", "nowhere"));
     helpers.edit_authorized_key("pve2", |_| String::new());

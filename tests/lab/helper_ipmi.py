@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from helper_member import FAILED, LATE, REFUSED, USAGE, Member, check, equal
 
-NO_BMC, NO_PACKAGE = 5, 6
+NO_BMC, NO_PACKAGE, WATCHDOG = 5, 6, 7
 PROGRAMS = ("ipmi-sensors", "ipmi-fru", "bmc-info", "ipmi-sel", "ipmi-raw")
 IN_BAND = "--driver-type=OPENIPMI --config-file=/dev/null"
 CSV = "--comma-separated-output --no-header-output"
@@ -48,9 +48,10 @@ def ipmi_read(new: Callable[[], Member]) -> None:
     check_reads(with_freeipmi("cat"))
     check_bad_requests(with_freeipmi("cat"))
     check_missing_parts(with_freeipmi("cat"))
+    check_watchdog(with_freeipmi("cat"))
     check_lock(with_freeipmi("cat"))
 
-    for status, passed_on in ((1, 1), (64, 64), (2, FAILED), (3, FAILED), (5, FAILED), (6, FAILED), (127, FAILED), (255, FAILED)):
+    for status, passed_on in ((1, 1), (64, 64), (2, FAILED), (3, FAILED), (5, FAILED), (6, FAILED), (7, FAILED), (127, FAILED), (255, FAILED)):
         member = with_freeipmi("echo PSU 1; echo 'FRU read error' >&2; exit %d" % status)
         done = check("FreeIPMI exits with %d" % status, member, "ipmi-read pve1 parts", passed_on, logs=False)
         equal("its output is passed on with %d" % status, (done.stdout, done.stderr), ("PSU 1\n", "FRU read error\n"))
@@ -96,6 +97,19 @@ def check_missing_parts(member: Member) -> None:
     (member.root / "dev/ipmi0").unlink()
     check("no BMC, so no need of the package", member, "ipmi-read pve1 readings", NO_BMC, says="pitlane-hand: no BMC")
     equal("is not logged either", member.calls, [])
+
+
+def check_watchdog(member: Member) -> None:
+    (member.root / "sys/module/ipmi_watchdog").mkdir(parents=True)
+    for request in READS:
+        check(request + " beside the watchdog", member, "ipmi-read pve1 " + request, WATCHDOG, says="pitlane init asks")
+        equal(request + ": the BMC is not asked", member.calls, [])
+
+    (member.pve / "priv").mkdir()
+    member.state("priv/pitlane-ipmi-watchdog", "pve2\npve11\n")
+    check("only the watchdogs of others are accepted", member, "ipmi-read pve1 readings", WATCHDOG)
+    member.state("priv/pitlane-ipmi-watchdog", "pve2\npve1\n")
+    check("its watchdog is accepted", member, "ipmi-read pve1 readings", 0, logs=False)
 
 
 def check_lock(member: Member) -> None:

@@ -35,7 +35,7 @@ pub use crate::helper_calls::{HelperConfig, HelperMember, SharedConnections};
 use crate::helper_calls::{HelperError, HelperVerb, MemberOrder, is_safe_as_argument};
 
 /// The version of the script next to this file. It increases with each change that must be installed on the members.
-const VERSION: u64 = 6;
+const VERSION: u64 = 7;
 
 /// How many members are queried in parallel when all of them are asked.
 const MAX_PARALLEL_CALLS: usize = 8;

@@ -7,6 +7,9 @@ ROOT=${PITLANE_INIT_ROOT:-}
 PVE=$ROOT/etc/pve
 # shellcheck disable=SC2034 # the scripts that follow use it
 CLUSTER_STOP_MARKER=$PVE/priv/pitlane-cluster-stop
+# The members whose BMC the helper may read although ipmi_watchdog is loaded, one on each line.
+# shellcheck disable=SC2034
+WATCHDOG_MARKER=$PVE/priv/pitlane-ipmi-watchdog
 
 say() { printf 'pitlane: %s\n' "$*" >&2; }
 fail() { say "$*"; exit 1; }

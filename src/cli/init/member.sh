@@ -200,6 +200,7 @@ printf '%s' "$domains" | answer domains
 printf '%s' "$addresses" | answer addresses
 printf '%s' "$ports" | answer ssh-ports
 printf '%s' "$bmcs" | answer bmcs
+[ ! -e "$WATCHDOG_MARKER" ] || answer accepted-watchdogs <"$WATCHDOG_MARKER"
 echo "$(uname -n | cut -d. -f1) ${SSH_CONNECTION:-}" | awk '{ print "node", $1; print "address", $4; print "port", $5 }' | answer login
 # How the cluster sends its own mail, for the proposals of `pitlane init`. No password is read.
 {

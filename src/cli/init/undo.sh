@@ -2,8 +2,8 @@
 # Takes back what `pitlane init` made on this Proxmox VE cluster. Run it as root on one member. Run twice, it changes nothing more.
 #
 # It removes the user pitlane@pve with its API tokens, its roles, the Ceph key client.pitlane, the SSH keys that may run the
-# helper, pitlane-work and pitlane-restore, these scripts on every member, and the file that lets the helper disarm HA.
-# The package freeipmi-tools stays, because other programs may use it.
+# helper, pitlane-work and pitlane-restore, these scripts on every member, and the files that let the helper disarm HA
+# and read a BMC beside its watchdog. The package freeipmi-tools stays, because other programs may use it.
 set -eu
 left=
 
@@ -28,6 +28,10 @@ done
 if [ -e "$CLUSTER_STOP_MARKER" ]; then
     say "permission to disarm HA"
     rm "$CLUSTER_STOP_MARKER"
+fi
+if [ -e "$WATCHDOG_MARKER" ]; then
+    say "permission to read BMCs beside their watchdog"
+    rm "$WATCHDOG_MARKER"
 fi
 
 if [ -e "$PVE/ceph.conf" ]; then

@@ -19,6 +19,7 @@ const HELPER_READ_LIMIT: Duration = Duration::from_secs(400);
 const EXIT_TOO_SLOW: i32 = 4;
 const EXIT_NO_DEVICE: i32 = 5;
 const EXIT_NO_PACKAGE: i32 = 6;
+const EXIT_WATCHDOG: i32 = 7;
 /// The codes of ssh, the shell and the helper that all verbs share. The helper passes none of them on from FreeIPMI.
 const EXITS_BEFORE_THE_READ: [i32; 5] = [2, 3, 126, 127, 255];
 
@@ -87,6 +88,7 @@ impl NodeHelper {
             EXIT_TOO_SLOW => Err(BmcError::TooSlow(HELPER_READ_LIMIT)),
             EXIT_NO_DEVICE => Err(BmcError::InBand(InBandObstacle::NoDevice.into())),
             EXIT_NO_PACKAGE => Err(BmcError::InBand(InBandObstacle::NoPackage.into())),
+            EXIT_WATCHDOG => Err(BmcError::InBand(InBandObstacle::Watchdog.into())),
             rc if EXITS_BEFORE_THE_READ.contains(&rc) => {
                 Err(HelperError::from_output(&self.member.node, verb.to_args()[0], &output).into())
             }

@@ -1,9 +1,11 @@
 #!/bin/sh
-# Installs Debian's freeipmi-tools, which starts no daemon. The package freeipmi would bring a watchdog daemon.
+# Lets the helper read the members' own BMCs: records the watchdogs that the operator has accepted, and installs Debian's
+# freeipmi-tools, which starts no daemon. The package freeipmi would bring a watchdog daemon.
 # Run it as root on one member. Standard output names the members on which it has worked.
 #
 # `pitlane init` writes this before the rest, and cluster.sh after it:
-#   NODES=NAMES   the members that get the package
+#   NODES=NAMES      the members that get the package
+#   WATCHDOGS=NAMES  the members whose BMC may be read although ipmi_watchdog is loaded
 set -eu
 PARALLEL_MAX=8
 
@@ -31,6 +33,11 @@ install_on() { # node address
         say "WARNING: freeipmi-tools could not be installed on $1: ${why:-the node or its package mirror does not answer}"
     fi
 }
+
+for node in $WATCHDOGS; do
+    say "permission to read the BMC of $node beside its watchdog"
+    echo "$node" >>"$WATCHDOG_MARKER"
+done
 
 members=$(members)
 echo '--- installed'

@@ -1,4 +1,5 @@
-//! Offers to read each node's own BMC through the root helper, and installs the package that the helper needs for it.
+//! Offers to read each node's own BMC through the root helper, and gives the helper what it needs for that: a package, and the
+//! operator's consent where the BMC is a watchdog.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,21 +14,25 @@ use crate::init::script_output::parse_script_output_sections;
 use crate::init::{InitArgs, assemble_script, parse_section_key_values, quote_verbatim, run_script_on_member};
 use crate::question::{ask_with_default_yes, ask_yes_or_no};
 
-const INSTALL_SCRIPT: &str = include_str!("freeipmi.sh");
+const SETUP_SCRIPT: &str = include_str!("freeipmi.sh");
+const WATCHDOG_MARKER: &str = "/etc/pve/priv/pitlane-ipmi-watchdog";
 
 /// The nodes whose kernel has found a BMC.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct InBandNodes {
     pub with_package: BTreeSet<NodeName>,
     pub without_package: BTreeSet<NodeName>,
-    /// Their HA watchdog may be the BMC's, whose heartbeat waits while the BMC answers a read.
+    /// Their HA watchdog may be the BMC's, whose heartbeat waits while the BMC answers a read. Nobody has accepted
+    /// that yet, so their helper refuses to read.
     pub with_watchdog: BTreeSet<NodeName>,
 }
 
 impl InBandNodes {
-    /// Reads the setup script's section `bmcs`, for the `members` only.
+    /// Reads the setup script's sections `bmcs` and `accepted-watchdogs`, for the `members` only.
     pub(super) fn from_script_output(sections: &BTreeMap<String, String>, members: &[&NodeName]) -> Self {
         let reports = parse_section_key_values(sections, "bmcs");
+        let accepted: Vec<&str> =
+            sections.get("accepted-watchdogs").into_iter().flat_map(|names| names.lines()).collect();
         let mut nodes = Self::default();
         for &member in members {
             let has = |word| reports.get(member.as_str()).is_some_and(|line| line.split(' ').any(|one| one == word));
@@ -37,7 +42,7 @@ impl InBandNodes {
 
             let group = if has("package") { &mut nodes.with_package } else { &mut nodes.without_package };
             group.insert(member.clone());
-            if has("watchdog") {
+            if has("watchdog") && !accepted.contains(&member.as_str()) {
                 nodes.with_watchdog.insert(member.clone());
             }
         }
@@ -47,6 +52,17 @@ impl InBandNodes {
     pub(super) fn list_all(&self) -> BTreeSet<&NodeName> {
         self.with_package.iter().chain(&self.without_package).collect()
     }
+
+    pub(super) fn list_readable(&self) -> impl Iterator<Item = &NodeName> {
+        self.with_package.difference(&self.with_watchdog)
+    }
+}
+
+/// What the operator has agreed to change on the nodes.
+#[derive(Default)]
+struct AgreedChanges {
+    packages: BTreeSet<NodeName>,
+    watchdogs: BTreeSet<NodeName>,
 }
 
 /// Returns the nodes, unless their BMCs are not to be read this way. `wanted` is what the options ask for, and `config` the
@@ -70,27 +86,24 @@ pub(super) async fn set_up_in_band(
     let is_switched_on = config.is_some_and(|config| config.rules.monitor.bmc_in_band);
     let login = args.member.as_deref().filter(|_| may_ask && args.answer.is_none());
 
-    let is_accepted = if is_switched_on {
-        login.is_some() && ask_to_complete_installation(&nodes).await
-    } else if may_ask {
-        // A site with Prometheus has its way to the sensors, and must not be asked at each upgrade.
-        let is_needed = wanted.is_some() || config.is_none_or(|config| config.file.prometheus.is_none());
-        is_needed && ask_for_consent(&nodes, login.is_some()).await
-    } else if wanted.is_some() && !nodes.with_watchdog.is_empty() {
-        printer.print_hint(message!(
-            "{}\nSo no BMC is read through the helper. To allow it, write `bmc_in_band: true` under `monitor:`.",
-            describe_watchdog(&nodes.with_watchdog)
-        ));
-        false
-    } else {
-        wanted.is_some()
-    };
-    if !is_accepted && !is_switched_on {
+    if !is_switched_on && !is_wanted(&nodes, wanted, config, may_ask, login.is_some(), printer).await {
         return None;
     }
 
-    if let Some(login) = login.filter(|_| is_accepted) {
-        install_package(&mut nodes, login, printer).await;
+    if let Some(login) = login {
+        let changes = if is_switched_on {
+            ask_to_complete_setup(&nodes).await
+        } else {
+            AgreedChanges { packages: nodes.without_package.clone(), watchdogs: nodes.with_watchdog.clone() }
+        };
+        apply_changes(&mut nodes, &changes, login, printer).await;
+    }
+    if !nodes.with_watchdog.is_empty() {
+        printer.print_hint(message!(
+            "{}\nSo the helper reads no BMC there. To accept the risk, run on a node: {}",
+            describe_watchdog(&nodes.with_watchdog),
+            command_to_accept(&nodes.with_watchdog)
+        ));
     }
     if !nodes.without_package.is_empty() {
         printer.print_hint(message!(
@@ -99,6 +112,32 @@ pub(super) async fn set_up_in_band(
         ));
     }
     Some(nodes)
+}
+
+/// Whether to switch the reads on.
+async fn is_wanted(
+    nodes: &InBandNodes,
+    wanted: Option<&MonitorSetup>,
+    config: Option<&ClusterConfig>,
+    may_ask: bool,
+    may_install: bool,
+    printer: Printer,
+) -> bool {
+    if may_ask {
+        // A site with Prometheus has its way to the sensors, and must not be asked at each upgrade.
+        let is_needed = wanted.is_some() || config.is_none_or(|config| config.file.prometheus.is_none());
+        return is_needed && ask_for_consent(nodes, may_install).await;
+    }
+
+    if wanted.is_some() && !nodes.with_watchdog.is_empty() {
+        printer.print_hint(message!(
+            "{}\nSo no BMC is read through the helper. To accept the risk, run this on a node and repeat the setup: {}",
+            describe_watchdog(&nodes.with_watchdog),
+            command_to_accept(&nodes.with_watchdog)
+        ));
+        return false;
+    }
+    wanted.is_some()
 }
 
 /// One setting covers all nodes, so a no for those with the watchdog is a no for all.
@@ -115,15 +154,20 @@ async fn ask_for_consent(nodes: &InBandNodes, may_install: bool) -> bool {
     ask_with_default_yes(offer, "Watch the hardware?").await && ask_about_watchdog(&nodes.with_watchdog).await
 }
 
-/// For a node that has joined since the first run, or on which apt has failed.
-async fn ask_to_complete_installation(nodes: &InBandNodes) -> bool {
-    if nodes.without_package.is_empty() {
-        return false;
-    }
+/// For a node that has joined or loaded the watchdog's module since the first run, or on which apt has failed.
+async fn ask_to_complete_setup(nodes: &InBandNodes) -> AgreedChanges {
+    let mut changes = AgreedChanges::default();
 
     let offer = message!("\nNot every BMC is watched. To read the others, {}", describe_installation(nodes));
-    ask_with_default_yes(offer, "Install it?").await
-        && ask_about_watchdog(&(&nodes.with_watchdog & &nodes.without_package)).await
+    if !nodes.without_package.is_empty() && ask_with_default_yes(offer, "Install it?").await {
+        changes.packages.clone_from(&nodes.without_package);
+    }
+
+    let with_watchdog = &nodes.with_watchdog & &(&nodes.with_package | &changes.packages);
+    if ask_about_watchdog(&with_watchdog).await {
+        changes.watchdogs = with_watchdog;
+    }
+    changes
 }
 
 async fn ask_about_watchdog(with_watchdog: &BTreeSet<NodeName>) -> bool {
@@ -143,20 +187,30 @@ fn describe_watchdog(nodes: &BTreeSet<NodeName>) -> Message {
     )
 }
 
-/// A failure is only reported, because everything else works without the package.
-async fn install_package(nodes: &mut InBandNodes, login: &str, printer: Printer) {
-    if nodes.without_package.is_empty() {
+fn command_to_accept(nodes: &BTreeSet<NodeName>) -> Message {
+    message!("[$ printf '%s\\n' {} >>{WATCHDOG_MARKER}]", join_with_spaces(nodes))
+}
+
+fn join_with_spaces(nodes: &BTreeSet<NodeName>) -> String {
+    nodes.iter().map(NodeName::as_str).collect::<Vec<_>>().join(" ")
+}
+
+/// A failure is only reported, because everything else works without the BMCs.
+async fn apply_changes(nodes: &mut InBandNodes, changes: &AgreedChanges, login: &str, printer: Printer) {
+    if changes.packages.is_empty() && changes.watchdogs.is_empty() {
         return;
     }
 
-    let names: Vec<&str> = nodes.without_package.iter().map(NodeName::as_str).collect();
-    let script = assemble_script(INSTALL_SCRIPT, &format!("NODES={}\n", quote_verbatim(&names.join(" "))));
+    let packages = quote_verbatim(&join_with_spaces(&changes.packages));
+    let watchdogs = quote_verbatim(&join_with_spaces(&changes.watchdogs));
+    let script = assemble_script(SETUP_SCRIPT, &format!("NODES={packages}\nWATCHDOGS={watchdogs}\n"));
     let output = match run_script_on_member(login, &script).await {
         Ok(output) => output,
         Err(error) => return printer.print_hint(message!("WARNING: {}", error.text)),
     };
 
-    let sections = parse_script_output_sections(&output).unwrap_or_default();
+    let Some(sections) = parse_script_output_sections(&output) else { return };
+    nodes.with_watchdog.retain(|node| !changes.watchdogs.contains(node));
     for name in sections.get("installed").into_iter().flat_map(|names| names.lines()) {
         nodes.with_package.extend(nodes.without_package.take(&NodeName::from(name)));
     }

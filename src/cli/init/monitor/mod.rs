@@ -185,7 +185,7 @@ impl MonitorSetup {
     }
 
     pub(super) fn list_watched_nodes(&self) -> BTreeSet<&NodeName> {
-        let in_band = self.in_band.iter().flat_map(|nodes| &nodes.with_package);
+        let in_band = self.in_band.iter().flat_map(InBandNodes::list_readable);
         self.bmcs.keys().chain(in_band).collect()
     }
 

@@ -81,7 +81,7 @@ fn a_read_that_ends_after_its_node_went_offline_is_no_silence() {
 #[test]
 fn a_bmc_that_cannot_be_asked_is_one_gap_with_its_reason_and_no_fault() {
     use InBandObstacle::*;
-    for obstacle in [NoDevice, NoPackage, NoHelper, OldHelper, AccessRefused, HelperSilent] {
+    for obstacle in [NoDevice, NoPackage, Watchdog, NoHelper, OldHelper, AccessRefused, HelperSilent] {
         let mut server = TestServer::unread_in_band();
         server.fail_bmc_reads(obstacle);
         server.run_for(HOUR);
