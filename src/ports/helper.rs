@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::description::NodeLinks;
+use pitlane_model::observed::drbd::DrbdVolume;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{GuestBackup, HelperView};
 use pitlane_model::on_off::OnOff;
@@ -45,6 +46,11 @@ pub trait HelperPort: Send + Sync {
     /// # Errors
     /// [`PortError::NotConfigured`] if the helper is missing there, or too old for this.
     async fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError>;
+    /// Reads DRBD's volumes from the node itself.
+    ///
+    /// # Errors
+    /// [`PortError::NotConfigured`] if the helper is missing there, or too old for this.
+    async fn read_drbd_volumes(&self, node: &NodeName) -> Result<Vec<DrbdVolume>, PortError>;
     /// Reads the node's software state from the node itself, with the separate key for rounds.
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError>;
     /// Starts a job. Success only means that it was accepted. The node runs each ID only once.

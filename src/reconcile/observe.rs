@@ -152,7 +152,7 @@ async fn observe_once(
     ) = tokio::join!(
         alarms::read_alerts(ports, rules, previous, since),
         silences::read_silences(ports, rules, read_plan, previous),
-        storage_readings::read_pve_and_storages(read_proxmox, ports, rules, read_plan, &previous.storage),
+        storage_readings::read_pve_and_storages(read_proxmox, ports, rules, read_plan, &previous.storage, shortcuts),
         super::guest_statuses::read_due_statuses(ports, read_plan),
         super::maintenance::read_maintenance_api(ports, rules, read_plan, &previous.pve),
         observe_ceph(ports, rules, read_plan, state, previous, shortcuts),

@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use futures::{StreamExt, stream};
+use pitlane_decide::ReadShortcuts;
 use pitlane_decide::cluster_needs::{
     READING_AGE_MAX, needs_member_addresses, running_guests, serves_storage_to_guests,
 };
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observation::ReadPlan;
+use pitlane_model::observed::drbd::DrbdVolume;
 use pitlane_model::observed::{
     AddressSet, ClusterLayout, ClusterSnapshot, Guest, GuestStorages, PveView, StorageReadings,
 };
@@ -32,6 +34,7 @@ pub(super) async fn read_pve_and_storages(
     rules: &Rules,
     read_plan: &ReadPlan,
     previous: &StorageReadings,
+    shortcuts: &ReadShortcuts,
 ) -> (PveView, StorageReadings) {
     if read_plan.nodes.is_empty() {
         return (pve_read.await, StorageReadings::default());
@@ -54,6 +57,12 @@ pub(super) async fn read_pve_and_storages(
     } else {
         reader
     };
+    if readings.layout.last_value().is_some_and(ClusterLayout::has_drbd) {
+        let judged = read_plan.nodes.difference(&shortcuts.unjudged_nodes);
+        let online: Vec<_> = judged.filter(|node| cluster.is_online(node)).collect();
+        let reads: Vec<_> = online.into_iter().map(|node| reader.read_drbd_volumes(node)).collect();
+        readings.drbd = join_all(reads).await.into_iter().collect();
+    }
     if readings.layout.last_value().is_some_and(needs_member_addresses) {
         let online: Vec<_> = read_plan.nodes.iter().filter(|node| cluster.is_online(node)).collect();
         let reads: Vec<_> = online.into_iter().map(|node| reader.read_interfaces(node)).collect();
@@ -95,6 +104,20 @@ impl StorageReader<'_> {
     async fn read_interfaces(&self, node: &NodeName) -> (NodeName, Seen<AddressSet>) {
         let read = self.ports.pve.read_interface_addresses(node, self.avoid);
         (node.clone(), self.reuse_or_read(self.previous.interfaces.get(node), read).await)
+    }
+
+    async fn read_drbd_volumes(&self, node: &NodeName) -> (NodeName, Seen<Vec<DrbdVolume>>) {
+        let Some(helper) = &self.ports.helper else {
+            return (node.clone(), PortError::NotConfigured("no root helper is configured".to_owned()).into());
+        };
+
+        let at = self.ports.clock.now();
+        let volumes = match timeout_at(self.deadline, helper.read_drbd_volumes(node)).await {
+            Ok(Ok(volumes)) => Seen::known(volumes, at),
+            Ok(Err(why)) => why.into(),
+            Err(_) => timed_out_reading("the root helper"),
+        };
+        (node.clone(), volumes)
     }
 
     /// Renews the oldest readings first. Guests that are not read before the deadline are read in the next turn.

@@ -4,6 +4,8 @@
 //! - `shared tank kind nfs server 10.99.0.11 by node pve1`: `server` is the configured address; `by node` or `by guest
 //!   100` says who really serves it.
 //! - `shared lun kind lvm base san by node pve1`; also `kind drbd` and `kind rbd pool cold`.
+//! - `drbd vm-101-disk-1 on pve1 pve2 tiebreaker pve3`: a resource; `drbd resyncs for 240`: the seconds that a member needs
+//!   after an absence; `drbd disconnects pve2`, `drbd connects pve2`; `drbd helper-too-old`.
 //! - `lies 101 on tank`: puts the guest's disk there; also `cd-image 101 on tank` and `cd-image 101 ejected`.
 //! - `address pve1 10.50.0.1`: adds an address to a node; `address 100 10.50.0.9` to a guest.
 //! - `named 100 truenas`
@@ -19,6 +21,7 @@ use pitlane_model::rules::Rules;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimClusterBuilder;
 use pitlane_sim::world::build::new_pool;
+use pitlane_sim::world::drbd::{SimDrbd, SimDrbdResource};
 use pitlane_sim::world::served_storage::{SimServedStorage, SimStorageProvider};
 
 use crate::recovery::parse_guest_id;
@@ -52,7 +55,8 @@ pub(crate) fn apply_cluster_needs_setting(
 
 /// Applies a command that changes the simulated cluster. Returns `None` if the line is not such a command.
 pub(crate) fn apply_cluster_needs_command(world: &mut SimCluster, words: &[&str]) -> Option<Result<(), String>> {
-    let known = ["shared", "lies", "cd-image", "address", "named", "more-pool", "votes", "expected-votes", "off"];
+    let known =
+        ["shared", "drbd", "lies", "cd-image", "address", "named", "more-pool", "votes", "expected-votes", "off"];
     known.contains(words.first()?).then(|| change_cluster(world, words))
 }
 
@@ -61,6 +65,7 @@ fn change_cluster(world: &mut SimCluster, words: &[&str]) -> Result<(), String> 
         ["shared", name, "kind", kind, details @ ..] => {
             world.add_served_storage(name, parse_served_storage(kind, details)?)
         }
+        ["drbd", rest @ ..] => change_drbd(&mut world.served.drbd, rest)?,
         ["lies", guest, "on", storage] => {
             let nodes = world.nodes.keys().cloned().collect();
             world.guests.get_mut(&parse_guest_id(guest)?).ok_or("no such guest")?.storage_on =
@@ -85,6 +90,23 @@ fn change_cluster(world: &mut SimCluster, words: &[&str]) -> Result<(), String> 
         ["votes", node, votes] => world.nodes.get_mut(*node).ok_or("no such node")?.votes = parse_number(votes)? as u32,
         ["expected-votes", votes] => world.human_sets_expected_votes(parse_number(votes)? as u32),
         ["off", node] => world.human_switches_node_off(&(*node).into()),
+        _ => return Err("the words do not fit".to_owned()),
+    }
+    Ok(())
+}
+
+fn change_drbd(drbd: &mut SimDrbd, words: &[&str]) -> Result<(), String> {
+    let mut add_resource = |name: &str, disks: &[&str], tiebreaker: Option<&str>| {
+        let disks = disks.iter().map(|node| NodeName::from(*node)).collect();
+        drbd.resources.insert(name.to_owned(), SimDrbdResource { disks, tiebreaker: tiebreaker.map(NodeName::from) });
+    };
+    match words {
+        [name, "on", disks @ .., "tiebreaker", node] => add_resource(name, disks, Some(node)),
+        [name, "on", disks @ ..] => add_resource(name, disks, None),
+        ["resyncs", "for", secs] => drbd.resync_secs = parse_number(secs)?,
+        ["disconnects", node] => drop(drbd.disconnected.insert((*node).into())),
+        ["connects", node] => drop(drbd.disconnected.remove(*node)),
+        ["helper-too-old"] => drbd.is_helper_too_old = true,
         _ => return Err("the words do not fit".to_owned()),
     }
     Ok(())

@@ -14,6 +14,7 @@ use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{CaseId, GuestId, HostName, NodeName, TicketRef, Upid};
 use pitlane_model::notice::Notice;
 use pitlane_model::observed::description::NodeLinks;
+use pitlane_model::observed::drbd::DrbdVolume;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::software::NodeSoftware;
@@ -313,6 +314,10 @@ impl HelperPort for CrashingPorts {
 
     async fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
         self.ports.read_links(node).await
+    }
+
+    async fn read_drbd_volumes(&self, node: &NodeName) -> Result<Vec<DrbdVolume>, PortError> {
+        self.ports.read_drbd_volumes(node).await
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

@@ -28,6 +28,7 @@ mod guest_migratability;
 mod ha_cross_check;
 mod ha_ordinary;
 mod ha_rule_sets;
+mod helper_drbd;
 mod helper_ssh;
 mod left_firing;
 mod limits;

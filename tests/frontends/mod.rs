@@ -17,7 +17,6 @@ mod metrics_page;
 mod node_state;
 mod offline_recovery;
 mod outgoing_proxy;
-mod own_check_example;
 mod paging_table;
 mod planner;
 mod played_demo;

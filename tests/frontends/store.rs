@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use super::released::unpack_released_states;
 use super::run_pitlane;
 use super::test_service::{TestService, create_config_dir, wait_until};
 
@@ -121,4 +122,30 @@ async fn verify_counts_every_kind_of_record() {
     let (_, out, _) = run_store_command(dir.path(), &["verify", "--json"]);
     let told: serde_json::Value = serde_json::from_str(&out).expect("JSON");
     assert!(told["holds"]["letters"] == 2 && told["holds"]["records"]["answer-link"] == 7, "{out}");
+}
+
+#[test]
+fn a_forgotten_customer_is_in_no_file_of_a_released_store() {
+    let has_address =
+        |file: &Path| String::from_utf8_lossy(&fs::read(file).unwrap_or_default()).contains("it@acme.example");
+
+    for was_deleted_by_release in [false, true] {
+        let dir = create_config_dir("");
+        let state = dir.path().join("state");
+        let released = unpack_released_states();
+        fs::rename(released.path().join("planned-work-with-answers/state"), &state).expect("ours");
+        if was_deleted_by_release {
+            let database = rusqlite::Connection::open(state.join("pitlane.db")).expect("opens");
+            database.execute_batch("DELETE FROM records WHERE key LIKE 'acme/%'").expect("deletes");
+        }
+        let service = TestService::start_with_command(dir, Command::new(assert_cmd::cargo::cargo_bin("pitlane")));
+        assert!(has_address(&state.join("pitlane.db")));
+
+        let (code, _, err) = service.run_cli("operate", &["customers", "forget", "acme"]);
+
+        assert_eq!(code == 0, !was_deleted_by_release, "{err}");
+        for file in ["pitlane.db", "pitlane.db-wal"] {
+            assert!(!has_address(&state.join(file)), "{file}, {was_deleted_by_release}");
+        }
+    }
 }

@@ -8,6 +8,7 @@
 //! The script itself is `src/adapters/helper/pitlane-hand`; its header lists the verbs and the exit codes.
 
 mod backups;
+mod drbd;
 mod links;
 mod released_reports;
 mod restore;
@@ -22,6 +23,7 @@ use futures::stream::{self, StreamExt as _};
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::description::NodeLinks;
+use pitlane_model::observed::drbd::DrbdVolume;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{GuestBackup, HelperVersion, HelperView};
 use pitlane_model::on_off::OnOff;
@@ -248,6 +250,10 @@ impl HelperPort for SshHelper {
 
     async fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
         self.read_links_of(node).await
+    }
+
+    async fn read_drbd_volumes(&self, node: &NodeName) -> Result<Vec<DrbdVolume>, PortError> {
+        self.read_drbd_volumes_of(node).await
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

@@ -26,6 +26,8 @@ pub(crate) enum HelperVerb<'a> {
         name: &'a str,
         id: Option<&'a str>,
     },
+    /// Reads the state of DRBD on the called node, which must have this name.
+    ReadDrbd(&'a str),
     /// Reads the links of the called node.
     ReadLinks,
     /// Lists the backups on a storage, as the called node sees it.
@@ -72,6 +74,7 @@ impl<'a> HelperVerb<'a> {
             Self::CephRead(names) => once("ceph-read").chain(names.iter().map(String::as_str)).collect(),
             Self::OkToStop(ids) => once("ok-to-stop").chain(ids.iter().map(String::as_str)).collect(),
             Self::IpmiRead { node, name, id } => ["ipmi-read", node, name].into_iter().chain(id).collect(),
+            Self::ReadDrbd(node) => vec!["drbd-status", node],
             Self::ReadLinks => vec!["links"],
             Self::ListBackups(storage) => vec!["backups", storage],
             Self::EndBackup(node) => vec!["backup-stop", node],
@@ -96,6 +99,7 @@ impl<'a> HelperVerb<'a> {
             | Self::CephRead(_)
             | Self::OkToStop(_)
             | Self::IpmiRead { .. }
+            | Self::ReadDrbd(_)
             | Self::ReadLinks
             | Self::ListBackups(_)
             | Self::EndBackup(_) => false,
@@ -115,6 +119,7 @@ impl<'a> HelperVerb<'a> {
             | Self::CephRead(_)
             | Self::OkToStop(_)
             | Self::IpmiRead { .. }
+            | Self::ReadDrbd(_)
             | Self::ReadLinks
             | Self::ListBackups(_)
             | Self::ReadSoftware => CallEffect::Read,
@@ -139,6 +144,7 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::CephRead(&names),
             HelperVerb::OkToStop(&ids),
             HelperVerb::IpmiRead { node: "NODE", name: "NAME", id: Some("[ID]") },
+            HelperVerb::ReadDrbd("NODE"),
             HelperVerb::ReadLinks,
             HelperVerb::ListBackups("STORAGE"),
             HelperVerb::EndBackup("NODE"),

@@ -97,6 +97,9 @@ pub struct Case {
     /// a person approves again, whatever the policy's mode.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_old_approval: bool,
+    /// The drain's plan warned that DRBD is unread, and was cleared all the same. So the node may go off without that reading.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unread_drbd_accepted: bool,
     /// Increases with each commit. A commit based on an older revision is refused.
     pub revision: u64,
 }
@@ -302,6 +305,7 @@ impl Case {
             proven_claim: None,
             has_dated_ticket_id: true,
             has_old_approval: false,
+            is_unread_drbd_accepted: false,
             revision: 0,
         }
     }

@@ -5,9 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::drbd::DrbdVolume;
 use super::{CorosyncVotes, GuestSetup, StorageDefinition, storage_name_of_volume};
 use crate::ids::{GuestId, NodeName};
 use crate::seen::Seen;
+
+/// The type of the storages of LINSTOR's plugin.
+pub const DRBD_STORAGE_TYPE: &str = "drbd";
 
 /// IP addresses and host names, as they are configured.
 pub type AddressSet = BTreeSet<String>;
@@ -21,6 +25,9 @@ pub struct StorageReadings {
     /// The storages of every running guest. Read only if a node that is read in detail, or a guest on it, provides a
     /// storage.
     pub guests: BTreeMap<GuestId, Seen<GuestStorages>>,
+    /// DRBD's volumes on the nodes that may have to stop, if a storage has that type. They are read in every turn.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub drbd: BTreeMap<NodeName, Seen<Vec<DrbdVolume>>>,
 }
 
 /// The contents of `storage.cfg` and `corosync.conf`.
@@ -31,6 +38,12 @@ pub struct ClusterLayout {
     pub votes: CorosyncVotes,
     /// Each member's corosync links.
     pub links: BTreeMap<NodeName, AddressSet>,
+}
+
+impl ClusterLayout {
+    pub fn has_drbd(&self) -> bool {
+        self.stores.values().any(|store| store.kind == DRBD_STORAGE_TYPE)
+    }
 }
 
 /// The storages that a running guest has open.

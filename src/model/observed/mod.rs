@@ -8,6 +8,7 @@ pub mod ceph;
 pub mod cluster_tasks;
 pub mod description;
 pub mod directory;
+pub mod drbd;
 pub mod drive_setting;
 pub mod guest_settings;
 pub mod ha;
@@ -51,7 +52,7 @@ pub use inventory::{
     BmcView, HardwarePart, LocateTarget, NodeInventories, PartInventory, PartKey, PartKind, PartSource,
 };
 pub use job_schedule::{JobCalendarEvent, ReplicationRuns, ScheduledBackupJob};
-pub use layout::{AddressSet, CephStorage, ClusterLayout, GuestStorages, StorageReadings};
+pub use layout::{AddressSet, CephStorage, ClusterLayout, DRBD_STORAGE_TYPE, GuestStorages, StorageReadings};
 pub use memory_use::MemoryUse;
 pub use network::{DEFAULT_MTU, InterfaceKind, NetworkInterface, NodeNetwork, StagedSetting, VnetDetail, ZoneExits};
 pub use pve::{

@@ -6,6 +6,7 @@ use super::ResolvedBy;
 use super::reason::{CaseArgument, Reason};
 use crate::ids::{GuestId, NodeName};
 use crate::message::{JoinMessages, Message, ToMessage, display_as_message, message, name_guests};
+use crate::observed::DRBD_STORAGE_TYPE;
 use crate::text::words::format_list;
 
 /// A reason to wait that concerns storage that the members serve.
@@ -38,6 +39,15 @@ pub enum StorageWait {
         storage: String,
         kind: String,
     },
+    /// Without the node, these DRBD resources would lack a current copy or their quorum, until their peers have
+    /// connected and caught up.
+    DrbdCatchingUp {
+        resources: Vec<String>,
+    },
+    /// The same, and that does not end by itself.
+    DrbdNeedsNode {
+        resources: Vec<String>,
+    },
     StorageServersHidden,
     /// The configuration names the server of a storage that the cluster does not list.
     ServedStorageMissing {
@@ -69,6 +79,13 @@ impl ToMessage for StorageWait {
                 "storage {storage} ({kind}) may keep its data on the nodes, and pitlane cannot check whether the \
                  other copies are complete"
             ),
+            Self::DrbdCatchingUp { resources } => message!(
+                "DRBD needs the node for {} until the other nodes are connected and up to date",
+                format_list(resources)
+            ),
+            Self::DrbdNeedsNode { resources } => {
+                message!("without the node, DRBD has no current copy or no quorum for {}", format_list(resources))
+            }
             Self::StorageServersHidden => {
                 message!("the token may not see every storage, so it is unknown whether the node serves one")
             }
@@ -91,11 +108,18 @@ impl Reason for StorageWait {
                 remedy_for_storage_in_use(disks, cd_images).into()
             }
             Self::StorageGoesOffline { .. } => message!("do the work at a time when nothing needs that storage"),
+            Self::StorageCopiesUnknown { kind, .. } if kind == DRBD_STORAGE_TYPE => {
+                message!("run [pitlane init root@NODE] again, so that the node's helper can read DRBD")
+            }
             Self::StorageCopiesUnknown { .. } => {
                 message!(
                     "check it with its own tools before the node leaves; a rolling update does that with a check of your \
                  own (docs/how-to/rolling-updates.md#run-your-own-check); if no node holds its data, list it in recovery.served_outside"
                 )
+            }
+            Self::DrbdCatchingUp { .. } => message!("wait; [$ drbdadm status] on the node shows the progress"),
+            Self::DrbdNeedsNode { .. } => {
+                message!("reconnect or repair the peers that [$ drbdadm status] shows on the node, or add a replica")
             }
             Self::StorageServersHidden => message!("give the token Datastore.Audit on /storage"),
             Self::ServedStorageMissing { .. } | Self::StorageServerMissing { .. } => {
@@ -106,8 +130,10 @@ impl Reason for StorageWait {
 
     fn resolved_by(&self) -> ResolvedBy {
         match self {
+            Self::DrbdCatchingUp { .. } => ResolvedBy::Time,
             Self::NodeServesStorage { .. }
             | Self::GuestServesStorage { .. }
+            | Self::DrbdNeedsNode { .. }
             | Self::StorageGoesOffline { .. }
             | Self::StorageCopiesUnknown { .. }
             | Self::StorageServersHidden
@@ -126,7 +152,7 @@ impl Reason for StorageWait {
             | Self::StorageCopiesUnknown { storage, .. }
             | Self::ServedStorageMissing { storage }
             | Self::StorageServerMissing { storage, .. } => Some(storage.clone()),
-            Self::StorageServersHidden => None,
+            Self::DrbdCatchingUp { .. } | Self::DrbdNeedsNode { .. } | Self::StorageServersHidden => None,
         }
     }
 
@@ -135,6 +161,7 @@ impl Reason for StorageWait {
             Self::NodeServesStorage { .. } | Self::GuestServesStorage { .. } => {
                 "running guests would have lost their storage"
             }
+            Self::DrbdCatchingUp { .. } | Self::DrbdNeedsNode { .. } => "guests would have lost their disks on DRBD",
             _ => return None,
         })
     }

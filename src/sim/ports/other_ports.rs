@@ -9,6 +9,7 @@ use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{CaseId, HostName, NodeName, OsdId, TicketRef};
 use pitlane_model::notice::Notice;
 use pitlane_model::observed::description::NodeLinks;
+use pitlane_model::observed::drbd::DrbdVolume;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{
     AlarmsView, BmcView, CephView, GuestBackup, HelperView, LocateTarget, OkToStop, PartInventory, SensorReading,
@@ -90,6 +91,10 @@ impl HelperPort for SimulatedPorts {
 
     async fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
         self.run_query(PortCall::HelperLinks, |world| world.read_links(node))
+    }
+
+    async fn read_drbd_volumes(&self, node: &NodeName) -> Result<Vec<DrbdVolume>, PortError> {
+        self.run_query(PortCall::HelperDrbd, |world| world.read_drbd_volumes(node))
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

@@ -31,6 +31,7 @@ pub enum PortCall {
     PveMaintenance,
     HelperShow,
     HelperLinks,
+    HelperDrbd,
     HelperMaintenance,
     CephLook,
     OkToStop,

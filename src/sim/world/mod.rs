@@ -13,6 +13,7 @@ mod bmc_power;
 pub mod build;
 mod disk;
 pub mod disk_health;
+pub mod drbd;
 pub mod effects;
 pub mod guest;
 pub mod guest_disks;
@@ -288,6 +289,7 @@ impl SimCluster {
         self.tick_ha();
         self.tick_ceph();
         self.tick_served_storages();
+        self.tick_drbd();
         self.tick_expected_votes();
         self.tick_stop_judge();
         self.tick_poweroff_comparison();

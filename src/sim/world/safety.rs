@@ -477,6 +477,7 @@ impl SimCluster {
 
     pub(super) fn assert_node_may_stop(&mut self, node: &NodeName, action_text: &str) {
         self.assert_no_active_guests_on_node(node, action_text);
+        self.assert_drbd_survives_without(node, action_text);
         if let Some(ceph) = &self.ceph {
             let host = ceph.host_bucket_of(node).cloned();
             let osds = ceph.osds.iter().filter(|(_, o)| Some(&o.host) == host.as_ref()).map(|(id, _)| *id);

@@ -14,6 +14,7 @@ use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
 use super::build::GIB;
+use super::drbd::SimDrbd;
 use super::node::ROWS_EXPIRE_SECS;
 use super::safety::READING_AGE_MAX_SECS;
 use super::{SimCluster, SimGuest, SimRunState};
@@ -30,6 +31,8 @@ pub struct SimServedStorages {
     pub guest_addresses: BTreeMap<GuestId, String>,
     /// The CD image from a shared storage that is in each guest's drive.
     pub cd_images: BTreeMap<GuestId, String>,
+    #[serde(default)]
+    pub drbd: SimDrbd,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

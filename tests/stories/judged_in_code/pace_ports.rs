@@ -16,6 +16,7 @@ use pitlane::model::helper_job::HelperJob;
 use pitlane::model::ids::NodeName;
 use pitlane::model::locks::MutexExt;
 use pitlane::model::observed::description::NodeLinks;
+use pitlane::model::observed::drbd::DrbdVolume;
 use pitlane::model::observed::software::NodeSoftware;
 use pitlane::model::observed::{GuestBackup, HelperView};
 use pitlane::model::on_off::OnOff;
@@ -214,6 +215,11 @@ impl HelperPort for TimedPorts {
     async fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
         self.record_and_delay("helper links").await;
         HelperPort::read_links(&self.simulation, node).await
+    }
+
+    async fn read_drbd_volumes(&self, node: &NodeName) -> Result<Vec<DrbdVolume>, PortError> {
+        self.record_and_delay("helper drbd").await;
+        HelperPort::read_drbd_volumes(&self.simulation, node).await
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

@@ -1,17 +1,19 @@
-//! Checks whether the node, or a guest that stops with it, serves a shared storage. The check is omitted if there is
-//! nothing to report.
+//! Checks whether the node, or a guest that stops with it, serves a shared storage, and whether DRBD needs the node. The
+//! check is omitted if there is nothing to report.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{ClusterLayout, ClusterSnapshot};
+use pitlane_model::observed::{ClusterLayout, ClusterSnapshot, DRBD_STORAGE_TYPE};
 use pitlane_model::rules::recovery::RecoveryRules;
+use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{GuestWait, StorageWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::rules::cluster_needs::{
-    ServedStorage, may_store_data_on_members, storage_layout, storages_served_by_node_or_guests,
+    ServedStorage, drbd_volumes, find_drbd_obstacle, may_store_data_on_members, storage_layout,
+    storages_served_by_node_or_guests,
 };
 use crate::view::{LastReading, Reading};
 
@@ -40,10 +42,15 @@ fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) ->
         }
     }
 
-    let replicated = layout.stores.iter().filter(|(name, store)| {
-        may_store_data_on_members(name, store, rules) && served.iter().all(|one| one.name != *name)
+    obstacles.extend(find_drbd_obstacle(context.node, context.view));
+
+    let drbd = layout.has_drbd().then(|| drbd_volumes(context.node, context.view));
+    let unread = layout.stores.iter().filter(|(name, store)| {
+        // If unknown, DRBD gets the warning.
+        let is_read = store.kind == DRBD_STORAGE_TYPE && matches!(drbd, Some(Ok(_)));
+        !is_read && may_store_data_on_members(name, store, rules) && served.iter().all(|one| one.name != *name)
     });
-    warnings.extend(replicated.map(|(name, store)| {
+    warnings.extend(unread.map(|(name, store)| {
         Wait::Storage(StorageWait::StorageCopiesUnknown { storage: name.clone(), kind: store.kind.clone() })
     }));
 
@@ -55,10 +62,15 @@ fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) ->
         warnings.extend(missing_storage_warnings(rules, layout));
     }
 
-    if served.is_empty() && warnings.is_empty() {
+    if served.is_empty() && warnings.is_empty() && drbd.is_none() {
         return Ok(None);
     }
-    let mut result = CheckResult::new(describe_served_storages(&served));
+    let servers = describe_served_storages(&served);
+    let mut result = CheckResult::new(match drbd {
+        Some(Ok(volumes)) => format!("{servers}; DRBD has {} on the node", format_count(volumes.len(), "volume")),
+        Some(Err(wait)) => format!("{servers}; DRBD is unread: {wait}"),
+        None => servers,
+    });
     obstacles.into_iter().for_each(|obstacle| result.add_blocker(obstacle));
     warnings.into_iter().for_each(|warning| result.add_warning(warning));
     Ok(Some(result))

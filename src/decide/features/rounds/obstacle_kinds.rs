@@ -319,7 +319,9 @@ fn classify_round_wait(reason: &RoundWait) -> ObstacleKind {
 fn classify_storage_wait(reason: &StorageWait) -> ObstacleKind {
     match reason {
         StorageWait::NodeServesStorage { .. } | StorageWait::GuestServesStorage { .. } => ObstacleKind::OfNode,
-        StorageWait::StorageGoesOffline { .. }
+        StorageWait::DrbdNeedsNode { .. } => ObstacleKind::Redundancy,
+        StorageWait::DrbdCatchingUp { .. }
+        | StorageWait::StorageGoesOffline { .. }
         | StorageWait::StorageCopiesUnknown { .. }
         | StorageWait::StorageServersHidden
         | StorageWait::ServedStorageMissing { .. }

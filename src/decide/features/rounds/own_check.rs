@@ -1,4 +1,4 @@
-//! Runs the operator's own check, a script on the nodes that judges what pitlane cannot, such as DRBD or a database.
+//! Runs the operator's own check, a script on the nodes that judges what pitlane cannot, such as Gluster or a database.
 //!
 //! It must pass on a node after its work. Right before the next node leaves, it must have passed a moment ago on both.
 
@@ -21,6 +21,7 @@ use super::gate::ensure_not_halted;
 use super::round_turn::RoundContext;
 use crate::features::case_context::CaseContext;
 use crate::gate::ensure_orders_act;
+use crate::rules::cluster_needs::is_unread_drbd_warning;
 use crate::rules::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, follow_job, is_silence_too_long};
 use crate::view::Reading;
 
@@ -125,6 +126,7 @@ pub(super) fn describe_drain_warning(warning: &Wait, file: &RoundFile) -> String
         (Wait::Storage(StorageWait::StorageCopiesUnknown { .. }), Some(check)) => {
             format!("{warning}; your check {check} has to do that")
         }
+        (_, None) if is_unread_drbd_warning(warning) => format!("{warning}; {}", warning.remedy()),
         (Wait::Storage(StorageWait::StorageCopiesUnknown { .. }), None) => {
             format!(
                 "{warning}; name a check of your own under the key check (docs/how-to/rolling-updates.md#run-your-own-check)"

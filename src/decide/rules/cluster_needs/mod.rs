@@ -7,6 +7,7 @@
 pub(super) mod ceph;
 mod dead_daemons;
 mod design;
+mod drbd;
 mod exit_nodes;
 mod metadata_servers;
 pub(super) mod quorum;
@@ -23,6 +24,7 @@ pub(crate) use ceph::{
 };
 pub(crate) use dead_daemons::{DeadDaemons, find_excused_daemons};
 pub use design::ClusterDesign;
+pub(crate) use drbd::{drbd_volumes, ensure_drbd_is_read, find_drbd_obstacle, is_unread_drbd_warning};
 pub(crate) use exit_nodes::find_lost_exits;
 pub(crate) use metadata_servers::forecast_metadata_failover;
 use pitlane_model::ids::NodeName;
@@ -57,5 +59,6 @@ pub(crate) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Res
         served_storage::obstacle_to_power_off,
         metadata_servers::obstacle_to_power_off,
     ];
-    needs.into_iter().find_map(|need| need(node, view).transpose()).transpose()
+    let obstacle = needs.into_iter().find_map(|need| need(node, view).transpose()).transpose()?;
+    Ok(obstacle.or_else(|| find_drbd_obstacle(node, view)))
 }

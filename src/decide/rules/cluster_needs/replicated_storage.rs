@@ -1,5 +1,5 @@
 //! Shared storage that may keep its copies on the members: DRBD, Gluster and the like. Proxmox does not tell whether the other
-//! copies are complete, so pitlane can only say that it does not know.
+//! copies are complete. pitlane asks DRBD itself (`drbd.rs`), and of the others it can only say that it does not know.
 
 use pitlane_model::observed::StorageDefinition;
 use pitlane_model::rules::recovery::RecoveryRules;

@@ -41,6 +41,15 @@ fn page_for_unsafe_work(wait: &Wait, case: &Case) -> Option<NoticeText> {
         Wait::Cluster(ClusterWait::QuorumAtRisk { .. }) | Wait::Storage(StorageWait::NodeServesStorage { .. }) => {
             stop_work(wait.name(), "keeps its changes in place, and continues when that is fixed.", &wait.remedy())
         }
+        // pitlane's own update waits by itself, and so does a drain that has not handed the node over.
+        Wait::Storage(StorageWait::DrbdCatchingUp { .. })
+            if !matches!(case.phase, Phase::HandedOver { .. }) || case.active_helper_work().is_some() =>
+        {
+            return None;
+        }
+        Wait::Storage(StorageWait::DrbdCatchingUp { .. } | StorageWait::DrbdNeedsNode { .. }) => {
+            stop_work(wait.name(), "keeps its changes in place, and continues when that is fixed.", &wait.remedy())
+        }
         Wait::Drain(DrainWait::GuestsStartedOnNode { .. }) => {
             let does = "moves only what was planned, so it leaves them there.";
             stop_work("came-aboard", does, "move them away or shut them down")

@@ -20,7 +20,9 @@ use crate::features::cases::effects::{
 };
 use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
-use crate::rules::cluster_needs::{check_drain_keeps_storages, obstacle_to_power_off};
+use crate::rules::cluster_needs::{
+    check_drain_keeps_storages, ensure_drbd_is_read, is_unread_drbd_warning, obstacle_to_power_off,
+};
 use crate::rules::emptiness::confirm_node_is_empty;
 use crate::rules::task_evidence::{is_task_evidence_complete, wait_for_unknown_targets};
 use crate::view::Reading;
@@ -83,6 +85,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     record_guest_homes(context)?;
     track_migrations(context)?;
     if let Phase::Draining { clearance, .. } = &context.case.phase {
+        context.case.is_unread_drbd_accepted = clearance.plan().warnings.iter().any(is_unread_drbd_warning);
         let stopping = clearance.plan().stops.keys().copied().collect();
         check_drain_keeps_storages(&context.case.node, &stopping, context.view)?;
     }
@@ -110,6 +113,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     }
     wait_until_down_guests_reported(context)?;
     ensure_no_ha_guest_is_in_error(context)?;
+    ensure_drbd_is_read(&context.case, context.view)?;
 
     let proof = prove_node_is_empty(context)?;
 

@@ -30,7 +30,9 @@ use crate::features::cases::effects::{
 };
 use crate::features::cases::undone_by_hand::record_if_undone_by_hand;
 use crate::gate::find_second_failure;
-use crate::rules::cluster_needs::{ensure_no_other_copy_is_missing, ensure_pools_keep_min_size, obstacle_to_power_off};
+use crate::rules::cluster_needs::{
+    ensure_drbd_is_read, ensure_no_other_copy_is_missing, ensure_pools_keep_min_size, obstacle_to_power_off,
+};
 use crate::rules::disk_service::find_disks_to_service;
 use crate::rules::drain_plan::needs_ha_maintenance;
 use crate::rules::emptiness::{active_guests_on, confirm_node_is_empty};
@@ -333,6 +335,7 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
     if let Some(wait) = obstacle_to_power_off(&case.node, view)? {
         return Err(wait);
     }
+    ensure_drbd_is_read(case, view)?;
 
     // Ceph is asked about the host only while the node is on.
     if let Some(host) = view.crush_host(&case.node)?
