@@ -1,7 +1,7 @@
 //! Shared storage that may keep its copies on the members: DRBD, Gluster and the like. Proxmox does not tell whether the other
 //! copies are complete. pitlane asks DRBD itself (`drbd.rs`), and of the others it can only say that it does not know.
 
-use pitlane_model::observed::StorageDefinition;
+use pitlane_model::observed::{DRBD_STORAGE_TYPE, StorageDefinition};
 use pitlane_model::rules::recovery::RecoveryRules;
 
 use super::storage_servers::ServerHost;
@@ -29,5 +29,5 @@ pub(crate) fn may_store_data_on_members(storage_name: &str, store: &StorageDefin
 /// Whether a storage of this type that may store data on the members certainly does. A type without own copies is
 /// suspected only if each member mounts it from itself.
 pub(crate) fn is_known_to_be_on_members(kind: &str) -> bool {
-    ["drbd", "glusterfs"].contains(&kind) || WITHOUT_OWN_COPIES.contains(&kind)
+    [DRBD_STORAGE_TYPE, "glusterfs"].contains(&kind) || WITHOUT_OWN_COPIES.contains(&kind)
 }

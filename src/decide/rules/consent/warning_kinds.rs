@@ -193,7 +193,10 @@ pub(crate) fn classify_warning(warning: &Wait) -> WarningKind {
             StorageWait::StorageServersHidden
             | StorageWait::ServedStorageMissing { .. }
             | StorageWait::StorageServerMissing { .. } => NeedsPerson,
-            StorageWait::NodeServesStorage { .. } | StorageWait::GuestServesStorage { .. } => MustEndFirst,
+            StorageWait::NodeServesStorage { .. }
+            | StorageWait::GuestServesStorage { .. }
+            | StorageWait::DrbdCatchingUp { .. }
+            | StorageWait::DrbdNeedsNode { .. } => MustEndFirst,
         },
         Wait::Target(reason) => match reason {
             // The guest would arrive, and nothing would show its harm.
