@@ -82,7 +82,7 @@ async fn a_missing_outdated_or_inaccessible_helper_is_reported_with_its_member()
 
     let output = check().await;
     let found = parse_json_output(&output);
-    assert_eq!(found["helpers"], json!([helper("pve1", 6, false), helper("pve2", 6, false), helper("pve3", 6, false)]));
+    assert_eq!(found["helpers"], json!([helper("pve1", 7, false), helper("pve2", 7, false), helper("pve3", 7, false)]));
     assert_eq!(found["ceph"]["lacks"], json!([]), "{found}");
 
     let old =
@@ -102,7 +102,7 @@ async fn a_missing_outdated_or_inaccessible_helper_is_reported_with_its_member()
     assert_eq!(found["helpers"][2], helper("pve3", 1, true));
     let output = site.run_cli("alice", &["config", "check", "--send"]).await;
     for words in
-        ["not installed on pve1", "pve2 does not accept our key", "pve3: version 1 is older than this pitlane's, 6"]
+        ["not installed on pve1", "pve2 does not accept our key", "pve3: version 1 is older than this pitlane's, 7"]
     {
         assert!(output.out.contains(words), "{words}: {output:?}");
     }
