@@ -30,6 +30,7 @@ pub(super) fn check_ha(context: &CheckContext) -> VerdictCheck {
     }
 
     let mut result = if is_unused { Ok(CheckResult::new(UNUSED)) } else { evaluate_ha(context) };
+    // If unknown, the check gives that as its answer.
     if let (Ok(result), Some(warning)) = (&mut result, foreign_maintenance) {
         result.add_warning(warning);
     }
