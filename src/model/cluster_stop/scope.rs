@@ -45,6 +45,9 @@ pub struct StopNode {
     /// pitlane cannot shut all its guests down, so the node's own shutdown has to. Set only if the stop has a deadline.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_left_to_itself: bool,
+    /// Corosync has separated it from nodes that were running, so it would report them as offline in any case.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_cut_off: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -144,6 +147,7 @@ impl StopNode {
             evidence: NodeEvidence { last_answer: NodeAnswer::Unread, was_told: false, has_left: false },
             silent_since: None,
             is_left_to_itself: false,
+            is_cut_off: false,
         }
     }
 }

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::cluster_stop::{CallAttempt, ClusterStop, StopAction, StopNode};
+use pitlane_model::cluster_stop::{CallAttempt, ClusterStop, StopAction, StopNode, StopScope};
 use pitlane_model::ids::NodeName;
+use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::observed::software::JobState;
-use pitlane_model::proof::NodeAnswer;
+use pitlane_model::proof::{NodeAnswer, NodeEvidence};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::StepOutcome;
@@ -45,8 +46,6 @@ pub(super) fn note_node_evidence(context: &mut StopContext) {
     let view = context.view;
     let members = view.cluster_even_without_quorum().if_known("the evidence stays as it is");
     let is_any_in_reach = members.is_some() || !context.answering_nodes().is_empty();
-    // A node that the stop has left out may be outside corosync, and then takes all others for offline.
-    let members = members.filter(|members| context.stop.scope.nodes.keys().any(|node| members.is_online(node)));
 
     for (name, mut node) in context.stop.scope.nodes.clone() {
         let is_answering = view.node_activity(&name).is_ok();
@@ -55,8 +54,7 @@ pub(super) fn note_node_evidence(context: &mut StopContext) {
         node.evidence.last_answer = describe_answer(context, &name, node.evidence.last_answer);
         node.evidence.was_told |=
             order.is_some_and(|order| has_order_arrived(order, node.evidence.last_answer, is_answering));
-        node.evidence.has_left =
-            !is_answering && members.map_or(node.evidence.has_left, |members| !members.is_online(&name));
+        node.evidence.has_left &= !is_answering;
 
         node.silent_since = (!is_answering && is_any_in_reach).then(|| node.silent_since.unwrap_or(view.now));
         if is_answering
@@ -66,6 +64,39 @@ pub(super) fn note_node_evidence(context: &mut StopContext) {
             node.still_answered_at = Some(view.now);
         }
         context.stop.scope.nodes.insert(name, node);
+    }
+
+    if let Some(members) = members {
+        note_cut_off_nodes(&mut context.stop.scope, members);
+        note_nodes_that_have_left(context, members);
+    }
+}
+
+/// Quorum goes as the nodes shut down, so its loss alone says nothing against a member.
+fn note_cut_off_nodes(scope: &mut StopScope, members: &ClusterSnapshot) {
+    if members.quorate {
+        scope.nodes.iter_mut().for_each(|(name, node)| node.is_cut_off = !members.is_online(name));
+        return;
+    }
+
+    let has_reason_to_be_offline =
+        |evidence: NodeEvidence| evidence.was_told || evidence.has_left || evidence.last_answer == NodeAnswer::Absent;
+    let mut offline = scope.nodes.iter().filter(|(name, _)| !members.is_online(name));
+    let has_lost_running_node = offline.any(|(_, node)| !has_reason_to_be_offline(node.evidence));
+    if let Some(member) = scope.nodes.get_mut(&members.member) {
+        member.is_cut_off |= has_lost_running_node;
+    }
+}
+
+fn note_nodes_that_have_left(context: &mut StopContext, members: &ClusterSnapshot) {
+    let is_connected = context.stop.scope.nodes.get(&members.member).is_some_and(|member| !member.is_cut_off);
+    if !members.quorate && !is_connected {
+        return;
+    }
+
+    let silent = context.silent_nodes();
+    for (name, node) in &mut context.stop.scope.nodes {
+        node.evidence.has_left = silent.contains(name) && !members.is_online(name);
     }
 }
 
