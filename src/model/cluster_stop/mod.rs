@@ -15,17 +15,20 @@ pub use plan::StopPlan;
 pub use scope::{NeededUntil, SHUTDOWN_TIME_DEFAULT, StartDebt, StartRank, StopGuest, StopNode, StopScope, TimeShare};
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{GuestId, HostName, NodeName};
+use crate::ids::{GuestId, HostName, NodeName, Person};
 use crate::proof::PowerOffProof;
 use crate::record::Record;
 use crate::time::Time;
-use crate::wait::Wait;
+use crate::wait::{ApprovalWait, Wait};
 
 /// A cluster has at most one, which only the turn writes. After the start it keeps the result, until the next stop.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ClusterStop {
     /// The order that began it.
     pub order: StopOrder,
+    /// Who has added to that order, or had ordered a stop that this one took over.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub also_ordered_by: BTreeSet<Person>,
     pub phase: StopPhase,
     pub phase_since: Time,
     /// When a turn last worked on the stop, to within a minute.
@@ -79,6 +82,18 @@ impl ClusterStop {
     /// Whether guests or nodes are being taken down.
     pub fn is_going_down(&self) -> bool {
         matches!(self.phase, StopPhase::Stopping { .. } | StopPhase::PoweringOff { .. })
+    }
+
+    pub fn is_paused(&self) -> bool {
+        matches!(self.wait, Some(Wait::Approval(ApprovalWait::Paused { .. })))
+    }
+
+    /// Who wants the cluster to stay stopped. An order to start ends that for all.
+    pub fn ordered_by(&self) -> BTreeSet<Person> {
+        if matches!(self.phase, StopPhase::Starting { .. } | StopPhase::Started) {
+            return BTreeSet::new();
+        }
+        self.also_ordered_by.iter().chain([&self.order.by]).cloned().collect()
     }
 
     /// # Errors

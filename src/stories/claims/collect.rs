@@ -208,6 +208,8 @@ impl StoryRunner {
         }
         if let Some(stop) = self.read_cluster_stop().await? {
             seen.record(now, FactKind::Cluster, &json!({"phase": name_of_phase(&stop), "wait": stop.wait}));
+            let people: Vec<String> = stop.ordered_by().iter().map(ToString::to_string).collect();
+            seen.record(now, FactKind::Cluster, &json!({"ordered_by": people.join(",")}));
         }
         for (index, round) in self.rounds_oldest_first().await?.iter().enumerate() {
             let state = round.status.round_end().map_or_else(|| json!("open"), |end| json!(end.how));

@@ -42,6 +42,7 @@ fn parse_final_state(words: &[&str]) -> Option<(FactPattern, Option<usize>)> {
         ["case", id, "waits", reason] => exists(FactKind::Case, &[("id", id), ("wait", reason)]),
         ["cluster", "is", phase] => exists(FactKind::Cluster, &[("phase", phase)]),
         ["cluster", "waits", reason] => exists(FactKind::Cluster, &[("wait", reason)]),
+        ["stop", "is", "ordered", "by", people] => exists(FactKind::Cluster, &[("ordered_by", people)]),
         ["ha", "is", state] => exists(FactKind::Cluster, &[("ha", state)]),
         ["node", node, "is", power] => exists(FactKind::Node, &[("node", node), ("power", power)]),
         ["round", number, "is", state] => exists(FactKind::Round, &[("number", number), ("state", state)]),

@@ -227,6 +227,7 @@ fn new_stop(order: StopOrder, plan: StopPlan, now: Time) -> ClusterStop {
         attempts: BTreeMap::new(),
         wait: None,
         order,
+        also_ordered_by: BTreeSet::new(),
     }
 }
 
@@ -234,6 +235,7 @@ fn new_stop(order: StopOrder, plan: StopPlan, now: Time) -> ClusterStop {
 fn tighten_stop(mut stop: ClusterStop, order: &StopOrder, now: Time) -> ClusterStop {
     stop.advanced_at = now;
     stop.powers_off = true;
+    stop.also_ordered_by.insert(order.by.clone());
 
     if let Some(deadline) = deadline_for(order.options, order.at, &stop.scope) {
         stop.deadline = Some(deadline);
@@ -261,6 +263,7 @@ fn take_over_debts(mut stop: ClusterStop, earlier: ClusterStop, view: &DecisionV
         }
     }
     take_over_nodes(&mut stop, &earlier, view);
+    stop.also_ordered_by = earlier.ordered_by();
 
     // The attempts of the flags tell whether they are pitlane's. Those of guests and nodes begin anew.
     let hosts = earlier.owed_noout.iter().cloned();

@@ -25,6 +25,7 @@ impl OrderedStop {
         };
         let stop = ClusterStop {
             order: StopOrder { by: "alice".into(), second: None, at: now, options: Default::default() },
+            also_ordered_by: Default::default(),
             phase: StopPhase::PoweringOff { is_all_at_once: false },
             phase_since: now,
             advanced_at: now,
