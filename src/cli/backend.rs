@@ -1,12 +1,12 @@
 //! The interface for commands that use adapters directly, without a running service. The root crate implements it, so
-//! that the command line depends on no adapter, and only the loop acts on a cluster.
+//! that the command line depends on no adapter.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, MailSettings, StoreLocation};
+use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, MailSettings, ProxmoxSettings, StoreLocation};
 use pitlane_decide::cluster_needs::ClusterDesign;
 use pitlane_decide::{WatchEvidence, judge_fan_watch};
 use pitlane_model::api::call_catalog::ExternalCall;
@@ -119,6 +119,12 @@ pub trait LocalBackend: Send + Sync {
 
     /// Runs the monitor on the answers in a capture.
     async fn read_hardware_capture(&self, file: &Path) -> Result<HardwareReport, CliError>;
+
+    /// Tells every node to shut down by itself, and returns each one's answer.
+    async fn power_off_all_nodes(
+        &self,
+        proxmox: &ProxmoxSettings,
+    ) -> Result<BTreeMap<NodeName, Result<(), PortError>>, CliError>;
 
     /// Opens the static copy of a status page in `dir`.
     fn open_status_page_copy(&self, dir: &Path) -> Box<dyn StatusPageCopy>;

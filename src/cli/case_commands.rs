@@ -40,7 +40,7 @@ pub(crate) fn find_way_without_service(command: &CliCommand) -> Option<WithoutSe
         CliCommand::Pause { update: None, .. } | CliCommand::Resume { update: None } => {
             WithoutService::request_at_once()
         }
-        CliCommand::Cluster(command) => command.way_without_service(),
+        CliCommand::Cluster(command) => command.way_without_service()?,
         _ => return None,
     })
 }

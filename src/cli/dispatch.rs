@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::args::{AuditCommand, CliCommand, ConfigCommand, DrainArgs, GlobalArgs, PolicyCommand, StoreCommand};
 use super::client::ServiceClient;
+use super::cluster_stop::{ClusterCommand, run_poweroff};
 use super::command_loop::run_with_or_without_service;
 use super::exit::{CliError, CliExit, CliResult};
 use super::recovery::{self, vendor};
@@ -50,6 +51,9 @@ pub(crate) async fn dispatch_command(
     backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
+    if let CliCommand::Cluster(ClusterCommand::Poweroff { yes }) = command {
+        return run_poweroff(global, *yes, backend, printer).await;
+    }
     if global.url.is_none() && !is_independent_of_state(command) {
         backend.ensure_state_is_not_shared(global)?;
     }

@@ -75,6 +75,7 @@ mod load;
 mod locations;
 mod names;
 mod notify_hints;
+mod proxmox_access;
 mod tables;
 
 pub use bmc::BmcNode;
@@ -101,6 +102,7 @@ pub use names::references::NameReferences;
 pub use names::{CustomerNames, ReportedNames, UnknownName, find_unknown_names};
 pub use notify::ChannelSettings;
 pub use pem::{ServerCertificate, read_server_certificate};
+pub use proxmox_access::find_proxmox_access;
 pub use proxy::ProxySettings;
 pub use reader::{parse_document, schema_of};
 pub use sign_in::{OidcSettings, ProxmoxSignInSettings, SignInSettings};

@@ -207,7 +207,7 @@ fn read_unresolved_config(path: &Path, mistakes: &mut Mistakes) -> Option<Checke
     parse_document::<ConfigFile>(&text, mistakes)
 }
 
-fn parent_dir(path: &Path) -> &Path {
+pub(super) fn parent_dir(path: &Path) -> &Path {
     path.parent().unwrap_or(Path::new("."))
 }
 

@@ -216,7 +216,9 @@ pub trait PvePort: Send + Sync {
     async fn migrate(&self, request: &MigrationRequest) -> Result<Upid, PortError>;
 
     /// Tries to cancel a task that pitlane started. The next observation shows the state in which the task ended.
-    async fn cancel_task(&self, node: &NodeName, task: &Upid, avoided_node: &NodeName) -> Result<(), PortError>;
+    /// Without `avoided_node`, the task's own node is asked first.
+    async fn cancel_task(&self, node: &NodeName, task: &Upid, avoided_node: Option<&NodeName>)
+    -> Result<(), PortError>;
 
     /// Reads the first and last lines of a task's log, also while the task runs.
     async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError>;

@@ -105,7 +105,7 @@ async fn perform_step_action(
             };
             ports.pve.migrate(&order).await?;
         }
-        StepAction::CancelTask { upid, on, .. } => ports.pve.cancel_task(on, upid, avoid).await?,
+        StepAction::CancelTask { upid, on, .. } => ports.pve.cancel_task(on, upid, Some(avoid)).await?,
         StepAction::Start { guest, kind, on } => ports.pve.start_guest(*guest, *kind, on, avoid).await?,
         StepAction::Shutdown { guest, kind, on } => ports.pve.shut_down_guest(*guest, *kind, on, avoid).await?,
         StepAction::Locate { node, target, to } => match &ports.bmc {

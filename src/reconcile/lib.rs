@@ -35,6 +35,7 @@ mod observe;
 mod on_request;
 mod patches;
 mod power;
+mod poweroff;
 mod precedents;
 mod read_only;
 mod readings;
@@ -90,6 +91,7 @@ use pitlane_ports::{
     LetterPorts, LiveQueries, LoopMetrics, PvePort, RecordPort, RestorePort, SensorPort, SharedBudgetPort, StorePort,
     TicketPort,
 };
+pub use poweroff::power_off_all_nodes;
 pub use precedents::FleetRecords;
 pub use readings::KeptReadings;
 pub use stagger::TurnOffset;

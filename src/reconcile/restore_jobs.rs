@@ -74,7 +74,7 @@ async fn make_call(ports: &Ports, action: &RestoreCallAction) -> Result<(), Port
             ports.pve.migrate(&request).await?;
             Ok(())
         }
-        RestoreCallAction::CancelMigration { upid, on, home } => ports.pve.cancel_task(on, upid, home).await,
+        RestoreCallAction::CancelMigration { upid, on, home } => ports.pve.cancel_task(on, upid, Some(home)).await,
         RestoreCallAction::StartContainer { guest, on, home } => {
             ports.pve.start_guest(*guest, GuestKind::Lxc, on, home).await?;
             Ok(())

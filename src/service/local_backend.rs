@@ -5,13 +5,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_adapters::store;
 use pitlane_cli::{
     ApiConnection, CapturedHardware, CliError, CommandLoop, CommandOutput, ConnectionTestResults, Diagnosis,
     DiscoveredCluster, DiscoveryError, GlobalArgs, LocalBackend, LocalVerdicts, LoopCaller, StatusPageCopy,
     StoreCommand,
 };
-use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, MailSettings, StoreLocation};
+use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, MailSettings, ProxmoxSettings, StoreLocation};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::api::hardware::HardwareReport;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
@@ -23,8 +24,8 @@ use pitlane_model::settings::mail::{MailTest, MailTestFailure};
 use pitlane_ports::ArchivePort;
 
 use super::{
-    SystemClock, checks, discover, hardware_capture, notify, recovery, standalone, status_page, store_command,
-    store_handles,
+    SystemClock, checks, command_failed_error, discover, hardware_capture, notify, recovery, standalone, status_page,
+    store_command, store_handles, wiring,
 };
 
 pub(crate) struct InProcessBackend;
@@ -154,6 +155,16 @@ impl LocalBackend for InProcessBackend {
 
     async fn read_hardware_capture(&self, file: &Path) -> Result<HardwareReport, CliError> {
         hardware_capture::read_hardware_capture(file).await
+    }
+
+    async fn power_off_all_nodes(
+        &self,
+        proxmox: &ProxmoxSettings,
+    ) -> Result<BTreeMap<NodeName, Result<(), PortError>>, CliError> {
+        let pve = ProxmoxAdapter::with_https(wiring::proxmox_settings(proxmox)?, Arc::new(SystemClock))
+            .map_err(|error| command_failed_error("proxmox", error))?;
+        let configured = proxmox.endpoints.iter().map(|endpoint| endpoint.node.clone()).collect();
+        Ok(pitlane_reconcile::power_off_all_nodes(&pve, &configured).await)
     }
 
     fn open_status_page_copy(&self, dir: &Path) -> Box<dyn StatusPageCopy> {

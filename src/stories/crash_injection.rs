@@ -244,7 +244,7 @@ impl PvePort for CrashingPorts {
         self.with_crash_points(self.ports.migrate(order)).await
     }
 
-    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
+    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: Option<&NodeName>) -> Result<(), PortError> {
         self.with_crash_points(self.ports.cancel_task(on, task, avoid)).await
     }
 

@@ -231,10 +231,11 @@ async fn a_task_is_cancelled_only_on_its_own_node_and_refusals_are_reported() {
         (ScriptedReply::Error(403, "Permission check failed (/nodes/pve1, Sys.Modify)"), false),
     ] {
         let script = Arc::new(healthy_cluster().with_reply(delete, reply));
-        let result = scripted_adapter(&script).cancel_task(&NodeName::from("pve1"), &TASK_UPID.into(), &avoid).await;
+        let result =
+            scripted_adapter(&script).cancel_task(&NodeName::from("pve1"), &TASK_UPID.into(), Some(&avoid)).await;
         assert_eq!(result.is_ok(), good, "{result:?}");
     }
     let script = Arc::new(healthy_cluster());
-    let wrong = scripted_adapter(&script).cancel_task(&NodeName::from("pve2"), &TASK_UPID.into(), &avoid).await;
+    let wrong = scripted_adapter(&script).cancel_task(&NodeName::from("pve2"), &TASK_UPID.into(), Some(&avoid)).await;
     assert!(wrong.is_err() && script.logged_requests().is_empty(), "a task is never sought on another node");
 }

@@ -171,7 +171,7 @@ async fn a_guest_is_moved_and_a_move_is_cancelled_over_tls() {
         avoid: "pve1".into(),
     };
     let task = client.migrate(&order("pve3")).await.expect("accepted");
-    client.cancel_task(&"pve2".into(), &task, &"pve1".into()).await.expect("cancelled");
+    client.cancel_task(&"pve2".into(), &task, Some(&"pve1".into())).await.expect("cancelled");
     let until = async |what: &str, done: &dyn Fn(&SimCluster) -> bool| {
         let deadline = Instant::now() + Duration::from_secs(20);
         while !done(&lab.world.lock().expect("alive")) {

@@ -39,3 +39,31 @@ fn no_stop_begins_while_the_cluster_cannot_be_read_or_for_a_reader() {
     assert!(code == 3 && !error.contains("cannot be stopped now"), "{error}");
     assert!(service.http_get("/api/v1/cluster-stop", "read").contains(r#""stop":null"#));
 }
+
+#[test]
+fn the_status_names_nobody_while_no_stop_is_in_force() {
+    let dir = create_config_dir("");
+    let words = ["cluster", "status", "--json"];
+    let alone = run_pitlane_with_env(dir.path(), &[("PITLANE_CONFIG", "pitlane.yaml")], &words);
+    let served = TestService::start("").run_cli("read", &words);
+
+    for (code, out, error) in [alone, served] {
+        let compact: String = out.split_whitespace().collect();
+        assert!(code == 0 && compact.contains(r#""ordered_by":[]"#), "{out}{error}");
+    }
+}
+
+#[test]
+fn poweroff_needs_consent_and_names_the_nodes_that_it_did_not_reach() {
+    let dir = create_config_dir("");
+    let run = |words: &[&str]| run_pitlane_with_env(dir.path(), &[("PITLANE_CONFIG", "pitlane.yaml")], words);
+
+    for (words, expected_code, reason) in [
+        (&["cluster", "poweroff"][..], 3, "add --yes"),
+        (&["cluster", "poweroff", "--yes", "--url", "http://127.0.0.1:1"], 2, "leave out --url"),
+        (&["cluster", "poweroff", "--yes"], 4, "has not confirmed"),
+    ] {
+        let (code, _, error) = run(words);
+        assert!(code == expected_code && error.contains(reason), "{words:?}: {error}");
+    }
+}

@@ -145,14 +145,18 @@ impl ProxmoxAdapter {
         &self,
         node: &NodeName,
         task: &Upid,
-        avoided_node: &NodeName,
+        avoided_node: Option<&NodeName>,
     ) -> Result<(), PortError> {
         let name: upid::ParsedUpid =
             task.as_str().parse().map_err(|e: upid::BadUpid| PortError::BadResponse(e.to_string()))?;
         if name.node != node.as_str() {
             return Err(PortError::BadResponse(format!("task {task} does not run on {node}")));
         }
-        match self.client.send_call(&calls::cancel_task(&name), &MemberRoute::excluding_nodes([avoided_node])).await {
+        let route = match avoided_node {
+            Some(avoided_node) => MemberRoute::excluding_nodes([avoided_node]),
+            None => MemberRoute::preferring_node(node),
+        };
+        match self.client.send_call(&calls::cancel_task(&name), &route).await {
             // A task whose log is gone ended long ago.
             Ok(_) | Err(PveError::NoSuchTask { .. }) => Ok(()),
             Err(e) => Err(e.into()),

@@ -411,7 +411,7 @@ impl PvePort for ProxmoxAdapter {
         self.request_migration(order).await
     }
 
-    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
+    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: Option<&NodeName>) -> Result<(), PortError> {
         self.request_task_cancellation(on, task, avoid).await
     }
 

@@ -8,6 +8,7 @@ use pitlane_model::cluster_stop::{ClusterStop, StopAction, StopPhase};
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::StopEvent;
 use pitlane_model::message::{Message, message};
+use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
 use serde_json::json;
 
@@ -21,7 +22,7 @@ use crate::{LoopTask, Printer, next_steps};
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The clearance to power off follows the stop's end by at most a turn.
 const CLEARANCE_WITHIN: Duration = Duration::from_secs(30);
-/// The stop ends by itself at its deadline, unless it is paused or its service hangs.
+/// The stop ends by itself at its deadline, unless its last turns are slow.
 const DEADLINE_OVERRUN_MAX: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +38,8 @@ pub(super) struct StopFollower<'a> {
     last_seen: Option<ClusterStopView>,
     /// When the command fails, so that its caller can fall back on something else.
     gives_up_at: Option<Instant>,
+    /// It also fails if no turn ends for this long.
+    stall_time_max: Duration,
     /// Since when the phase has been `Stopped`.
     stopped_since: Option<Instant>,
     printed_headline: Message,
@@ -53,6 +56,7 @@ impl<'a> StopFollower<'a> {
             printer,
             last_seen: None,
             gives_up_at: None,
+            stall_time_max: Duration::MAX,
             stopped_since: None,
             printed_headline: Message::new(),
             printed_waits: BTreeSet::new(),
@@ -61,8 +65,12 @@ impl<'a> StopFollower<'a> {
         }
     }
 
-    pub(super) fn with_deadline(self, deadline: Option<Instant>) -> Self {
-        Self { gives_up_at: deadline.map(|at| at + DEADLINE_OVERRUN_MAX), ..self }
+    pub(super) fn with_time_limits(self, deadline: Option<Instant>, stall_time_max: Option<Period>) -> Self {
+        Self {
+            gives_up_at: deadline.map(|at| at + DEADLINE_OVERRUN_MAX),
+            stall_time_max: stall_time_max.map_or(Duration::MAX, |time| time.0),
+            ..self
+        }
     }
 
     pub(super) async fn follow(mut self) -> CliResult {
@@ -83,10 +91,18 @@ impl<'a> StopFollower<'a> {
 
     async fn poll_until_end(&mut self) -> CliResult {
         let mut seen_at = Instant::now();
+        let mut changed_at = seen_at;
         loop {
-            match self.read_view().await {
+            let time_left = self.stall_time_max.saturating_sub(changed_at.elapsed());
+            let read = tokio::time::timeout(time_left, self.read_view()).await;
+            let Some(read) = read.ok().filter(|_| !time_left.is_zero()) else { return Err(self.describe_stall()) };
+
+            match read {
                 Ok(view) => {
                     seen_at = Instant::now();
+                    if self.last_seen.as_ref() != Some(&view) {
+                        changed_at = seen_at;
+                    }
                     self.last_seen = Some(view.clone());
                     if let Some(result) = self.report(&view) {
                         return result;
@@ -110,6 +126,10 @@ impl<'a> StopFollower<'a> {
         let Some(stop) = &view.stop else { return failed("pitlane's store has no stop of the cluster".into()) };
 
         match (self.goal, &stop.phase) {
+            (StopGoal::Stopped, _) if self.gives_up_at.is_some() && stop.is_going_down() && stop.is_paused() => {
+                self.print_progress(stop);
+                Some(Err(CliError::new(CliExit::Refused, "the cluster is not safe to power off: pitlane is paused")))
+            }
             (StopGoal::Stopped, StopPhase::Stopping { .. } | StopPhase::PoweringOff { .. })
             | (StopGoal::Started, StopPhase::Starting { .. }) => {
                 self.print_progress(stop);
@@ -227,6 +247,14 @@ impl<'a> StopFollower<'a> {
         let wait = self.last_seen.as_ref().and_then(|view| view.stop.as_ref()?.wait.as_ref());
         let why = wait.map(|wait| message!(", and {wait}")).unwrap_or_default();
         CliError::new(CliExit::Refused, message!("the cluster is not safe to power off: the deadline has passed{why}"))
+    }
+
+    fn describe_stall(&self) -> CliError {
+        let text = message!(
+            "the cluster is not safe to power off: pitlane has not worked on the stop for {}; see [pitlane status]",
+            Period::secs(self.stall_time_max.as_secs())
+        );
+        CliError::new(CliExit::Refused, text)
     }
 
     fn describe_interruption(&self) -> Message {

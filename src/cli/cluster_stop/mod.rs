@@ -2,6 +2,8 @@
 
 mod follower;
 mod plan_text;
+mod poweroff;
+mod status;
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -19,11 +21,13 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
 use pitlane_model::typed_time::read_duration;
 use pitlane_model::wait::{AccessWait, Wait};
+pub(crate) use poweroff::run_poweroff;
 use serde_json::json;
 
 use super::client::ServiceClient;
 use super::command_loop::{LookAt, WithoutService};
 use super::exit::{CliError, CliExit, CliResult};
+use super::follow::WaitDeadline;
 use super::request::{print_acceptance, submit_and_await_acceptance};
 use super::{Printer, complete, question};
 
@@ -44,6 +48,20 @@ pub enum ClusterCommand {
     /// Each guest waits without a time limit for its node and its storages, and the command names them. It also takes a stop
     /// back, in any phase. Exits with 0 if there is nothing to start, and with 1 if guests are left off.
     Start(StartArgs),
+    /// Show whether a stop is in force, and who has ordered it.
+    ///
+    /// With --json, "ordered_by" lists everybody whose order still holds. It is empty once the start is ordered.
+    Status,
+    /// Tell every node to shut down by itself, for when a stop fails and the battery runs out.
+    ///
+    /// It uses only the section proxmox of this host's configuration: no service, store or approval. It acts in every
+    /// mode, and also while pitlane is paused. The nodes later boot as after a plain poweroff. Exits with 4 unless every
+    /// node has taken the order, and can be repeated.
+    Poweroff {
+        /// Do not ask.
+        #[arg(long)]
+        yes: bool,
+    },
 }
 
 #[derive(Clone, Debug, Args)]
@@ -52,7 +70,8 @@ pub struct StopArgs {
     #[arg(long)]
     pub power_off: bool,
     /// Switch all nodes off within this time, from 3m to 24h. A guest that has used up its time is stopped by force; one
-    /// that has not keeps its node on until the last moment. It implies --power-off and --yes.
+    /// that has not keeps its node on until the last moment. The command fails as soon as pitlane is paused, or has hung for
+    /// a sixth of the time. It implies --power-off and --yes.
     #[arg(long, value_name = "TIME", value_parser = parse_deadline)]
     pub within: Option<Period>,
     /// Do not ask.
@@ -81,12 +100,14 @@ fn parse_deadline(text: &str) -> Result<Period, String> {
 
 impl ClusterCommand {
     /// A command that may ask only looks at first, so that an open question never keeps a UPS from the store.
-    pub(crate) fn way_without_service(&self) -> WithoutService {
+    pub(crate) fn way_without_service(&self) -> Option<WithoutService> {
         let begins_with_order = match self {
             Self::Stop(args) => args.within.is_some() && !args.dry_run,
             Self::Start(args) => args.without.is_empty(),
+            Self::Status => false,
+            Self::Poweroff { .. } => return None,
         };
-        if begins_with_order { WithoutService::request_at_once() } else { look_and_plan() }
+        Some(if begins_with_order { WithoutService::request_at_once() } else { look_and_plan() })
     }
 }
 
@@ -102,6 +123,8 @@ pub(crate) async fn run_cluster_command(
     match command {
         ClusterCommand::Stop(args) => run_stop(client, args, printer).await,
         ClusterCommand::Start(args) => run_start(client, args, printer).await,
+        ClusterCommand::Status => status::show_stop_status(client, printer).await,
+        ClusterCommand::Poweroff { .. } => Err(CliError::new(CliExit::Usage, "this command is not asked of a service")),
     }
 }
 
@@ -137,7 +160,10 @@ async fn run_stop(client: &ServiceClient, args: &StopArgs, printer: Printer) -> 
         }
         None => printer.print_hint("The cluster is being stopped already."),
     }
-    submit_and_await_acceptance(client, &RequestKind::Cluster(ClusterRequest::Stop(options)), None).await?;
+    // A command's own loop would end with the wait, and the order with it.
+    let reply_within = options.stall_time_max().filter(|_| client.has_service()).map(WaitDeadline::from_timeout);
+    let order = RequestKind::Cluster(ClusterRequest::Stop(options));
+    submit_and_await_acceptance(client, &order, reply_within.as_ref()).await?;
     print_acceptance(None, printer);
 
     let view = fetch_view(client).await?;
@@ -148,7 +174,10 @@ async fn run_stop(client: &ServiceClient, args: &StopArgs, printer: Printer) -> 
         }
         printer.print_hint(text.capitalized());
     }
-    StopFollower::new(client, StopGoal::Stopped, printer).with_deadline(deadline).follow().await
+    StopFollower::new(client, StopGoal::Stopped, printer)
+        .with_time_limits(deadline, options.stall_time_max())
+        .follow()
+        .await
 }
 
 async fn show_dry_run(client: &ServiceClient, options: StopOptions, printer: Printer) -> CliResult {

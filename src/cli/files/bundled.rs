@@ -48,8 +48,10 @@ const MONITORING_OBJECTS: [(&str, &str); 2] =
 const CHECKMK_SCRIPT: &str = include_str!("../../assets/monitoring/checkmk-notify-pitlane");
 const ICINGA_SCRIPT: &str = include_str!("../../assets/monitoring/icinga2-notify-pitlane");
 
-const NUT_FILES: [(&str, &str); 3] = assets!("nut/sudoers", "nut/upsmon.conf", "nut/upssched.conf");
+const NUT_FILES: [(&str, &str); 4] =
+    assets!("nut/sudoers", "nut/upsmon.conf", "nut/upsmon-node.conf", "nut/upssched.conf");
 const NUT_SCRIPT: &str = include_str!("../../assets/nut/pitlane-ups");
+const NUT_NODE_SCRIPT: &str = include_str!("../../assets/nut/pitlane-ups-node");
 const START_UNIT: &str = include_str!("../../assets/pitlane-cluster-start.service");
 
 const DASHBOARD: &str = include_str!("../../assets/grafana/pitlane.json");
@@ -170,6 +172,11 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
     all.extend(NUT_FILES.into_iter().map(explained));
     let scripts = [
         file("nut/pitlane-ups", "The script with which NUT stops the cluster", NUT_SCRIPT),
+        file(
+            "nut/pitlane-ups-node",
+            "The script with which a node shuts down if pitlane cannot stop it",
+            NUT_NODE_SCRIPT,
+        ),
         file("monitoring/checkmk-notify-pitlane", "The notification script for Checkmk", CHECKMK_SCRIPT),
         file("monitoring/icinga2-notify-pitlane", "The notification script for Icinga 2", ICINGA_SCRIPT),
     ];

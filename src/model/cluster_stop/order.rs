@@ -45,6 +45,11 @@ impl StopOptions {
         self.power_off || self.within.is_some()
     }
 
+    /// How long a command waits for a loop that gives no sign of life. Its caller needs the rest for a fallback.
+    pub fn stall_time_max(self) -> Option<Period> {
+        self.within.map(|within| Period(within.0 / 6))
+    }
+
     /// # Errors
     /// No stop can keep the deadline, or it is so long that it is probably a mistake.
     pub fn validate(self) -> Result<(), Message> {

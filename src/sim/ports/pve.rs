@@ -363,9 +363,9 @@ impl PvePort for SimulatedPorts {
         })
     }
 
-    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
+    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: Option<&NodeName>) -> Result<(), PortError> {
         self.run_action(PortCall::PveCancel, |world| {
-            let via = pick_reachable_member(world, |name| name == avoid)?.clone();
+            let via = avoid.map_or(Ok(on), |avoid| pick_reachable_member(world, |name| name == avoid))?.clone();
             Ok(world.cancel_task(SimActor::Pitlane, &via, on, task)?)
         })
     }

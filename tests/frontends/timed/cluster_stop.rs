@@ -1,10 +1,12 @@
 //! Stops and starts the simulated cluster with the real program.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
+use pitlane::sim::world::SimActor;
 use pitlane::sim::world::stop_rules::SimStopOrder;
 
-use crate::end_to_end::site::{CliOutput, TestSite};
+use crate::end_to_end::site::{CliOutput, EVENT_TIMEOUT, TestSite};
 use crate::end_to_end::ups::{are_all_nodes_off, site_that_expects_stop, switch_all_nodes_on};
 
 const START_BY_HAND: &str = "pvesh create /nodes/pve1/startall --force 1 --vms 101,102,103,104";
@@ -68,4 +70,71 @@ async fn a_service_that_starts_while_all_nodes_are_off_is_healthy_and_starts_the
     run(&site, "cluster start", 0).await;
     assert!(site.displaced_guests().is_empty(), "{:?}", site.displaced_guests());
     assert_eq!(site.api.safety_violation(), None);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
+async fn poweroff_reaches_all_members_despite_a_broken_configuration_and_the_kill_file() {
+    let site = site_that_expects_stop(SimStopOrder { has_deadline: true, ..SimStopOrder::default() }).await;
+    site.write_file("stop", "");
+    let first_endpoint: Vec<String> = site.proxmox_section().lines().take(5).map(str::to_owned).collect();
+    site.write_file("pitlane.yaml", &format!("kill_file: stop\nmode: [observe\n{}\n", first_endpoint.join("\n")));
+
+    let output = run(&site, "cluster poweroff --yes", 0).await;
+
+    assert!(output.out.contains("pve1, pve2 and pve3"), "{output:?}");
+    wait_until(|| are_all_nodes_off(&site)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
+async fn a_stop_with_a_deadline_fails_as_soon_as_it_is_paused() {
+    let site = site_with_service_and_deaf_guests().await;
+    let pause = async {
+        wait_until(|| has_asked_guests(&site)).await;
+        run(&site, "pause --reason freeze", 0).await
+    };
+
+    let (stop, _) = tokio::join!(run(&site, "cluster stop --within 8m", 3), pause);
+
+    assert!(stop.err.contains("pitlane is paused"), "{stop:?}");
+    run(&site, "cluster poweroff --yes", 0).await;
+    let effects = site.world.lock().expect("unhurt").count_effects_by(SimActor::Pitlane);
+    assert_eq!(effects.get("cancel_task"), Some(&6), "{effects:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run timed"]
+async fn a_stop_with_a_deadline_fails_early_if_the_service_hangs() {
+    let site = site_with_service_and_deaf_guests().await;
+    let hang = async {
+        wait_until(|| has_asked_guests(&site)).await;
+        // The command reads the reply to its order within a tenth of a second.
+        tokio::time::sleep(Duration::from_secs(3)).await;
+        std::process::Command::new("kill").args(["-STOP", &site.service_pid().to_string()]).status().expect("it runs");
+    };
+
+    let (stop, ()) = tokio::join!(run(&site, "cluster stop --within 3m", 3), hang);
+
+    assert!(stop.err.contains("has not worked on the stop"), "{stop:?}");
+}
+
+async fn site_with_service_and_deaf_guests() -> TestSite {
+    let mut site = site_that_expects_stop(SimStopOrder { has_deadline: true, ..SimStopOrder::default() }).await;
+    site.world.lock().expect("unhurt").guests.values_mut().for_each(|guest| guest.ignores_shutdown = true);
+    site.start_service().await;
+    site
+}
+
+fn has_asked_guests(site: &TestSite) -> bool {
+    site.world.lock().expect("unhurt").count_effects_by(SimActor::Pitlane).get("shutdown") >= Some(&6)
+}
+
+async fn wait_until(is_reached: impl Fn() -> bool) {
+    let poll = async {
+        while !is_reached() {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(EVENT_TIMEOUT, poll).await.expect("the state is reached");
 }

@@ -70,6 +70,8 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Start the guests again, or take a stop back", "pitlane cluster start"),
     ("Switch all nodes off within eight minutes, for a UPS", "pitlane cluster stop --within 8m"),
     ("Go on without a node that stays dead", "pitlane cluster start --without pve3"),
+    ("See who has stopped the cluster", "pitlane cluster status"),
+    ("Have every node shut down by itself, after a stop has failed", "pitlane cluster poweroff"),
     ("List open and closed cases", "pitlane cases"),
     ("See the plan and its hash", "pitlane plan pve2"),
     ("See what is failing", "pitlane alerts"),

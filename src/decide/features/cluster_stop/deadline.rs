@@ -47,8 +47,11 @@ pub(super) fn shut_down_in_time(
     running: &[RunningGuest],
     are_flags_set: bool,
 ) -> Result<(), Wait> {
-    // On the other nodes, any call would get in the way of the node's own clean shutdown.
-    let untold: Vec<&RunningGuest> = running.iter().filter(|guest| !was_told(context, &guest.node)).collect();
+    // Any call would get in the way of a node's own clean shutdown, whoever has ordered that.
+    let (taken_over, untold): (Vec<&RunningGuest>, Vec<&RunningGuest>) = running
+        .iter()
+        .filter(|guest| !was_told(context, &guest.node))
+        .partition(|guest| guest.is_its_node_stopping_all());
     let servers = running.iter().map(|guest| stored(context, guest)).filter(|guest| !guest.serves.is_empty());
     let servers: Vec<StopGuest> = servers.cloned().collect();
     let mut unhurried = Vec::new();
@@ -62,7 +65,7 @@ pub(super) fn shut_down_in_time(
 
     let (left, mut pending): (Vec<&RunningGuest>, Vec<&RunningGuest>) =
         untold.iter().partition(|guest| is_left_to_its_node(context, guest));
-    mark_nodes_left_to_themselves(context, &left);
+    mark_nodes_left_to_themselves(context, &[left, taken_over].concat());
     pending.retain(|guest| stored(context, guest).asked_at.is_some() || !has_clients(context, guest, running));
 
     if context.view.now < deadline.last_order_at() {

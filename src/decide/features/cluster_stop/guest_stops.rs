@@ -33,6 +33,10 @@ impl RunningGuest<'_> {
     pub(super) fn has_shutdown_task(&self) -> bool {
         self.node_activity.latest_shutdown_of(self.id).is_some_and(PveTask::is_running)
     }
+
+    pub(super) fn is_its_node_stopping_all(&self) -> bool {
+        self.node_activity.tasks.iter().any(|task| task.is_running() && task.kind == "stopall")
+    }
 }
 
 /// For a stop without a deadline. `Ok` means that no guest is left to shut down.

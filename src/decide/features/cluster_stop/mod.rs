@@ -64,6 +64,9 @@ pub(crate) fn advance_cluster_stop(
             evidence::note_node_evidence(&mut context);
             let result = stopped::ensure_cluster_stays_idle(&context);
             context.finish_turn(result);
+        } else if context.stop.is_paused() && view.name_of_pausing_person_or_file().is_none() {
+            // The command that goes on with the stop would give up on a pause that has ended.
+            context.finish_turn(Ok(()));
         }
         return;
     };

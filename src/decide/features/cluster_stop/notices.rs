@@ -56,7 +56,7 @@ pub(crate) fn page_if_refused_with_deadline(
         &format!("cluster-stop/{}/refused", view.now),
         "An urgent stop of the cluster was refused".to_owned(),
         "shuts nothing down.",
-        "if the power has failed, remove the cause, or run poweroff on each node".to_owned(),
+        "if the power has failed, remove the cause, or run pitlane cluster poweroff".to_owned(),
     );
     let text = NoticeText { facts: vec![format_line("Why", &why.to_string())], ..text };
     add_notice(NoticeDraft::new(text, view), false, view, decision);
