@@ -24,6 +24,7 @@ use tracing::warn;
 
 use super::ceph::require_ceph;
 use super::observe::{SOURCE_TIMEOUT, observe_all, timed_out_reading};
+use super::poweroff::hand_over_and_shut_down_node;
 use super::storage_readings::read_layout_and_addresses;
 use super::{Ports, Reconciler, TurnInputs, act};
 
@@ -175,9 +176,11 @@ fn has_answered(node: &NodeName, readings: &WholeClusterReadings) -> bool {
 impl Reconciler {
     /// Makes the calls of a committed decision side by side, and keeps their outcomes for the next turn.
     pub(crate) async fn make_stop_calls(&self, ports: &Ports, calls: &[Cleared<StopCall>]) {
+        let deadline = self.snapshot.borrow().state.stop_in_force().and_then(|stop| stop.deadline);
         let mut pending = Vec::new();
         for call in calls {
-            pending.push(make_stop_call(ports, call));
+            let is_last_moment = deadline.is_some_and(|deadline| call.at >= deadline.last_order_at());
+            pending.push(make_stop_call(ports, call, is_last_moment));
         }
         let reports: Vec<StopCallReport> = stream::iter(pending).buffer_unordered(CALLS_AT_ONCE).collect().await;
         *self.stop_reports.lock_ignoring_poison() = reports;
@@ -210,8 +213,9 @@ fn lacks_readings(preview: &StopPreview) -> bool {
     plan.obstacles.iter().any(|wait| matches!(wait, Wait::Access(AccessWait::CannotSee { .. })))
 }
 
-async fn make_stop_call(ports: &Ports, call: &Cleared<StopCall>) -> StopCallReport {
-    let outcome = match act::run_if_allowed(ports, call.not_after, perform_stop_action(ports, &call.action)).await {
+async fn make_stop_call(ports: &Ports, call: &Cleared<StopCall>, is_last_moment: bool) -> StopCallReport {
+    let action = perform_stop_action(ports, &call.action, is_last_moment);
+    let outcome = match act::run_if_allowed(ports, call.not_after, action).await {
         None => StepOutcome::Expired,
         Some(Ok(())) => StepOutcome::Done { ticket: None },
         Some(Err(error)) => {
@@ -223,7 +227,7 @@ async fn make_stop_call(ports: &Ports, call: &Cleared<StopCall>) -> StopCallRepo
     StopCallReport { call: StopCall::clone(call), outcome }
 }
 
-async fn perform_stop_action(ports: &Ports, action: &StopAction) -> Result<(), PortError> {
+async fn perform_stop_action(ports: &Ports, action: &StopAction, is_last_moment: bool) -> Result<(), PortError> {
     let no_helper = || PortError::NotConfigured("the root helper is not configured".to_owned());
     let helper = || ports.helper.as_ref().ok_or_else(no_helper);
 
@@ -235,6 +239,8 @@ async fn perform_stop_action(ports: &Ports, action: &StopAction) -> Result<(), P
         StopAction::Shutdown { guest, kind, on } => ports.pve.shut_down_guest(*guest, *kind, on, on).await,
         StopAction::ForceStop { guest, kind, on } => ports.pve.force_guest_off(*guest, *kind, on).await,
         StopAction::Start { guest, kind, on } => ports.pve.start_guest(*guest, *kind, on, on).await,
-        StopAction::NodeOff { node } => ports.pve.shut_down_node(node).await,
+        // The node would give a guest that it takes over its whole time again, and the guests behind it none.
+        StopAction::NodeOff { node } if is_last_moment => ports.pve.shut_down_node(node).await,
+        StopAction::NodeOff { node } => hand_over_and_shut_down_node(ports.pve.as_ref(), node).await,
     }
 }

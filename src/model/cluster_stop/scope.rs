@@ -34,6 +34,9 @@ pub struct StopNode {
     pub read_at: Time,
     /// It runs a Ceph monitor or serves a storage, without which other nodes cannot unmount their file systems.
     pub is_needed_by_others: bool,
+    /// The storages of which the node itself is the server.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub serves: BTreeSet<String>,
     /// When its API last answered after it was told to shut down.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub still_answered_at: Option<Time>,
@@ -143,6 +146,7 @@ impl StopNode {
             uptime_secs,
             read_at,
             is_needed_by_others: false,
+            serves: BTreeSet::new(),
             still_answered_at: None,
             evidence: NodeEvidence { last_answer: NodeAnswer::Unread, was_told: false, has_left: false },
             silent_since: None,

@@ -164,18 +164,27 @@ impl SimCluster {
         self.find_task(via, node, upid)?;
         self.assert_actor_obeys_kill_switch(actor, "cancelling a task");
         self.record_effect(actor, "cancel_task", upid);
-        let Some(at) = self.tasks.iter().position(|t| &t.upid == upid && t.is_running()) else { return Ok(()) };
+        self.interrupt_task(upid);
+        Ok(())
+    }
+
+    pub(super) fn interrupt_task(&mut self, upid: &Upid) {
+        let Some(at) = self.tasks.iter().position(|t| &t.upid == upid && t.is_running()) else { return };
         let secs = 1 + self.rng.next_below(4);
         let until = self.secs_from_now(secs);
+        let guest = self.tasks[at].guest;
         match &mut self.tasks[at].work {
             SimTaskWork::Migration(moving) => moving.stage = SimMigrationStage::Cancelled { until },
             SimTaskWork::Waiting { until: end, status, then } => {
+                // A guest that has begun to shut down does not notice that nobody waits for it.
+                if matches!(then, TaskEndAction::Stop) {
+                    self.slow_shutdowns.extend(guest.map(|guest| (guest, *end)));
+                }
                 *end = until;
                 *status = "interrupted by signal".to_owned();
                 *then = TaskEndAction::Nothing;
             }
         }
-        Ok(())
     }
 
     /// Simulates `GET /nodes/N/{qemu,lxc}/ID/migrate`.

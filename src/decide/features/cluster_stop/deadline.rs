@@ -117,6 +117,10 @@ fn would_nodes_keep_storage(
     }
     let hosts = context.stop.scope.nodes.iter().filter(|(_, node)| node.is_needed_by_others);
     let (busy, idle): (Vec<_>, Vec<_>) = hosts.partition(|(name, _)| runs_above(name, None));
+    if idle.iter().any(|(_, node)| !node.serves.is_disjoint(&client.storages)) {
+        return false;
+    }
+
     // Ceph needs most of these hosts, and a share only one.
     let needed = if client.is_free_of_ceph { 1 } else { idle.len() };
     client.is_independent || busy.len() >= needed

@@ -1,12 +1,13 @@
 //! Switches the nodes off: first those that have to shut their own guests down, then those that no other needs, then the
 //! monitors and storage servers, and last those that pitlane needs.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::cluster_stop::{
-    NODE_OFF_TIME, SHUTDOWN_TIME_DEFAULT, StopAction, StopDeadline, StopGuest, StopPhase,
+    NODE_OFF_TIME, SHUTDOWN_TIME_DEFAULT, StartRank, StopAction, StopDeadline, StopGuest, StopPhase,
 };
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::StopEvent;
 use pitlane_model::proof::{NodeAnswer, PowerOffProof};
 use pitlane_model::step::StepOutcome;
@@ -17,6 +18,7 @@ use super::context::StopContext;
 use super::deadline::FORCE_TAKES;
 use super::evidence::{ensure_no_node_installs, unseen_nodes};
 use crate::rules::cluster_stop::may_go_off_with_guests;
+use crate::view::Reading;
 
 /// A node's API answers for up to 20 s of its shutdown. One that answers after this time is told again.
 pub(super) const STOPS_ANSWERING_WITHIN: Duration = Duration::from_secs(60);
@@ -46,6 +48,39 @@ pub(super) fn switch_nodes_off(context: &mut StopContext, is_all_at_once: bool) 
             Err(describe_progress(context, wait))
         }
     }
+}
+
+/// Whether a node has to be told although guests still run.
+pub(super) fn is_any_node_due(context: &StopContext) -> bool {
+    is_late(context) || is_any_left_node_due(context)
+}
+
+/// Whether a node whose guests pitlane cannot ask needs all the remaining time to shut them down by itself.
+fn is_any_left_node_due(context: &StopContext) -> bool {
+    let Some(deadline) = context.stop.deadline else { return false };
+    let time_left = age_at(deadline.nodes_off_by, context.view.now);
+
+    let mut left =
+        context.stop.scope.nodes.iter().filter(|(_, node)| node.is_left_to_itself && !node.evidence.was_told);
+    left.any(|(name, _)| time_for_unasked_guests(context, name).is_some_and(|time| time + NODE_OFF_TIME >= time_left))
+}
+
+/// How long the node's own shutdown may wait for them. It does nothing for a guest that is paused or has a stale lock.
+fn time_for_unasked_guests(context: &StopContext, node: &NodeName) -> Option<Duration> {
+    let activity = context.view.node_activity(node).if_known("all its guests are taken to run");
+    if activity.is_some_and(|activity| !activity.is_running_backup()) {
+        return None;
+    }
+    let may_run = |id: GuestId| activity.is_none_or(|activity| activity.running_guests().any(|(other, _)| other == id));
+
+    let mut longest_by_rank: BTreeMap<StartRank, Duration> = BTreeMap::new();
+    for (id, guest) in context.stop.scope.owed_guests() {
+        if &guest.node == node && guest.asked_at.is_none() && may_run(id) {
+            let longest = longest_by_rank.entry(guest.proxmox_rank()).or_default();
+            *longest = (*longest).max(guest.shutdown_time.0);
+        }
+    }
+    longest_by_rank.into_values().reduce(|sum, time| sum + time)
 }
 
 fn finish_power_off(context: &mut StopContext, _: PowerOffProof) {
@@ -147,8 +182,8 @@ fn may_be_told(context: &StopContext, name: &NodeName, unseen: &[NodeName]) -> b
     }
 }
 
-/// The node's shutdown cannot take over one that runs already, and would end that guest. But a guest that goes down with
-/// the last node needs the remaining time itself.
+/// A guest that is shutting down keeps its node and its storages. But a guest that goes down with the last node needs the
+/// remaining time itself.
 fn is_needed_for_shutdown(context: &StopContext, name: &NodeName) -> bool {
     let has_last_guests = count_kept_guests(context) > 0 || context.stop.scope.own_guest.is_some();
     if context.is_past(StopDeadline::last_order_at) || (has_last_guests && is_late(context)) {
@@ -157,7 +192,12 @@ fn is_needed_for_shutdown(context: &StopContext, name: &NodeName) -> bool {
 
     let lately = Some(time_before(context.view.now, FORCE_TAKES));
     let is_in_time = |guest: &&StopGuest| guest.force_at.max(guest.share.map(|share| share.from)) > lately;
-    context.stop.scope.guests.values().filter(is_in_time).any(|guest| &guest.node == name || !guest.is_independent)
+    let mut guests = context.stop.scope.guests.values().filter(is_in_time);
+    if context.stop.scope.nodes[name].is_left_to_itself && is_any_left_node_due(context) {
+        // The tasks of a silent node cannot be cancelled, so it would not wait for their guests.
+        return !is_answering(context, name) && guests.any(|guest| &guest.node == name);
+    }
+    guests.any(|guest| &guest.node == name || !guest.is_independent)
 }
 
 /// Only the deadline lets the last nodes go while another has not taken its order.

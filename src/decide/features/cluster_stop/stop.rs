@@ -15,7 +15,7 @@ use super::deadline::{end_backups, shut_down_in_time};
 use super::evidence::{ensure_no_node_installs, ensure_no_node_is_unseen};
 use super::flags::{keep_ha_disarmed, keep_noout_set};
 use super::guest_stops::{record_running_guests, shut_down_rank_by_rank};
-use super::power_off::{count_kept_guests, switch_nodes_off};
+use super::power_off::{count_kept_guests, is_any_node_due, switch_nodes_off};
 use super::stopped::ensure_cluster_stays_idle;
 use crate::rules::cluster_stop::{find_running_work, guests_to_shut_down, has_rebooted};
 use crate::view::{Reading, is_stop_unattended};
@@ -85,8 +85,11 @@ fn take_in_nodes_that_have_booted(context: &mut StopContext) {
 
 fn take_node_in(context: &mut StopContext, name: &NodeName, activity: &NodeActivity) {
     let scope = &mut context.stop.scope;
-    let is_needed_by_others = scope.nodes.get(name).is_some_and(|node| node.is_needed_by_others);
-    let node = StopNode { is_needed_by_others, ..StopNode::new(activity.uptime_secs, context.view.now) };
+    let mut node = StopNode::new(activity.uptime_secs, context.view.now);
+    if let Some(earlier) = scope.nodes.remove(name) {
+        node.is_needed_by_others = earlier.is_needed_by_others;
+        node.serves = earlier.serves;
+    }
     scope.nodes.insert(name.clone(), node);
 
     for guest in scope.guests.values_mut().filter(|guest| &guest.node == name) {
@@ -108,7 +111,7 @@ pub(super) fn advance_stop(context: &mut StopContext, idle_since: Option<Time>) 
         Ok(()) if are_all_guests_down(context) => context.record_event(StopEvent::AllGuestsDown),
         Ok(()) => {}
         // If unknown, or if guests still run, the nodes' own shutdown is better than an empty battery.
-        Err(_) if context.is_past(|deadline| deadline.nodes_told_by) => {}
+        Err(_) if is_any_node_due(context) => {}
         Err(wait) => return Err(wait),
     }
 
@@ -126,7 +129,7 @@ pub(super) fn advance_stop(context: &mut StopContext, idle_since: Option<Time>) 
 pub(super) fn advance_power_off(context: &mut StopContext, is_all_at_once: bool) -> Result<(), Wait> {
     end_backups(context);
     let guests = shut_guests_down(context, true);
-    if !context.is_past(|deadline| deadline.nodes_told_by) {
+    if !is_any_node_due(context) {
         guests?;
     }
     switch_nodes_off(context, is_all_at_once)

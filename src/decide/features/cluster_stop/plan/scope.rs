@@ -54,18 +54,14 @@ impl<'a> Servers<'a> {
         ceph.is_some_and(|ceph| ceph.monitors.is_empty()) || self.by_storage.contains_key(storage)
     }
 
-    fn storages_served_by(&self, id: GuestId) -> BTreeSet<String> {
-        let served = self.by_storage.iter().filter(|(_, server)| **server == StorageServer::Guest(id));
+    fn storages_served_by(&self, server: &StorageServer) -> BTreeSet<String> {
+        let served = self.by_storage.iter().filter(|(_, other)| *other == server);
         served.map(|(storage, _)| (*storage).to_owned()).collect()
     }
 
     fn include_guest(&self, id: GuestId) -> bool {
         let serves_quorum = self.quorum_device.as_ref().is_some_and(|server| server.guest == Some(id));
         serves_quorum || self.by_storage.values().any(|server| *server == StorageServer::Guest(id))
-    }
-
-    fn include_node(&self, node: &NodeName) -> bool {
-        self.by_storage.values().any(|server| matches!(server, StorageServer::Node(name) if name == node))
     }
 }
 
@@ -88,8 +84,9 @@ pub(super) fn find_scope(cluster: &ClusterSnapshot, servers: &Servers, view: &De
         }
 
         let uptime_secs = activity.map(|activity| activity.uptime_secs).or(row.uptime_secs()).unwrap_or(0);
-        let is_needed_by_others = monitor_hosts.contains(node) || servers.include_node(node);
-        nodes.insert(node.clone(), StopNode { is_needed_by_others, ..StopNode::new(uptime_secs, view.now) });
+        let serves = servers.storages_served_by(&StorageServer::Node(node.clone()));
+        let is_needed_by_others = monitor_hosts.contains(node) || !serves.is_empty();
+        nodes.insert(node.clone(), StopNode { is_needed_by_others, serves, ..StopNode::new(uptime_secs, view.now) });
     }
 
     let mut guests = BTreeMap::new();
@@ -115,12 +112,13 @@ fn describe_guest(id: GuestId, row: &Guest, servers: &Servers, view: &DecisionVi
         guest.shutdown_time = setup.shutdown_secs.map_or(SHUTDOWN_TIME_DEFAULT, |secs| Period::secs(secs.into()));
         guest.storages = storages_of(setup);
     }
-    let layout = find_layout(view).filter(|_| find_setup(id, view).is_some());
-    guest.is_free_of_ceph = layout.is_some_and(|layout| {
-        guest.storages.iter().all(|name| layout.stores.get(name).is_some_and(|store| store.ceph.is_none()))
-    });
-    guest.is_independent =
-        layout.is_some_and(|layout| !guest.storages.iter().any(|name| servers.is_inside_cluster(name, layout)));
+    if let Some((setup, layout)) = find_setup(id, view).zip(find_layout(view)) {
+        // A guest reads its cloud-init drive only when it boots.
+        let in_use = storages_of(&GuestSetup { cloudinit: None, ..setup.clone() });
+        guest.is_free_of_ceph =
+            in_use.iter().all(|name| layout.stores.get(name).is_some_and(|store| store.ceph.is_none()));
+        guest.is_independent = !in_use.iter().any(|name| servers.is_inside_cluster(name, layout));
+    }
 
     if view.rules.recovery.first.contains(&id) {
         guest.needed_until =
@@ -128,7 +126,7 @@ fn describe_guest(id: GuestId, row: &Guest, servers: &Servers, view: &DecisionVi
     }
     if servers.include_guest(id) {
         guest.rank = StartRank::Server;
-        guest.serves = servers.storages_served_by(id);
+        guest.serves = servers.storages_served_by(&StorageServer::Guest(id));
     }
     guest
 }
