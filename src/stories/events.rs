@@ -58,6 +58,11 @@ impl StoryRunner {
                 }
                 self.submit_request(rest).await
             }
+            ["battery", "is", "low", "within", span] => self.play_low_battery(span).await,
+            ["ups", "host", "dies"] => {
+                self.play_death_of_ups_host();
+                Ok(())
+            }
             ["page", "loads", subject] => self.load_page(subject).await,
             ["page", "sends"] => self.send_next_request_from_page(),
             ["check", node] => self.remark_check_result(node).await,

@@ -29,6 +29,7 @@ use crate::setup::build_cluster_and_rules;
 use crate::shortcut_judge::ShortcutJudge;
 use crate::store_snapshot::{StoreSnapshot, has_store_snapshot};
 use crate::story_store::{StoryStore, story_runtime};
+use crate::ups::UpsScript;
 use crate::{customers, restore_script, unreported_guests};
 
 /// A story without a time for its end is considered endless after this long, and fails. The history of a longer one
@@ -64,6 +65,7 @@ pub struct StoryRunner {
     /// The phase in which each case was last seen.
     last_phases: BTreeMap<CaseId, String>,
     pub(crate) stop_progress: StopProgress,
+    pub(crate) ups_script: Option<UpsScript>,
     /// When each fault's alarm began to fire.
     pub firing: BTreeMap<FaultKey, Time>,
     /// When each fault's alarm last began to fire, even if it has resolved since.
@@ -148,6 +150,7 @@ impl StoryRunner {
             phase_entry_times: BTreeMap::new(),
             last_phases: BTreeMap::new(),
             stop_progress: StopProgress::default(),
+            ups_script: None,
             technician_retries: 60,
             awaiting_opening: BTreeSet::new(),
             dead_until: began,
@@ -191,6 +194,7 @@ impl StoryRunner {
                     Duration::ZERO => self.run_turn().await?,
                     dead => dead,
                 };
+                self.advance_ups_script().await?;
                 after_turn(self);
                 let now = self.now();
                 let spent = age_at(now, self.began);
@@ -209,24 +213,29 @@ impl StoryRunner {
                 for at in self.events.iter().filter_map(|event| self.due_time(event)) {
                     next = next.min(at.max(time_after(now, Duration::from_secs(1))));
                 }
-                self.wait_for_next_turn(next).await;
+                self.wait_for_next_turn(next).await?;
             }
             Err("the story does not end".to_owned())
         })
     }
 
     /// Advances time to `until`, or less far if the loop's poll between turns sees a change.
-    async fn wait_for_next_turn(&mut self, until: Time) {
+    async fn wait_for_next_turn(&mut self, until: Time) -> Result<(), String> {
         let dead = age_at(self.dead_until, self.now()) > Duration::ZERO;
-        if dead || !self.reconciler.has_something_to_watch().await {
-            return self.ports.lock_cluster().advance_to(until);
+        let is_watching = !dead && self.reconciler.has_something_to_watch().await;
+        if !is_watching && self.ups_script.is_none() {
+            self.ports.lock_cluster().advance_to(until);
+            return Ok(());
         }
+
         while self.now() < until {
             self.ports.advance_secs(1);
-            if self.reconciler.poll_for_change().await {
-                return;
+            self.advance_ups_script().await?;
+            if is_watching && self.reconciler.poll_for_change().await {
+                break;
             }
         }
+        Ok(())
     }
 
     /// Runs one turn and returns the delay until the next. If the process crashes during it, it is restarted with only

@@ -48,6 +48,7 @@ mod store_snapshot;
 pub mod story_store;
 mod unreported_guests;
 mod update_schedules;
+mod ups;
 
 use std::fs;
 use std::path::{Path, PathBuf};

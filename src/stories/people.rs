@@ -136,7 +136,7 @@ impl StoryRunner {
         let by = Person::from(person.unwrap_or(if technician { "technician" } else { "operator" }));
         self.request_count += 1;
         let request = OperatorRequest {
-            id: RequestId(format!("ask-{:03}", self.request_count)),
+            id: self.last_request_id(),
             by,
             at: self.ports.now(),
             ask: kind,
@@ -150,6 +150,10 @@ impl StoryRunner {
         }
         self.ports.lock_cluster().safety.may_shut_down.extend(request.ask.guests_to_shut_down());
         self.store.submit_request(&request).await.map_err(|t| t.to_string())
+    }
+
+    pub(super) fn last_request_id(&self) -> RequestId {
+        RequestId(format!("ask-{:03}", self.request_count))
     }
 
     pub(super) async fn find_case(&self, id: CaseId) -> Result<Option<Case>, String> {

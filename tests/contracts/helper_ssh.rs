@@ -160,6 +160,16 @@ async fn ha_is_disarmed_and_armed_through_any_member() {
 }
 
 #[tokio::test]
+async fn a_member_that_is_too_old_to_arm_ha_is_not_asked_first_again() {
+    let dir = temp_dir();
+    let helper = scripted_helper(dir.path(), "case $host in *.1) echo 'ERROR: unknown command' >&2; exit 1;; esac");
+
+    assert!(helper.set_ha_armed(OnOff::On).await.is_err());
+    assert_eq!(helper.set_ha_armed(OnOff::On).await, Ok(()));
+    assert_eq!(logged_calls(dir.path()), ["192.0.2.1: ha arm", "192.0.2.2: ha arm"]);
+}
+
+#[tokio::test]
 async fn a_backup_is_ended_only_through_its_own_node() {
     for (body, is_ended) in [("exit 0", true), ("exit 255", false)] {
         let dir = temp_dir();

@@ -122,7 +122,9 @@ impl HelperPort for SimulatedPorts {
 
     async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {
         self.run_action(PortCall::HelperArming, |world| {
-            let via = pick_helper_member(world, |_| false)?;
+            // The real adapter asks another member after a failure, and so gets to one that has the command.
+            let via = pick_helper_member(world, |member| !world.has_arming_commands(member))
+                .or_else(|_| pick_helper_member(world, |_| false))?;
             world.helper_set_ha_armed(&via, to)
         })
     }

@@ -8,7 +8,7 @@ use super::{SimActor, SimCluster, SimRefusal, SimRunState};
 
 pub(super) const USUAL_SHUTDOWN_SECS: u64 = 6;
 /// The timeout that pitlane sends with a shutdown. It overrides the guest's option `down`.
-const SHUTDOWN_TIMEOUT_SECS: u64 = 180;
+pub(super) const SHUTDOWN_TIMEOUT_SECS: u64 = 180;
 
 impl SimCluster {
     /// Starts a stopped guest, or resumes one that a failed migration left frozen. A failed start appears only in the

@@ -11,6 +11,7 @@ use pitlane_model::observed::GuestKind;
 use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
+use super::guest_power::SHUTDOWN_TIMEOUT_SECS;
 use super::migrate::SimMigrateCall;
 use super::task::SimTaskWork;
 use super::{SimCluster, SimNodeState, SimRunState};
@@ -264,7 +265,8 @@ impl SimCluster {
                 return self.abort_migration(task_index, "container did not stop");
             }
             let shutdown_secs = self.guests.get(&id).and_then(|guest| guest.shutdown_takes_secs);
-            let down = self.secs_from_now(shutdown_secs.map_or(3, u64::from));
+            // `lxc-stop` kills a container that takes longer.
+            let down = self.secs_from_now(shutdown_secs.map_or(3, u64::from).min(SHUTDOWN_TIMEOUT_SECS));
             return self.set_migration_stage(task_index, SimMigrationStage::ShutDown { until: down });
         }
         self.begin_migration_copy_stage(task_index, migration);

@@ -36,6 +36,7 @@ pub mod node;
 pub mod node_changes;
 mod node_guards;
 mod node_shutdown;
+mod node_upsmon;
 mod power_cycle;
 pub mod poweroff_comparison;
 mod quorum_device;
@@ -284,6 +285,7 @@ impl SimCluster {
         self.tick_slow_shutdowns();
         self.tick_guest_mishaps();
         self.tick_backup_runs();
+        self.tick_node_upsmon();
         self.tick_node_shutdowns();
         self.tick_restore_jobs();
         self.tick_ha();

@@ -31,6 +31,7 @@ impl SimCluster {
     pub(super) fn assert_effect_is_permitted(&mut self, kind: &str, subject: &str) {
         let node = NodeName::from(subject);
         match kind {
+            "node_shutdown" if self.safety.cluster_stop.is_poweroff_command_running => {}
             "maintenance_on" | "noout_on" if self.is_failed_node_in_repair(&node) => self.assert_mode_allows(kind),
             "maintenance_on" => {
                 self.assert_is_approved(kind, |work| *work == SimWork::Update || *work == SimWork::Drain(node.clone()));

@@ -1,17 +1,27 @@
 //! Compares a stop that has a deadline with a plain `poweroff` of every node. A copy of the cluster gets that at the moment
 //! of the order, loses its power at the deadline, and boots again. No guest may fare worse with pitlane than in the copy.
+//!
+//! After a low battery, the recipe's fallback is played, and a stop counts also if it was refused or pitlane was hindered.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use pitlane_model::cluster_stop::DEADLINE_MIN;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::time::Time;
+use pitlane_model::time::{Time, time_after};
 
+use super::served_storage::SimStorageProvider;
 use super::stop_judge::SimStopRule;
 use super::{SimCluster, SimNetworkPath, SimNodeState, SimRunState};
 
 /// By this time after the power returns, Proxmox and HA have started all that they will.
 pub const BOOT_COMPARED_AFTER_SECS: u64 = 900;
+/// The recipe asks for a low battery five minutes before the end, and gives the stop three of them.
+pub const BATTERY_RESERVE: Duration = Duration::from_secs(120);
+/// How long after the deadline the command has given up, and the nodes' own `upsmon` too.
+pub const DEADLINE_OVERRUN_MAX: Duration = Duration::from_secs(20);
+/// What the shortest deadline leaves to the clients of a slow server.
+const CLIENT_SECS_MIN: u32 = 30;
 
 /// How a guest fared with pitlane, compared with `poweroff`. The shutdown and the boot count separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,8 +39,16 @@ pub enum SimGuestOutcome {
     DeadNode,
     /// Worse, because it is slow and shares its time with the server of a storage or a router, which has to go last.
     NeededGuestWentLast,
-    /// Worse, because pitlane was down or paused, could not read or call a node, or a node was outside corosync.
-    PitlaneWasHindered,
+    /// Worse, because the guest that serves its storage is even slower. Only asking the server would show that, and any
+    /// other server would then take the storage away.
+    ServerWasSlowerThanClient,
+    /// Worse, because its node takes over after HA is disarmed, and applies its start order or its too short option `down`.
+    /// HA would have ignored both.
+    HaGuestIsStoppedLikeAnyOther,
+    /// Worse, because its node is outside corosync, and HA resets it while the fallback finds out that it is needed.
+    FencedBeforeFallback,
+    /// It shuts down cleanly, but only within [`BATTERY_RESERVE`], because it took time to find that pitlane is hindered.
+    NeedsBatteryReserve,
     /// Worse, but the guest was locked only in the real cluster.
     NotComparable,
 }
@@ -38,9 +56,14 @@ pub enum SimGuestOutcome {
 #[derive(Clone, Debug)]
 pub(super) struct PoweroffComparison {
     deadline: Time,
+    /// Set after a low battery.
+    battery_ends_at: Option<Time>,
     ran_at_order: BTreeSet<GuestId>,
-    /// Stopped by force, or ran without power or storage. It is complete at the deadline.
+    /// Stopped by force, or ran without power or storage. It is complete when the power ends.
     hurt: BTreeSet<GuestId>,
+    ran_at_deadline: BTreeSet<GuestId>,
+    /// The guests that ran on a node outside corosync when it was reset.
+    fenced: BTreeSet<GuestId>,
     /// The guests that were off at the order, and have run since.
     woken: BTreeSet<GuestId>,
     /// The guests that had a lock without a task, of which the copy may know nothing.
@@ -50,13 +73,29 @@ pub(super) struct PoweroffComparison {
     plain: Option<Box<SimCluster>>,
 }
 
+impl PoweroffComparison {
+    fn power_ends_at(&self) -> Time {
+        self.battery_ends_at.unwrap_or(self.deadline)
+    }
+}
+
 impl SimCluster {
-    pub(super) fn begin_poweroff_comparison(&mut self, deadline: Time) {
+    /// Call it after the UPS has given its order with this deadline.
+    pub fn report_low_battery(&mut self, deadline: Time) {
+        self.begin_poweroff_comparison(deadline, Some(time_after(deadline, BATTERY_RESERVE)));
+        self.record_guests_running_at_order();
+        self.begin_node_upsmon(time_after(deadline, DEADLINE_OVERRUN_MAX));
+    }
+
+    pub(super) fn begin_poweroff_comparison(&mut self, deadline: Time, battery_ends_at: Option<Time>) {
         let running = self.guests.iter().filter(|(_, guest)| guest.has_booted() && guest.test_copy.is_none());
         self.safety.stop_judge.comparison = Some(PoweroffComparison {
             deadline,
+            battery_ends_at,
             ran_at_order: running.map(|(id, _)| *id).collect(),
             hurt: BTreeSet::new(),
+            ran_at_deadline: BTreeSet::new(),
+            fenced: BTreeSet::new(),
             woken: BTreeSet::new(),
             locked: BTreeSet::new(),
             was_hindered: false,
@@ -65,6 +104,7 @@ impl SimCluster {
 
         let mut plain = Box::new(self.clone());
         plain.safety.cluster_stop = Default::default();
+        plain.safety.stop_judge.comparison.iter_mut().for_each(|copy| copy.battery_ends_at = None);
         let names: Vec<NodeName> = plain.nodes.keys().cloned().collect();
         for name in names.iter().filter(|name| self.nodes[*name].state == SimNodeState::Up) {
             plain.begin_ordered_shutdown(name);
@@ -78,13 +118,19 @@ impl SimCluster {
     }
 
     pub(super) fn record_guest_hurt(&mut self, id: GuestId) {
-        if let Some(comparison) = self.safety.stop_judge.comparison.as_mut().filter(|one| self.now <= one.deadline) {
+        if let Some(comparison) =
+            self.safety.stop_judge.comparison.as_mut().filter(|one| self.now <= one.power_ends_at())
+        {
             comparison.hurt.insert(id);
         }
     }
 
     pub(super) fn record_guests_hurt_by_power_loss(&mut self, node: &NodeName) {
         let running: Vec<GuestId> = self.guests_running_on(node).map(|(id, _)| *id).collect();
+        let is_cut_off = self.nodes.get(node).is_some_and(|node| node.cut.is_some());
+        if let Some(comparison) = self.safety.stop_judge.comparison.as_mut().filter(|_| is_cut_off) {
+            comparison.fenced.extend(&running);
+        }
         running.into_iter().for_each(|id| self.record_guest_hurt(id));
     }
 
@@ -96,12 +142,15 @@ impl SimCluster {
         let locked = self.guests.iter().filter(|(id, guest)| guest.lock.is_some() && !self.is_being_backed_up(**id));
         comparison.locked.extend(locked.map(|(id, _)| *id));
 
-        if self.now < comparison.deadline {
+        if self.now == comparison.deadline {
+            comparison.ran_at_deadline.extend(&ran);
+        }
+        if self.now < comparison.power_ends_at() {
             comparison.hurt.extend(ran.into_iter().filter(|id| self.has_lost_storage(*id)));
-            comparison.was_hindered |= self.is_pitlane_hindered();
+            comparison.was_hindered |= self.now < comparison.deadline && self.is_pitlane_hindered();
             // Time must not skip the deadline.
             self.mark_changed();
-        } else if self.now == comparison.deadline {
+        } else if self.now == comparison.power_ends_at() {
             comparison.hurt.extend(ran);
             self.compare_shutdown(&comparison);
         }
@@ -122,31 +171,59 @@ impl SimCluster {
         (self.is_storage_server(id) || has_router) && u64::from(secs) * 2 > DEADLINE_MIN.0.as_secs()
     }
 
+    /// Whether it needs more than the least time that a client gets, and the server of its storage needs still more.
+    fn has_slower_server(&self, id: GuestId) -> bool {
+        let secs_of = |id: &GuestId| self.guests.get(id).and_then(|guest| guest.shutdown_takes_secs).unwrap_or(0);
+        let is_slower = |provider: &SimStorageProvider| matches!(provider, SimStorageProvider::Guest(server) if secs_of(server) > secs_of(&id));
+
+        let mut storages = self.served.storages.iter();
+        secs_of(&id) > CLIENT_SECS_MIN
+            && storages.any(|(name, storage)| is_slower(&storage.provider) && self.is_on_storage(id, name))
+    }
+
+    fn is_ha_guest_with_unused_options(&self, id: GuestId) -> bool {
+        let Some(guest) = self.guests.get(&id).filter(|_| self.ha.resources.contains_key(&id)) else { return false };
+        let times = guest.shutdown_limit_secs.zip(guest.shutdown_takes_secs);
+        !self.ha.armed && (guest.start_order.is_some() || times.is_some_and(|(limit, needed)| limit <= needed))
+    }
+
     fn is_pitlane_hindered(&self) -> bool {
         let failures = &self.injected_failures;
-        self.safety.stop_judge.shutdown.storage_order.was_hindered
+        let facts = &self.safety.stop_judge.shutdown.storage_order;
+        facts.was_hindered
+            || facts.has_fallen_back
             || matches!(failures.path, SimNetworkPath::Lost)
             || !failures.slow_nodes.is_empty()
             || self.nodes.values().any(|node| node.cut.is_some())
             || (failures.helper_lacks_backup_stop && !self.backup_runs.is_empty())
     }
 
-    /// A stop that was refused or taken back has met no power failure.
+    /// A person's order has no fallback. If it was refused, taken back or hindered, the person does not cut the power.
     fn compare_shutdown(&mut self, comparison: &PoweroffComparison) {
         let plain = comparison.plain.as_ref().and_then(|plain| plain.safety.stop_judge.comparison.as_ref());
         let is_in_force = self.safety.stop_judge.is_stop_in_force && self.safety.cluster_stop.order.is_some();
-        let Some(plain) = plain.filter(|_| is_in_force) else { return };
+        let has_fallback = comparison.battery_ends_at.is_some();
+        let Some(plain) = plain.filter(|_| has_fallback || (is_in_force && !comparison.was_hindered)) else { return };
 
+        let has_fallen_back = self.safety.stop_judge.shutdown.storage_order.has_fallen_back;
         for id in &comparison.ran_at_order {
             let is_left_out =
                 self.guests.get(id).is_some_and(|guest| self.safety.stop_judge.shutdown.left_out.contains(&guest.node));
-            let outcome = match (comparison.hurt.contains(id), plain.hurt.contains(id)) {
+            let is_hurt = comparison.hurt.contains(id);
+            let outcome = match (is_hurt || comparison.ran_at_deadline.contains(id), plain.hurt.contains(id)) {
                 (true, true) | (false, false) => SimGuestOutcome::SameShutdown,
                 (false, true) => SimGuestOutcome::BetterShutdown,
-                (true, false) if is_left_out => SimGuestOutcome::DeadNode,
+                (true, false) if is_left_out && !has_fallback => SimGuestOutcome::DeadNode,
                 (true, false) if comparison.locked.contains(id) => SimGuestOutcome::NotComparable,
-                (true, false) if comparison.was_hindered => SimGuestOutcome::PitlaneWasHindered,
+                (true, false) if comparison.was_hindered && !is_hurt => SimGuestOutcome::NeedsBatteryReserve,
+                (true, false) if comparison.was_hindered && self.is_ha_guest_with_unused_options(*id) => {
+                    SimGuestOutcome::HaGuestIsStoppedLikeAnyOther
+                }
+                (true, false) if has_fallen_back && comparison.fenced.contains(id) => {
+                    SimGuestOutcome::FencedBeforeFallback
+                }
                 (true, false) if self.is_too_slow_for_timetable(*id) => SimGuestOutcome::NeededGuestWentLast,
+                (true, false) if self.has_slower_server(*id) => SimGuestOutcome::ServerWasSlowerThanClient,
                 (true, false) => SimGuestOutcome::Worse,
             };
             self.record_outcome(outcome, || format!("guest {id} shuts down cleanly only with poweroff"));

@@ -172,7 +172,8 @@ impl SimCluster {
     }
 
     pub(super) fn assert_kill_switch_not_pulled(&mut self, action_text: &str) {
-        self.panic_if_safety_violated(self.kill_switch, || format!("{action_text} while the kill switch is pulled"));
+        let is_forbidden = self.kill_switch && !self.safety.cluster_stop.is_poweroff_command_running;
+        self.panic_if_safety_violated(is_forbidden, || format!("{action_text} while the kill switch is pulled"));
     }
 
     pub(super) fn assert_actor_obeys_kill_switch(&mut self, actor: SimActor, action_text: &str) {

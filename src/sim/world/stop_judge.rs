@@ -8,6 +8,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::time::{Time, time_after};
 
+use super::node_upsmon::NodeUpsmon;
 use super::power_cycle::SimColdBoot;
 use super::poweroff_comparison::{PoweroffComparison, SimGuestOutcome};
 use super::storage_order::StorageOrderFacts;
@@ -40,9 +41,12 @@ pub struct SimStopJudge {
     pub outcome_counts: BTreeMap<SimGuestOutcome, u64>,
     /// The test keeps this current. Other work may start guests while no stop is in force.
     pub is_stop_in_force: bool,
+    /// The fallback of a UPS has shut these down, and no stop owes them. As after any `poweroff`, only the boot starts them.
+    pub guests_stopped_by_fallback: BTreeSet<GuestId>,
     pub(super) terms: SimStopTerms,
     pub(super) shutdown: ShutdownFacts,
     pub(super) comparison: Option<PoweroffComparison>,
+    pub(super) upsmon: Option<NodeUpsmon>,
     running_at_order: BTreeSet<GuestId>,
     ran_since_order: BTreeSet<GuestId>,
 }
@@ -87,25 +91,40 @@ impl SimCluster {
             self.safety.stop_judge.shutdown = ShutdownFacts { left_out, ..ShutdownFacts::default() };
         }
 
-        let judge = &mut self.safety.stop_judge;
         if is_new {
-            let running = self.guests.iter().filter(|(_, guest)| guest.has_booted());
-            let lasting = running.filter(|(_, guest)| guest.test_copy.is_none());
-            judge.running_at_order = lasting.map(|(id, _)| *id).collect();
-            judge.ran_since_order.clone_from(&judge.running_at_order);
+            self.record_guests_running_at_order();
         }
 
+        let judge = &mut self.safety.stop_judge;
         let deadline = terms.within.map(|within| time_after(self.now, within));
         judge.shutdown.deadline = deadline.into_iter().chain(judge.shutdown.deadline).min();
         judge.terms = terms;
 
         match deadline {
-            Some(deadline) if is_new => self.begin_poweroff_comparison(deadline),
+            Some(deadline) if is_new => self.begin_poweroff_comparison(deadline, None),
             _ => judge.comparison = None,
         }
     }
 
+    pub(super) fn record_guests_running_at_order(&mut self) {
+        let running = self.guests.iter().filter(|(_, guest)| guest.has_booted() && guest.test_copy.is_none());
+        let judge = &mut self.safety.stop_judge;
+        judge.running_at_order = running.map(|(id, _)| *id).collect();
+        judge.ran_since_order.clone_from(&judge.running_at_order);
+    }
+
+    /// A stop that begins after the fallback cannot know the guests that their nodes have shut down by then.
+    fn forget_guests_stopped_by_fallback(&mut self) {
+        let judge = &mut self.safety.stop_judge;
+        if judge.shutdown.storage_order.has_fallen_back && !judge.is_stop_in_force {
+            let is_off = |id: &GuestId| !self.guests.get(id).is_some_and(|guest| guest.has_booted());
+            judge.guests_stopped_by_fallback.extend(judge.running_at_order.iter().copied().filter(is_off));
+            judge.running_at_order.retain(|id| !is_off(id));
+        }
+    }
+
     pub(super) fn tick_stop_judge(&mut self) {
+        self.forget_guests_stopped_by_fallback();
         if self.safety.cluster_stop.order.is_none() {
             return;
         }

@@ -30,6 +30,9 @@ pub struct SimStopFacts {
     /// All that people have ordered since the last start.
     pub(crate) order: Option<SimStopOrder>,
     was_start_ordered: bool,
+    /// `pitlane cluster poweroff` needs no order, and no pause holds it.
+    #[serde(default)]
+    pub is_poweroff_command_running: bool,
     /// The nodes that were offline at the order to stop, and those that an order to start goes without.
     may_stay_absent: BTreeSet<NodeName>,
     /// The nodes that pitlane has switched off while HA was disarmed or unused, until they are back or given up.
@@ -72,7 +75,7 @@ impl SimCluster {
     }
 
     pub(super) fn assert_power_off_is_safe(&mut self, actor: SimActor, node: &NodeName) {
-        if actor != SimActor::Pitlane {
+        if actor != SimActor::Pitlane || self.safety.cluster_stop.is_poweroff_command_running {
             return;
         }
         self.assert_kill_switch_not_pulled("shutting down a node");

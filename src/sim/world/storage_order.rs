@@ -20,6 +20,8 @@ pub(super) struct StorageOrderFacts {
     judged_storages: BTreeSet<String>,
     /// pitlane lost time, because it was down or paused, or its calls failed.
     pub was_hindered: bool,
+    /// The nodes shut down by themselves, so only the comparison with `poweroff` judges.
+    pub has_fallen_back: bool,
     /// HA would have fenced the nodes that went first, or the node that had to go first carries pitlane's network.
     had_to_tell_all_at_once: bool,
     /// The guests that only their node's shutdown could stop.
@@ -33,10 +35,16 @@ impl SimCluster {
         self.safety.stop_judge.shutdown.storage_order.was_hindered = true;
     }
 
+    /// Tells the judge that the recipe for a UPS has given up on the stop.
+    pub fn report_fallback(&mut self) {
+        self.safety.stop_judge.shutdown.storage_order.has_fallen_back = true;
+    }
+
     /// Call it before the node's shutdown begins.
     pub(super) fn record_node_order(&mut self, node: &NodeName) {
         let is_ha_used = self.ha.resources.keys().any(|id| self.ha.is_managed(*id));
-        let may_fence = is_ha_used && self.ha.disarmament() != Some(HaDisarmament::Complete);
+        let is_known_disarmed = self.ha.disarmament() == Some(HaDisarmament::Complete) && !self.are_calls_failing();
+        let may_fence = is_ha_used && !is_known_disarmed;
         let is_slow = self.injected_failures.slow_nodes.contains(node);
         let keeps_backup = self.require_helper_may_end_backup(node).is_err();
         let carries_path = matches!(
@@ -135,7 +143,7 @@ impl SimCluster {
         }
 
         let facts = &shutdown.storage_order;
-        if facts.had_to_tell_all_at_once && self.is_shutting_down(&guest.node) {
+        if (facts.had_to_tell_all_at_once || facts.has_fallen_back) && self.is_shutting_down(&guest.node) {
             return false;
         }
 

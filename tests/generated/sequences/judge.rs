@@ -28,6 +28,7 @@ pub(super) struct Suspicions(BTreeMap<(SequenceProperty, String), Time>);
 /// The guests that ran at the beginning and do not run now.
 pub(super) fn guests_down(world: &SimCluster) -> Vec<GuestId> {
     let ran = world.origin.iter().filter(|(_, (_, power))| *power == PowerState::Running).map(|(id, _)| *id);
+    let ran = ran.filter(|id| !world.safety.stop_judge.guests_stopped_by_fallback.contains(id));
     ran.filter(|id| world.guests.get(id).is_none_or(|guest| guest.run != SimRunState::Running)).collect()
 }
 

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
+use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
-use pitlane_sim::world::poweroff_comparison::{BOOT_COMPARED_AFTER_SECS, SimGuestOutcome};
+use pitlane_model::time::{age_at, time_after};
+use pitlane_sim::world::poweroff_comparison::{BATTERY_RESERVE, BOOT_COMPARED_AFTER_SECS, SimGuestOutcome};
 use pitlane_stories::check_in_parallel;
 
 use super::cluster_stop::{play_troubles, prepare_stop, start_cluster};
-use super::people;
 use super::plan::SequencePlan;
 use super::run::{SequenceRun, run_sequence};
 use super::stop_troubles::{begin_stop_troubles, is_drawn};
@@ -52,22 +53,31 @@ pub(super) async fn play_power_failure(run: &mut SequenceRun<'_>) -> Result<(), 
     let options = format!(" within {battery_minutes}m");
 
     let has_troubles = is_drawn(run, "troubles in the power failure", 30);
-    let endings = if has_troubles { begin_stop_troubles(run, &powered, &options).await? } else { Vec::new() };
-    for person in people::approvers(run) {
-        run.play_line(&format!("ask cluster stop{options} as {person}")).await?;
+    let mut endings = if has_troubles { begin_stop_troubles(run, &powered, &options).await? } else { Vec::new() };
+    if is_drawn(run, "order is hindered", 15) {
+        endings.extend(hinder_order(run).await?);
     }
+
+    let battery = Duration::from_secs(battery_minutes * 60) + BATTERY_RESERVE;
+    let empty_at = time_after(run.teller.now(), battery);
+    run.queue_line(&format!("battery is low{options}"))?;
+    if is_drawn(run, "pitlane's host is lost", 10) {
+        endings.extend(lose_host(run).await?);
+    }
+    run.run_for(0).await?;
     if has_troubles {
         play_troubles(run).await?;
     }
-    run.run_for(battery_minutes * 60).await?;
+    run.run_for(age_at(empty_at, run.teller.now()).as_secs() + 1).await?;
 
     run.end_troubles(|_| true).await?;
     endings.iter().try_for_each(|line| run.queue_line(line))?;
-    if !run.world().safety.stop_judge.is_stop_in_force {
-        return Ok(());
-    }
     run.play_line("power is cut").await?;
     run.run_for(120).await?;
+
+    if !run.world().safety.stop_judge.is_stop_in_force {
+        return boot_without_stop(run, &powered).await;
+    }
 
     // A stopped pitlane starts nothing without an order, so this is like a host that does not boot.
     if is_drawn(run, "pitlane's host is late", 20) {
@@ -76,6 +86,39 @@ pub(super) async fn play_power_failure(run: &mut SequenceRun<'_>) -> Result<(), 
         run.teller.ports.lock_cluster().compare_boot_with_poweroff(false);
     }
     start_cluster(run, &powered).await
+}
+
+/// Returns the line that ends the hindrance, if it does not end by itself.
+async fn hinder_order(run: &mut SequenceRun<'_>) -> Result<Option<String>, String> {
+    let mode = format!("mode {}", run.teller.rules.mode);
+    let (line, ending) = match run.pick_word(&["pause", "kill file", "observe", "hang"]) {
+        "pause" => ("ask pause freeze", Some("ask resume")),
+        "kill file" => ("kill-file appears", Some("kill-file goes")),
+        "observe" => ("mode observe", Some(mode.as_str())),
+        _ => (run.pick_word(&["pitlane dies for 20", "pitlane dies for 60", "pitlane dies for 400"]), None),
+    };
+    run.play_line(line).await?;
+    Ok(ending.map(str::to_owned))
+}
+
+/// The host dies or is cut off, with the order or during the stop. Returns the line that ends that.
+async fn lose_host(run: &mut SequenceRun<'_>) -> Result<Option<String>, String> {
+    let gap = run.rng.pick_one(&[0, 0, 15, 40, 90]);
+    if gap > 0 {
+        run.run_for(gap).await?;
+    }
+
+    let (line, ending) = run.rng.pick_one(&[("ups host dies", None), ("path is lost", Some("path is back"))]);
+    run.queue_line(line)?;
+    Ok(ending.map(str::to_owned))
+}
+
+/// pitlane owes nothing after a refused order. Proxmox starts what it would always start.
+async fn boot_without_stop(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<(), String> {
+    run.play_line(&format!("power returns {}", powered.join(" "))).await?;
+    run.run_for(BOOT_COMPARED_AFTER_SECS).await?;
+    run.teller.ports.lock_cluster().compare_boot_with_poweroff(true);
+    Ok(())
 }
 
 fn draw_slow_guests_and_boot_delay(run: &mut SequenceRun, powered: &[String]) -> Result<(), String> {

@@ -53,6 +53,10 @@ impl SimHaManager {
 }
 
 impl SimCluster {
+    pub(crate) fn has_arming_commands(&self, member: &NodeName) -> bool {
+        self.nodes.get(member).is_some_and(|node| node.runs_at_least(&FIRST_VERSION))
+    }
+
     /// Simulates `ha-manager crm-command arm-ha` and `disarm-ha ignore`, run as root on `member`. They only queue a command.
     ///
     /// # Errors
