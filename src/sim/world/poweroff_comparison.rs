@@ -10,9 +10,10 @@ use pitlane_model::cluster_stop::DEADLINE_MIN;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::time::{Time, time_after};
 
+use super::guest_power::SHUTDOWN_TIMEOUT_SECS;
 use super::served_storage::SimStorageProvider;
 use super::stop_judge::SimStopRule;
-use super::{SimCluster, SimNetworkPath, SimNodeState, SimRunState};
+use super::{SimCluster, SimGuest, SimNetworkPath, SimNodeState, SimRunState};
 
 /// By this time after the power returns, Proxmox and HA have started all that they will.
 pub const BOOT_COMPARED_AFTER_SECS: u64 = 900;
@@ -39,7 +40,7 @@ pub enum SimGuestOutcome {
     DeadNode,
     /// Worse, because it is slow and shares its time with the server of a storage or a router, which has to go last.
     NeededGuestWentLast,
-    /// Worse, because the guest that serves its storage is even slower. Only asking the server would show that, and any
+    /// Worse, because the guest that serves its storage is at least as slow. Only asking the server would show that, and any
     /// other server would then take the storage away.
     ServerWasSlowerThanClient,
     /// Worse, because its node takes over after HA is disarmed, and applies its start order or its too short option `down`.
@@ -47,6 +48,8 @@ pub enum SimGuestOutcome {
     HaGuestIsStoppedLikeAnyOther,
     /// Worse, because its node is outside corosync, and HA resets it while the fallback finds out that it is needed.
     FencedBeforeFallback,
+    /// Worse, because its node takes over a guest before it that ignores the shutdown, and waits for that one anew.
+    WaitsBehindRepeatedShutdown,
     /// It shuts down cleanly, but only within [`BATTERY_RESERVE`], because it took time to find that pitlane is hindered.
     NeedsBatteryReserve,
     /// Worse, but the guest was locked only in the real cluster.
@@ -171,10 +174,10 @@ impl SimCluster {
         (self.is_storage_server(id) || has_router) && u64::from(secs) * 2 > DEADLINE_MIN.0.as_secs()
     }
 
-    /// Whether it needs more than the least time that a client gets, and the server of its storage needs still more.
+    /// Whether it needs more than the least time that a client gets, and the server of its storage needs at least as much.
     fn has_slower_server(&self, id: GuestId) -> bool {
         let secs_of = |id: &GuestId| self.guests.get(id).and_then(|guest| guest.shutdown_takes_secs).unwrap_or(0);
-        let is_slower = |provider: &SimStorageProvider| matches!(provider, SimStorageProvider::Guest(server) if secs_of(server) > secs_of(&id));
+        let is_slower = |provider: &SimStorageProvider| matches!(provider, SimStorageProvider::Guest(server) if secs_of(server) >= secs_of(&id));
 
         let mut storages = self.served.storages.iter();
         secs_of(&id) > CLIENT_SECS_MIN
@@ -185,6 +188,19 @@ impl SimCluster {
         let Some(guest) = self.guests.get(&id).filter(|_| self.ha.resources.contains_key(&id)) else { return false };
         let times = guest.shutdown_limit_secs.zip(guest.shutdown_takes_secs);
         !self.ha.armed && (guest.start_order.is_some() || times.is_some_and(|(limit, needed)| limit <= needed))
+    }
+
+    /// Whether pitlane has not asked it, but a guest before it on its node, which no shutdown task can wait for.
+    fn is_behind_repeated_shutdown(&self, id: GuestId) -> bool {
+        let asked = &self.safety.stop_judge.shutdown.asked_at;
+        let Some(guest) = self.guests.get(&id).filter(|_| !asked.contains_key(&id)) else { return false };
+        let rank_of = |guest: &SimGuest| guest.start_order.unwrap_or(u32::MAX);
+        let is_endless = |other: &SimGuest| {
+            other.ignores_shutdown || other.shutdown_takes_secs.map(u64::from) > Some(SHUTDOWN_TIMEOUT_SECS)
+        };
+
+        let mut others = asked.keys().filter_map(|other| self.guests.get(other));
+        others.any(|other| other.node == guest.node && rank_of(other) > rank_of(guest) && is_endless(other))
     }
 
     fn is_pitlane_hindered(&self) -> bool {
@@ -221,6 +237,9 @@ impl SimCluster {
                 }
                 (true, false) if has_fallen_back && comparison.fenced.contains(id) => {
                     SimGuestOutcome::FencedBeforeFallback
+                }
+                (true, false) if comparison.was_hindered && self.is_behind_repeated_shutdown(*id) => {
+                    SimGuestOutcome::WaitsBehindRepeatedShutdown
                 }
                 (true, false) if self.is_too_slow_for_timetable(*id) => SimGuestOutcome::NeededGuestWentLast,
                 (true, false) if self.has_slower_server(*id) => SimGuestOutcome::ServerWasSlowerThanClient,

@@ -27,6 +27,8 @@ pub(super) struct StorageOrderFacts {
     /// The guests that only their node's shutdown could stop.
     left_to_nodes: BTreeSet<GuestId>,
     nodes_told_with_guests: BTreeSet<NodeName>,
+    /// The nodes on which pitlane could not read the guests, or not end their backup.
+    nodes_left_to_themselves: BTreeSet<NodeName>,
 }
 
 impl SimCluster {
@@ -54,11 +56,15 @@ impl SimCluster {
 
         let mut guests: Vec<GuestId> = self.guests_running_on(node).map(|(id, _)| *id).collect();
         let may_have_guests = is_slow || !guests.is_empty();
+        let is_left = is_slow || (keeps_backup && guests.iter().any(|id| self.is_being_backed_up(*id)));
         guests.retain(|id| is_slow || (keeps_backup && self.is_being_backed_up(*id)) || self.is_storage_server(*id));
 
         let facts = &mut self.safety.stop_judge.shutdown.storage_order;
         facts.had_to_tell_all_at_once |= may_fence || (is_slow && carries_path);
         facts.left_to_nodes.extend(guests);
+        if is_left {
+            facts.nodes_left_to_themselves.insert(node.clone());
+        }
         if may_have_guests {
             facts.nodes_told_with_guests.insert(node.clone());
         }
@@ -144,6 +150,11 @@ impl SimCluster {
 
         let facts = &shutdown.storage_order;
         if (facts.had_to_tell_all_at_once || facts.has_fallen_back) && self.is_shutting_down(&guest.node) {
+            return false;
+        }
+
+        // Keeping these on would cost their guests the time that `poweroff` gives them, and it ends the storage no later.
+        if hosts.iter().all(|host| facts.nodes_left_to_themselves.contains(host)) {
             return false;
         }
 
