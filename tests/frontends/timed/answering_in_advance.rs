@@ -11,8 +11,8 @@ async fn a_drain_with_yes_prints_each_warning_once() {
         site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\n"));
         site.start_service().await;
 
-        let drain = site.run_cli("alice", &[&["drain", "pve2", "--yes"], options].concat()).await;
+        let drain = site.run_cli("alice", &[&["drain", "pve3", "--yes"], options].concat()).await;
         let printed = format!("{}{}", drain.out, drain.err);
-        assert_eq!((drain.code, printed.matches("without any backup").count()), (0, 1), "{options:?}: {printed}");
+        assert_eq!((drain.code, printed.matches("Downtime: container 302").count()), (0, 1), "{options:?}: {printed}");
     }
 }
