@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use bundled::BundledFile;
-pub(crate) use bundled::{HELPER_SCRIPT, SYSTEMD_UNIT, bundled_files};
+pub(crate) use bundled::{ARMING_SCRIPT, ARMING_UNIT, HELPER_SCRIPT, SYSTEMD_UNIT, bundled_files};
 use clap::Args;
 use pitlane_model::impl_to_json;
 use serde::Serialize;

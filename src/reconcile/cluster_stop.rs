@@ -232,7 +232,8 @@ async fn perform_stop_action(ports: &Ports, action: &StopAction, is_last_moment:
     let helper = || ports.helper.as_ref().ok_or_else(no_helper);
 
     match action {
-        StopAction::DisarmHa => helper()?.set_ha_armed(OnOff::Off).await,
+        StopAction::DisarmHa { until_boot: false } => helper()?.set_ha_armed(OnOff::Off).await,
+        StopAction::DisarmHa { until_boot: true } => helper()?.disarm_ha_until_boot().await,
         StopAction::ArmHa => helper()?.set_ha_armed(OnOff::On).await,
         StopAction::Noout { host, to } => require_ceph(ports)?.set_noout(host, *to, &BTreeSet::new()).await,
         StopAction::EndBackup { node } => helper()?.end_backup(node).await,

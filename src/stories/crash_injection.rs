@@ -339,6 +339,10 @@ impl HelperPort for CrashingPorts {
     async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {
         self.with_crash_points(self.ports.set_ha_armed(to)).await
     }
+
+    async fn disarm_ha_until_boot(&self) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.disarm_ha_until_boot()).await
+    }
 }
 
 #[async_trait]

@@ -60,7 +60,7 @@ pub struct StoryRunner {
     pub(crate) observations: StoryObservations,
     pub events: Vec<ScriptEvent>,
     /// When each phase was entered. Keys are `handed-over`, `handed-over-2` for the second time, and the same with a
-    /// prefix such as `case-1:`.
+    /// prefix such as `case-1:` or `pve1:`.
     phase_entry_times: BTreeMap<String, Time>,
     /// The phase in which each case was last seen.
     last_phases: BTreeMap<CaseId, String>,
@@ -307,6 +307,7 @@ impl StoryRunner {
             }
             self.record_phase_entry(&phase);
             self.record_phase_entry(&format!("case-{}:{phase}", case.id));
+            self.record_phase_entry(&format!("{}:{phase}", case.node));
         }
         self.observations.record_changed_waits(now, &cases);
         Ok(pace)

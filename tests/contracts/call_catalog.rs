@@ -239,6 +239,7 @@ fn no_call_destroys_anything() {
         "run pitlane-hand backup-stop NODE",
         "run pitlane-hand ha arm",
         "run pitlane-hand ha disarm",
+        "run pitlane-hand ha disarm-until-boot",
         "run pitlane-hand maintenance off NODE",
         "run pitlane-hand maintenance on NODE",
         "run pitlane-hand mgr-fail MGR",

@@ -160,6 +160,18 @@ async fn ha_is_disarmed_and_armed_through_any_member() {
 }
 
 #[tokio::test]
+async fn ha_is_disarmed_until_the_boot_or_at_least_disarmed() {
+    let until_boot = "192.0.2.1: ha disarm-until-boot";
+    let lacks_verb = "case $* in *until-boot) exit 2;; esac";
+    for (body, calls) in [("exit 0", vec![until_boot]), (lacks_verb, vec![until_boot, "192.0.2.1: ha disarm"])] {
+        let dir = temp_dir();
+
+        assert_eq!(scripted_helper(dir.path(), body).disarm_ha_until_boot().await, Ok(()));
+        assert_eq!(logged_calls(dir.path()), calls);
+    }
+}
+
+#[tokio::test]
 async fn a_member_that_is_too_old_to_arm_ha_is_not_asked_first_again() {
     let dir = temp_dir();
     let helper = scripted_helper(dir.path(), "case $host in *.1) echo 'ERROR: unknown command' >&2; exit 1;; esac");

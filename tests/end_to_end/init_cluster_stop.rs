@@ -5,6 +5,7 @@ use std::fs;
 use pitlane::model::ids::NodeName;
 
 use super::init::{create_site_with_member, run_on_member, run_pitlane_init};
+use super::lab::write_script;
 
 const GRANT: &str = "acl modify /nodes --users pitlane@pve --roles PitlanePower";
 const SUMMARY: &str = "may disarm HA and switch the nodes off";
@@ -29,8 +30,15 @@ async fn a_cluster_stop_is_allowed_on_request_and_until_it_is_revoked() {
         [asked.contains(GRANT), marker.exists(), told.contains(SUMMARY)]
     };
 
+    write_script(&root.join("bin/systemctl"), r#"echo "$*" >"$PITLANE_INIT_ROOT/systemctl""#);
+    let arming = ["usr/local/sbin/pitlane-arm-ha", "etc/systemd/system/pitlane-arm-ha.service"];
+    let is_arming_installed = || arming.map(|file| root.join(file).exists());
+
     assert_eq!(set_up(&[]).await, [false; 3]);
+    assert_eq!(is_arming_installed(), [false; 2]);
     assert_eq!(set_up(&["--cluster-stop"]).await, [true; 3]);
+    assert_eq!(is_arming_installed(), [true; 2]);
+    assert_eq!(fs::read_to_string(root.join("systemctl")).expect("called"), "--quiet enable pitlane-arm-ha.service\n");
     assert_eq!(set_up(&[]).await, [true; 3], "a later run keeps it");
 
     fs::remove_file(root.join("acl.PitlanePower")).expect("it was granted");
@@ -38,4 +46,5 @@ async fn a_cluster_stop_is_allowed_on_request_and_until_it_is_revoked() {
 
     run_on_member(&root, &run_pitlane_init(&site, &["--undo", "--print"]).await.1);
     assert!(!marker.exists() && !root.join("role.PitlanePower").exists());
+    assert_eq!(is_arming_installed(), [false; 2]);
 }

@@ -123,7 +123,10 @@ impl SshHelper {
                 }
                 Err(error) if error.is_unreachable() => tried.push(error),
                 // A member whose connection broke may have queued the request, so this refusal proves nothing.
-                Err(error) if matches!(verb, HelperVerb::HaArmed(_)) && !tried.is_empty() => {
+                Err(error)
+                    if matches!(verb, HelperVerb::HaArmed(_) | HelperVerb::HaDisarmedUntilBoot)
+                        && !tried.is_empty() =>
+                {
                     tried.push(error);
                     break;
                 }
@@ -271,12 +274,24 @@ impl HelperPort for SshHelper {
     }
 
     async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {
-        match self.run_anywhere_returning_member_and_stdout(HelperVerb::HaArmed(to), &BTreeSet::new()).await {
-            Ok(_) => Ok(()),
-            // `ha-manager` may fail after it has queued the request, and a refusal would say that nothing happened.
-            Err(error @ HelperError::Tool { .. }) => Err(PortError::BadResponse(error.to_string())),
-            Err(error) => Err(error.into()),
+        let queued = self.run_anywhere_returning_member_and_stdout(HelperVerb::HaArmed(to), &BTreeSet::new()).await;
+        queued.map(drop).map_err(describe_arming_failure)
+    }
+
+    async fn disarm_ha_until_boot(&self) -> Result<(), PortError> {
+        match self.run_anywhere_returning_member_and_stdout(HelperVerb::HaDisarmedUntilBoot, &BTreeSet::new()).await {
+            // An armed HA would fence the nodes that go off last, which is worse than one that waits for pitlane.
+            Err(HelperError::Usage { .. }) => self.set_ha_armed(OnOff::Off).await,
+            queued => queued.map(drop).map_err(describe_arming_failure),
         }
+    }
+}
+
+/// `ha-manager` may fail after it has queued the request, and a refusal would say that nothing happened.
+fn describe_arming_failure(error: HelperError) -> PortError {
+    match error {
+        HelperError::Tool { .. } => PortError::BadResponse(error.to_string()),
+        error => error.into(),
     }
 }
 

@@ -13,6 +13,8 @@ pub(crate) enum HelperVerb<'a> {
     Maintenance(OnOff, &'a str),
     /// Arms HA, or disarms it in the mode `ignore`.
     HaArmed(OnOff),
+    /// Disarms HA, and leaves the mark at which the nodes arm it after their boot.
+    HaDisarmedUntilBoot,
     /// Switches noout for one CRUSH host.
     Noout(OnOff, &'a str),
     FailMgr(&'a str),
@@ -69,6 +71,7 @@ impl<'a> HelperVerb<'a> {
             Self::Maintenance(to, node) => vec!["maintenance", on_off_argument(to), node],
             Self::HaArmed(OnOff::On) => vec!["ha", "arm"],
             Self::HaArmed(OnOff::Off) => vec!["ha", "disarm"],
+            Self::HaDisarmedUntilBoot => vec!["ha", "disarm-until-boot"],
             Self::Noout(to, host) => vec!["noout", on_off_argument(to), host],
             Self::FailMgr(name) => vec!["mgr-fail", name],
             Self::CephRead(names) => once("ceph-read").chain(names.iter().map(String::as_str)).collect(),
@@ -94,6 +97,7 @@ impl<'a> HelperVerb<'a> {
             Self::Show
             | Self::Maintenance(..)
             | Self::HaArmed(_)
+            | Self::HaDisarmedUntilBoot
             | Self::Noout(..)
             | Self::FailMgr(_)
             | Self::CephRead(_)
@@ -138,6 +142,7 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::Maintenance(Off, "NODE"),
             HelperVerb::HaArmed(On),
             HelperVerb::HaArmed(Off),
+            HelperVerb::HaDisarmedUntilBoot,
             HelperVerb::Noout(On, "HOST"),
             HelperVerb::Noout(Off, "HOST"),
             HelperVerb::FailMgr("MGR"),
@@ -160,7 +165,10 @@ impl<'a> HelperVerb<'a> {
             let command = verb.to_args().join(" ");
             let (script, right) = if verb.needs_work_script() {
                 ("pitlane-work", "the forced command of a second key, hand.work_key")
-            } else if matches!(verb, HelperVerb::HaArmed(Off) | HelperVerb::EndBackup(_)) {
+            } else if matches!(
+                verb,
+                HelperVerb::HaArmed(Off) | HelperVerb::HaDisarmedUntilBoot | HelperVerb::EndBackup(_)
+            ) {
                 ("pitlane-hand", "the forced command, and the file /etc/pve/priv/pitlane-cluster-stop")
             } else {
                 ("pitlane-hand", "the forced command in root's authorized_keys")

@@ -60,6 +60,8 @@ pub(crate) const SYSTEMD_UNIT: &str = include_str!("../../assets/pitlane.service
 const ROUND_EXAMPLE: &str = include_str!("../../assets/round.example.yaml");
 const RESTORE_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-restore");
 pub(crate) const HELPER_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-hand");
+pub(crate) const ARMING_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-arm-ha");
+pub(crate) const ARMING_UNIT: &str = include_str!("../../adapters/helper/pitlane-arm-ha.service");
 
 /// Appends these Perl modules to `pitlane-work`, which is installed as one file.
 macro_rules! work_script_with_modules {
@@ -159,6 +161,11 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
             program: true,
             ..file("pitlane-restore", "The helper that tests backups and restores guests", RESTORE_SCRIPT)
         },
+        BundledFile {
+            program: true,
+            ..file("pitlane-arm-ha", "The script with which a node arms HA after a power failure", ARMING_SCRIPT)
+        },
+        file("pitlane-arm-ha.service", "The unit that runs pitlane-arm-ha at a node's boot", ARMING_UNIT),
         explained(("round.example.yaml", ROUND_EXAMPLE)),
         explained(("schedule.example.yaml", SCHEDULE_EXAMPLE)),
     ];

@@ -14,6 +14,7 @@
 #   ID=HEX        tells this installation of pitlane from others
 #   MAINTENANCE=1 also a role with Sys.Modify on /, for HA maintenance through the API; empty: none
 #   CLUSTER_STOP=1  also a role with Sys.PowerMgmt on /nodes, and the file that lets the helper disarm HA; empty: as it is
+#   ARMING=TEXT   the shell commands that install pitlane-arm-ha and its unit on a member, if that file exists
 #   CEPH_KEY=1    also a narrow Ceph key, for a configuration with ceph.client; empty: none
 #   KEY=LINE      the public SSH key
 #   HELPER=TEXT   the helper script
@@ -187,6 +188,7 @@ while read -r node address; do
 "
         bmcs="$bmcs$node $(printf '%s\n' "$description" | sed -n 4p)
 "
+        [ ! -e "$CLUSTER_STOP_MARKER" ] || install_script "$node" "$address" "unit that arms HA after a power failure" "$ARMING"
         install_script "$node" "$address" "restore script" "$RESTORE"
         install_script "$node" "$address" "update script" "$UPDATE"
     else

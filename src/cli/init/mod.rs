@@ -53,7 +53,7 @@ use super::args::InitArgs;
 use super::check;
 use super::discover::{DiscoveryError, ExistingSetup, render_config_yaml};
 use super::exit::{CliError, CliExit, CliResult};
-use super::files::HELPER_SCRIPT;
+use super::files::{ARMING_SCRIPT, ARMING_UNIT, HELPER_SCRIPT};
 use super::{GlobalArgs, LocalBackend, Printer, input, screen};
 
 const MEMBER_SCRIPT: &str = include_str!("member.sh");
@@ -68,7 +68,8 @@ With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only
 destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";
 const CLUSTER_STOP_CONFIRMATION_TEXT: &str = "
 With --cluster-stop the token also gets Sys.PowerMgmt on /nodes, and the helper may end backups, disarm HA and set noout
-on all hosts. A thief could switch all nodes off with that: docs/reference/permissions.md#stop-the-cluster";
+on all hosts. Every node gets a unit that arms HA again after a power failure. A thief could switch all nodes off with that
+access: docs/reference/permissions.md#stop-the-cluster";
 /// The API token's name; its user is `pitlane@pve`.
 const TOKEN_NAME: &str = "ctl";
 
@@ -330,10 +331,22 @@ fn setup_script_variables(ssh_public_key: &str, needs_token: bool, args: &InitAr
     // Derive the id of this pitlane installation from its public SSH key, because host names need not be unique.
     let id = hex::encode(&Sha256::digest(ssh_public_key)[..4]);
     format!(
-        "TOKEN={token}\nHERE={}\nID={id}\nMAINTENANCE={maintenance}\nCLUSTER_STOP={cluster_stop}\nKEY={}\nHELPER={}\n",
+        "TOKEN={token}\nHERE={}\nID={id}\nMAINTENANCE={maintenance}\nCLUSTER_STOP={cluster_stop}\nKEY={}\nHELPER={}\n\
+         ARMING={}\n",
         quote_verbatim(&here),
         quote_verbatim(ssh_public_key),
-        quote_verbatim(HELPER_SCRIPT)
+        quote_verbatim(HELPER_SCRIPT),
+        quote_verbatim(&build_commands_to_install_arming())
+    )
+}
+
+fn build_commands_to_install_arming() -> String {
+    let (script, unit) = (quote_verbatim(ARMING_SCRIPT), quote_verbatim(ARMING_UNIT));
+    format!(
+        r#"set -eu
+printf %s {script} | install -m 755 /dev/stdin "$ROOT/usr/local/sbin/pitlane-arm-ha"
+printf %s {unit} | install -D -m 644 /dev/stdin "$ROOT/etc/systemd/system/pitlane-arm-ha.service"
+systemctl --quiet enable pitlane-arm-ha.service"#
     )
 }
 

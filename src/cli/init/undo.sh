@@ -2,7 +2,7 @@
 # Takes back what `pitlane init` made on this Proxmox VE cluster. Run it as root on one member. Run twice, it changes nothing more.
 #
 # It removes the user pitlane@pve with its API tokens, its roles, the Ceph key client.pitlane, the SSH keys that may run the
-# helper, pitlane-work and pitlane-restore, these scripts on every member, and the files that let the helper disarm HA
+# helper, pitlane-work and pitlane-restore, these scripts and pitlane-arm-ha on every member, and the files that let the helper disarm HA
 # and read a BMC beside its watchdog. The package freeipmi-tools stays, because other programs may use it.
 set -eu
 left=
@@ -27,7 +27,7 @@ for role in PitlaneAudit PitlaneDrain PitlaneBackups PitlaneMaintenance PitlaneP
 done
 if [ -e "$CLUSTER_STOP_MARKER" ]; then
     say "permission to disarm HA"
-    rm "$CLUSTER_STOP_MARKER"
+    rm -rf "$CLUSTER_STOP_MARKER" "$PVE/priv/pitlane-arm-at-boot"
 fi
 if [ -e "$WATCHDOG_MARKER" ]; then
     say "permission to read BMCs beside their watchdog"
@@ -57,6 +57,8 @@ while read -r node address; do
     # A link is the package's, which removes it with itself.
     on "$node" "$address" "for script in $ROOT/usr/local/sbin/pitlane-hand $ROOT/usr/local/sbin/pitlane-work $ROOT/usr/local/sbin/pitlane-restore; do
         [ -L \$script ] || rm -f \$script; done; rm -rf $ROOT/usr/local/lib/site_perl/PitlaneRestore $ROOT/run/pitlane-hand
+        rm -f $ROOT/usr/local/sbin/pitlane-arm-ha $ROOT/etc/systemd/system/pitlane-arm-ha.service \
+            $ROOT/etc/systemd/system/multi-user.target.wants/pitlane-arm-ha.service
         [ ! -e $ROOT/dev/ipmi0 ] || [ ! -x $ROOT/usr/sbin/ipmi-sensors ] ||
             echo 'pitlane: freeipmi-tools stays on $node; if nothing else needs it: apt-get purge freeipmi-tools' >&2" </dev/null || {
         say "WARNING: $node ($address) could not be reached; remove /usr/local/sbin/pitlane-hand there"

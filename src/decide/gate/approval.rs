@@ -145,7 +145,7 @@ fn ensure_stop_covers_action(intent: &Intent, view: &DecisionView) -> Result<(),
         }
         StopAction::EndBackup { .. } => stop.deadline.is_some(),
         StopAction::NodeOff { .. } => stop.powers_off,
-        StopAction::DisarmHa => stop.scope.disarms_ha,
+        StopAction::DisarmHa { .. } => stop.scope.disarms_ha,
         StopAction::ArmHa | StopAction::Noout { .. } | StopAction::Start { .. } => false,
     };
     if is_covered && stop.is_going_down() { Ok(()) } else { Err(not_approved()) }

@@ -142,7 +142,7 @@ impl<'a> Intent<'a> {
     pub(super) fn of_stop_action(action: &'a StopAction, stop: &'a ClusterStop) -> Self {
         use ActionKind::*;
         let intent = match action {
-            StopAction::DisarmHa => Self::new(DisarmHa),
+            StopAction::DisarmHa { .. } => Self::new(DisarmHa),
             StopAction::Noout { to: OnOff::On, .. } => Self::new(Hold),
             StopAction::ArmHa | StopAction::Noout { to: OnOff::Off, .. } => Self::new(Release),
             StopAction::EndBackup { .. } => Self::new(ClusterShutdown),

@@ -26,6 +26,9 @@ impl ClusterStop {
         }
         if self.owes_arming_ha {
             lines.push("ha-manager crm-command arm-ha".to_owned());
+            if self.order.options.within.is_some() {
+                lines.push("rm -rf /etc/pve/priv/pitlane-arm-at-boot".to_owned());
+            }
         }
 
         for (id, _) in self.scope.owed_guests().filter(|(_, guest)| guest.was_stopped_through_ha) {

@@ -22,7 +22,11 @@ pub struct StopCall {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "do")]
 pub enum StopAction {
-    DisarmHa,
+    DisarmHa {
+        /// The nodes arm it again when they have booted.
+        #[serde(default)]
+        until_boot: bool,
+    },
     ArmHa,
     Noout {
         host: HostName,
@@ -58,7 +62,7 @@ impl StopAction {
     /// The action's name from a fixed set, for use as a metric label.
     pub fn name(&self) -> &'static str {
         match self {
-            Self::DisarmHa => "disarm_ha",
+            Self::DisarmHa { .. } => "disarm_ha",
             Self::ArmHa => "arm_ha",
             Self::Noout { to: OnOff::On, .. } => "noout_on",
             Self::Noout { to: OnOff::Off, .. } => "noout_off",
@@ -74,7 +78,7 @@ impl StopAction {
     pub fn key(&self) -> String {
         let name = self.name();
         match self {
-            Self::DisarmHa | Self::ArmHa => name.to_owned(),
+            Self::DisarmHa { .. } | Self::ArmHa => name.to_owned(),
             Self::Noout { host, .. } => format!("{name}/{host}"),
             Self::Shutdown { guest, .. } | Self::ForceStop { guest, .. } | Self::Start { guest, .. } => {
                 format!("{name}/{guest}")
@@ -86,7 +90,7 @@ impl StopAction {
     /// What is asked for, as the end of the sentence "pitlane cannot …".
     pub fn describe(&self) -> String {
         match self {
-            Self::DisarmHa => "disarm HA".to_owned(),
+            Self::DisarmHa { .. } => "disarm HA".to_owned(),
             Self::ArmHa => "arm HA".to_owned(),
             Self::Noout { host, to: OnOff::On } => format!("set noout on {host}"),
             Self::Noout { host, to: OnOff::Off } => format!("clear noout on {host}"),

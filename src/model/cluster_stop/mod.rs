@@ -96,6 +96,12 @@ impl ClusterStop {
         self.also_ordered_by.iter().chain([&self.order.by]).cloned().collect()
     }
 
+    /// After a power failure nobody may be there to order the start. A stop that has another reason too outlasts the boot.
+    pub fn disarming(&self) -> StopAction {
+        let has_one_reason = self.also_ordered_by.iter().all(|person| *person == self.order.by);
+        StopAction::DisarmHa { until_boot: self.order.options.within.is_some() && has_one_reason }
+    }
+
     /// # Errors
     /// The nodes that may still be at work.
     pub fn prove_power_off(&self) -> Result<PowerOffProof, Vec<NodeName>> {

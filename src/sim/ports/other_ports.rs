@@ -121,13 +121,22 @@ impl HelperPort for SimulatedPorts {
     }
 
     async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {
+        self.run_action(PortCall::HelperArming, |world| world.helper_set_ha_armed(&pick_arming_member(world)?, to))
+    }
+
+    async fn disarm_ha_until_boot(&self) -> Result<(), PortError> {
         self.run_action(PortCall::HelperArming, |world| {
-            // The real adapter asks another member after a failure, and so gets to one that has the command.
-            let via = pick_helper_member(world, |member| !world.has_arming_commands(member))
-                .or_else(|_| pick_helper_member(world, |_| false))?;
-            world.helper_set_ha_armed(&via, to)
+            world.helper_set_ha_armed(&pick_arming_member(world)?, OnOff::Off)?;
+            world.mark_for_arming_at_boot();
+            Ok(())
         })
     }
+}
+
+/// The real adapter asks another member after a failure, and so gets to one that has the command.
+fn pick_arming_member(world: &SimCluster) -> Result<NodeName, PortError> {
+    pick_helper_member(world, |member| !world.has_arming_commands(member))
+        .or_else(|_| pick_helper_member(world, |_| false))
 }
 
 #[async_trait]

@@ -125,6 +125,7 @@ impl SimCluster {
             armed: true,
             disarming: None,
             arming_commands: std::collections::VecDeque::new(),
+            boot_mark: None,
             no_master_until: None,
             master: names.first().cloned(),
             crm_at: now,

@@ -69,7 +69,9 @@ impl SimCluster {
                 return Err(helper_refusal("disarming HA is not allowed".into()));
             }
         }
-        Ok(self.queue_arming_command(SimActor::Pitlane, helper_member, state)?)
+        self.queue_arming_command(SimActor::Pitlane, helper_member, state)?;
+        self.ha.boot_mark = None;
+        Ok(())
     }
 
     /// Checks that the node's helper would accept `backup-stop NODE`.

@@ -350,7 +350,7 @@ impl SimCluster {
                     for lost in std::mem::take(&mut node.storages_lost_at_boot) {
                         node.storages.entry(lost).and_modify(|storage| storage.inactive = true);
                     }
-                    if node.boot_delay_secs > 0 {
+                    if node.boot_delay_secs > 0 || self.ha.boot_mark.is_some() {
                         node.cold_boot.get_or_insert(SimColdBoot::AwaitsQuorum);
                     }
                     node.apply_changes_at_boot(self.now);

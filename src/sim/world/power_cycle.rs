@@ -8,6 +8,7 @@ use pitlane_model::observed::GuestKind;
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
+use super::ha::ArmingStep;
 use super::node::ROWS_EXPIRE_SECS;
 use super::served_storage::SimStorageProvider;
 use super::task::{TaskEndAction, TimedTask};
@@ -25,6 +26,7 @@ const NO_MASTER_SECS: u64 = 120;
 pub(crate) enum SimColdBoot {
     /// The API does not start without quorum.
     AwaitsQuorum,
+    ArmsHa(ArmingStep),
     /// `startall` has no task yet.
     AwaitsBootDelay,
     StartsGuests {
@@ -136,6 +138,10 @@ impl SimCluster {
         for name in booting.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
             let next = match self.nodes[&name].cold_boot.clone() {
                 Some(SimColdBoot::AwaitsQuorum) if self.has_quorum(&name) => Some(self.join_cold_cluster(&name)),
+                Some(SimColdBoot::ArmsHa(step)) => {
+                    let next = self.advance_arming_at_boot(&name, step);
+                    Some(next.map_or_else(|| self.begin_startall_after_delay(&name), SimColdBoot::ArmsHa))
+                }
                 Some(SimColdBoot::AwaitsBootDelay) => Some(self.begin_startall_after_delay(&name)),
                 Some(SimColdBoot::StartsGuests { next_at, guests }) if next_at <= self.now => {
                     self.start_guests_until_delay(&name, guests)
@@ -143,7 +149,7 @@ impl SimCluster {
                 waiting => waiting,
             };
 
-            if matches!(next, Some(SimColdBoot::AwaitsBootDelay | SimColdBoot::StartsGuests { .. })) {
+            if !matches!(next, None | Some(SimColdBoot::AwaitsQuorum)) {
                 self.mark_changed();
             }
             self.nodes.entry(name).and_modify(|node| node.cold_boot = next);
@@ -154,7 +160,7 @@ impl SimCluster {
         if self.ha.no_master_until == Some(Time::MAX) {
             self.ha.no_master_until = Some(self.secs_from_now(NO_MASTER_SECS));
         }
-        self.begin_startall_after_delay(name)
+        self.begin_arming_at_boot(name).map_or_else(|| self.begin_startall_after_delay(name), SimColdBoot::ArmsHa)
     }
 
     fn begin_startall_after_delay(&mut self, name: &NodeName) -> SimColdBoot {

@@ -32,10 +32,6 @@ pub enum SimGuestOutcome {
     SameBoot,
     BetterBoot,
     Worse,
-    /// Worse, because HA is disarmed and pitlane's host is not back.
-    HaGuestAwaitsPitlane,
-    /// Worse, because the boot starts a guest that the disarmed HA would have kept stopped.
-    StoppedHaGuestIsStarted,
     /// Worse, because a node is out of reach or stays off.
     DeadNode,
     /// Worse, because it is slow and shares its time with the server of a storage or a router, which has to go last.
@@ -251,7 +247,7 @@ impl SimCluster {
 
     /// Boots the copy with the nodes and storages that work now, and compares which guests run. Call it when pitlane has
     /// started all that it can, or, without its host, [`BOOT_COMPARED_AFTER_SECS`] after the power has returned.
-    pub fn compare_boot_with_poweroff(&mut self, has_pitlane_started: bool) {
+    pub fn compare_boot_with_poweroff(&mut self) {
         let Some(comparison) = self.safety.stop_judge.comparison.clone() else { return };
         let Some(mut plain) = comparison.plain else { return };
         plain.boot_like(self);
@@ -260,14 +256,10 @@ impl SimCluster {
         let runs_in = |world: &Self, id: &GuestId| {
             world.guests.get(id).is_some_and(|guest| guest.has_booted()) && !world.has_lost_storage(*id)
         };
-        let is_any_node_off = self.nodes.values().any(|node| !node.is_joined());
         for id in &comparison.ran_at_order {
-            let is_ha_guest = self.ha.resources.contains_key(id);
             let outcome = match (runs_in(self, id), runs_in(&plain, id)) {
                 (true, true) | (false, false) => SimGuestOutcome::SameBoot,
                 (true, false) => SimGuestOutcome::BetterBoot,
-                (false, true) if is_ha_guest && !has_pitlane_started => SimGuestOutcome::HaGuestAwaitsPitlane,
-                (false, true) if is_ha_guest && is_any_node_off => SimGuestOutcome::DeadNode,
                 (false, true) if comparison.locked.contains(id) => SimGuestOutcome::NotComparable,
                 (false, true) => SimGuestOutcome::Worse,
             };
@@ -275,10 +267,7 @@ impl SimCluster {
         }
 
         for id in comparison.woken.difference(&woken_in_plain) {
-            let starts_at_boot = self.ha.resources.contains_key(id) && self.guests[id].onboot;
-            let outcome =
-                if starts_at_boot { SimGuestOutcome::StoppedHaGuestIsStarted } else { SimGuestOutcome::Worse };
-            self.record_outcome(outcome, || format!("guest {id} stays off only with poweroff"));
+            self.record_outcome(SimGuestOutcome::Worse, || format!("guest {id} stays off only with poweroff"));
         }
     }
 

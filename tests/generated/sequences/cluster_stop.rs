@@ -182,7 +182,7 @@ pub(super) async fn start_cluster(run: &mut SequenceRun<'_>, powered: &[String])
     }
     if was_in_force && run.plan.is_power_failure {
         run.run_for(BOOT_COMPARED_AFTER_SECS).await?;
-        run.teller.ports.lock_cluster().compare_boot_with_poweroff(true);
+        run.teller.ports.lock_cluster().compare_boot_with_poweroff();
     }
     endings.iter().try_for_each(|line| run.queue_line(line))?;
     run.queue_line("path is back")?;

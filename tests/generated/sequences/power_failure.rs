@@ -39,8 +39,7 @@ fn no_guest_fares_worse_than_with_poweroff() {
     assert!(failures.is_empty(), "{} of {} seeds fail:\n{}", failures.len(), seeds.len(), failures.join("\n"));
 
     if first == 0 && seeds.len() as u64 >= CI_SEED_COUNT {
-        use SimGuestOutcome::{BetterBoot, BetterShutdown, HaGuestAwaitsPitlane, StoppedHaGuestIsStarted};
-        for outcome in [BetterShutdown, BetterBoot, HaGuestAwaitsPitlane, StoppedHaGuestIsStarted] {
+        for outcome in [SimGuestOutcome::BetterShutdown, SimGuestOutcome::BetterBoot] {
             assert!(totals.contains_key(&outcome), "no guest had the outcome {outcome:?}");
         }
     }
@@ -83,7 +82,7 @@ pub(super) async fn play_power_failure(run: &mut SequenceRun<'_>) -> Result<(), 
     if is_drawn(run, "pitlane's host is late", 20) {
         run.play_line(&format!("power returns {}", powered.join(" "))).await?;
         run.run_for(BOOT_COMPARED_AFTER_SECS).await?;
-        run.teller.ports.lock_cluster().compare_boot_with_poweroff(false);
+        run.teller.ports.lock_cluster().compare_boot_with_poweroff();
     }
     start_cluster(run, &powered).await
 }
@@ -117,7 +116,7 @@ async fn lose_host(run: &mut SequenceRun<'_>) -> Result<Option<String>, String> 
 async fn boot_without_stop(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<(), String> {
     run.play_line(&format!("power returns {}", powered.join(" "))).await?;
     run.run_for(BOOT_COMPARED_AFTER_SECS).await?;
-    run.teller.ports.lock_cluster().compare_boot_with_poweroff(true);
+    run.teller.ports.lock_cluster().compare_boot_with_poweroff();
     Ok(())
 }
 

@@ -8,7 +8,7 @@ stage ci clippy        "$patient" ''           cargo clippy --workspace --locked
 stage ci shellcheck    "$patient" install_base tests/runner/lint shell
 # This perlcritic takes signatures for prototypes.
 stage ci perlcritic    "$patient" install_base perlcritic --stern --exclude ProhibitSubroutinePrototypes \
-    src/adapters/helper/{pitlane-work,PitlaneWork,pitlane-restore,PitlaneRestore}
+    src/adapters/helper/{pitlane-arm-ha,pitlane-work,PitlaneWork,pitlane-restore,PitlaneRestore}
 stage ci python_lint   "$patient" python       tests/runner/lint python
 stage ci filters       "$patient" 'build install_base' tests/runner/check-filters
 stage ci helper        "$patient" install_base tests/lab/helper-test

@@ -197,6 +197,11 @@ impl HelperPort for TimedPorts {
         HelperPort::set_ha_armed(&self.simulation, state).await
     }
 
+    async fn disarm_ha_until_boot(&self) -> Result<(), PortError> {
+        self.record_and_delay("helper arm").await;
+        HelperPort::disarm_ha_until_boot(&self.simulation).await
+    }
+
     async fn end_backup(&self, node: &NodeName) -> Result<(), PortError> {
         self.record_and_delay("helper end-backup").await;
         HelperPort::end_backup(&self.simulation, node).await

@@ -30,13 +30,18 @@ pub(super) fn keep_ha_disarmed(context: &mut StopContext) -> Result<(), Wait> {
 
     if ha.armed || is_arming_queued(context) {
         context.stop.owes_arming_ha = true;
-        if context.plan_call_if_due(StopAction::DisarmHa, HA_SETTLE_TIME) {
+        if context.plan_call_if_due(context.stop.disarming(), HA_SETTLE_TIME) {
             context.record_event(StopEvent::HaDisarmAsked);
         }
         return Err(StopWait::HaStillArmed.into());
     }
 
     drop_arming_debt_if_disarmed_by_others(context, ha.disarmament);
+    // The request of an earlier stop may have told the nodes to arm HA, and they may be booting.
+    let disarming = context.stop.disarming();
+    if context.stop.owes_arming_ha && find_time_of_acceptance(context, &disarming) < Some(context.stop.order.at) {
+        context.plan_call_if_due(disarming, Duration::ZERO);
+    }
     match ha.disarmament {
         Some(HaDisarmament::Complete) => Ok(()),
         Some(HaDisarmament::Frozen) => Err(StopWait::HaFrozen.into()),
@@ -47,7 +52,7 @@ pub(super) fn keep_ha_disarmed(context: &mut StopContext) -> Result<(), Wait> {
 /// Whether a start that this stop has overtaken has asked HA to arm, and no request to disarm is queued behind that.
 fn is_arming_queued(context: &StopContext) -> bool {
     let Some(arming) = context.stop.last_attempt(&StopAction::ArmHa) else { return false };
-    let disarming = context.stop.last_attempt(&StopAction::DisarmHa);
+    let disarming = context.stop.last_attempt(&context.stop.disarming());
     !disarming.is_some_and(|disarming| disarming.at > arming.at && disarming.was_accepted())
 }
 
@@ -55,7 +60,7 @@ fn drop_arming_debt_if_disarmed_by_others(context: &mut StopContext, disarmament
     let is_foreign = match disarmament {
         None => false,
         Some(HaDisarmament::Frozen) => true,
-        Some(HaDisarmament::UnderWay | HaDisarmament::Complete) => !may_have_worked(context, &StopAction::DisarmHa),
+        Some(HaDisarmament::UnderWay | HaDisarmament::Complete) => !may_have_worked(context, &context.stop.disarming()),
     };
     if is_foreign && std::mem::take(&mut context.stop.owes_arming_ha) {
         context.record_event(StopEvent::HaDisarmedByOthers);
@@ -73,7 +78,7 @@ pub(super) fn arm_ha(context: &mut StopContext) -> Result<(), Wait> {
     }
 
     // A request to disarm that is still on its way would land behind the one to arm.
-    if may_still_land(context, &StopAction::DisarmHa) {
+    if may_still_land(context, &context.stop.disarming()) {
         return Err(StopWait::HaStillDisarmed.into());
     }
 
@@ -90,10 +95,10 @@ pub(super) fn arm_ha(context: &mut StopContext) -> Result<(), Wait> {
 
 /// Whether HA is armed, and no request of pitlane's can disarm it any more.
 fn is_ha_armed_for_good(context: &StopContext, ha: &HaView) -> bool {
-    if !ha.armed || may_still_land(context, &StopAction::DisarmHa) {
+    if !ha.armed || may_still_land(context, &context.stop.disarming()) {
         return false;
     }
-    let Some(disarming) = find_effective_calls(context, &StopAction::DisarmHa) else { return true };
+    let Some(disarming) = find_effective_calls(context, &context.stop.disarming()) else { return true };
 
     // The queue is worked off in order, and whenever the manager writes its status.
     let is_arming_last_in_queue = find_time_of_acceptance(context, &StopAction::ArmHa) > Some(disarming.last_at);

@@ -268,7 +268,7 @@ fn take_over_debts(mut stop: ClusterStop, earlier: ClusterStop, view: &DecisionV
     // The attempts of the flags tell whether they are pitlane's. Those of guests and nodes begin anew.
     let hosts = earlier.owed_noout.iter().cloned();
     let flags = hosts.map(|host| StopAction::Noout { host, to: OnOff::On });
-    for key in flags.chain([StopAction::DisarmHa, StopAction::ArmHa]).map(|action| action.key()) {
+    for key in flags.chain([earlier.disarming(), StopAction::ArmHa]).map(|action| action.key()) {
         stop.attempts.extend(earlier.attempts.get(&key).map(|attempt| (key.clone(), attempt.clone())));
     }
     ClusterStop { owed_noout: earlier.owed_noout, owes_arming_ha: earlier.owes_arming_ha, ..stop }

@@ -47,6 +47,8 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::Time;
 use schedule::ReadTimer;
 
+use crate::rules::target_risks::list_disk_copies;
+
 /// How many reads may start within [`RECENT_START`] unless earlier ones finish. This smooths the first reads of a large
 /// cluster. Older reads do not count, so those that hang hold up no other.
 const RECENT_READS_MAX: usize = 16;
@@ -142,7 +144,10 @@ impl ClusterMonitor {
             }
         }
 
+        let disk_targets: BTreeSet<&NodeName> =
+            state.cases.iter().flat_map(list_disk_copies).map(|(_, node)| node).collect();
         for (name, node) in &mut self.nodes {
+            node.receives_disks = disk_targets.contains(name);
             node.drop_times_in_future(time.now);
             node.follow_rules(&self.rules, members.nodes.contains_key(name), time);
             if node.follow_cases_and_report_if_reading_all(members.is_online(name), state, time) {

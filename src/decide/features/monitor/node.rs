@@ -30,6 +30,8 @@ pub(super) struct NodeMonitor {
     pub condition: NodeCondition,
     pub is_online: bool,
     pub has_open_case: bool,
+    /// Whether a drain copies the local disks of a guest to this node.
+    pub receives_disks: bool,
     /// The phase of the node's case and its start, while that phase waits for readings.
     pub waiting_phase: Option<(PhaseName, Time)>,
     /// The parts and the lists of parts whose differences an operator has accepted in the node's case.
@@ -66,6 +68,7 @@ impl NodeMonitor {
             condition: NodeCondition::InService,
             is_online: true,
             has_open_case: false,
+            receives_disks: false,
             waiting_phase: None,
             accepted_parts: Vec::new(),
             given_up_lists: Vec::new(),

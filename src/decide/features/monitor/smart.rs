@@ -12,6 +12,7 @@ use super::readings::{finding_severity, part_id, sanitize_reading};
 use super::schedule::{CLOSE_WATCH_FACTOR, ReadTimer, seed_from_name};
 use super::thresholds::{apply_thresholds, keep_wear_warning};
 use super::{MonitorTime, NodeRead, ReadStart};
+use crate::rules::target_risks::FRESH_DISK_READING;
 use crate::view::Reading;
 
 pub(super) struct SmartDisk {
@@ -114,11 +115,12 @@ impl NodeMonitor {
         }
 
         let usual_interval = self.rules.smart_every.0;
+        let longest_interval = if self.receives_disks { FRESH_DISK_READING } else { Duration::MAX };
         let is_awaited = self.waiting_phase.is_some();
         let is_due = |disk: &SmartDisk| {
             let is_suspect = finding_severity(disk.reading.health).is_some() || disk.timer.has_failed();
             let interval = if is_awaited || is_suspect { usual_interval / CLOSE_WATCH_FACTOR } else { usual_interval };
-            disk.timer.is_due(elapsed, interval, disk.schedule_seed)
+            disk.timer.is_due(elapsed, interval.min(longest_interval), disk.schedule_seed)
         };
         // A disk that failed last time may hang again, so it comes after the others.
         let due = self.disks.values_mut().filter(|disk| is_due(disk));

@@ -80,7 +80,7 @@ fn a_node_goes_off_without_quorum_but_not_under_a_guest() {
     let mut ordered = OrderedStop::new();
     change_snapshots(&mut ordered.work.seen, |cluster| cluster.quorate = false);
     assert_eq!(ordered.check(&node_off()), Ok(()));
-    ordered.assert_refuses(&StopAction::DisarmHa, "quorum");
+    ordered.assert_refuses(&StopAction::DisarmHa { until_boot: false }, "quorum");
 
     ordered.start_guest();
     ordered.assert_refuses(&node_off(), "guest 101");

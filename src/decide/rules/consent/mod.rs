@@ -8,7 +8,7 @@ use pitlane_model::observed::GuestKind;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::{AutomationMode, ContainerPolicy, Policy, Rules};
 use pitlane_model::wait::{GuestWait, Wait};
-pub(crate) use warning_kinds::{UpdateWarning, WarningKind, classify_in_update, classify_warning};
+pub(crate) use warning_kinds::{StopWarning, UpdateWarning, WarningKind, classify_in_update, classify_warning};
 
 use crate::view::{DecisionView, Reading};
 

@@ -9,7 +9,7 @@ use pitlane_model::wait::{
 
 use crate::rules::cluster_needs::replicated_storage::is_known_to_be_on_members;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum WarningKind {
     /// The work goes on, also in mode `act` and under a standing approval.
     Harmless,
@@ -297,6 +297,38 @@ impl UpdateWarning {
             Self::NeedsDrain => Harmless,
             // A preview begins nothing.
             Self::OnlyPreview => Harmless,
+        }
+    }
+}
+
+/// What the plan of a cluster's stop warns of. What must end first is an obstacle there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StopWarning {
+    NodesOffline,
+    StoppedGuestsStartAtBoot,
+    OwnGuestStaysOff,
+    OwnLocationUnset,
+    NeededGuestGoesEarly,
+    NeededGuestStaysOff,
+    StorageServerUnknown,
+    ShortDeadline,
+}
+
+impl StopWarning {
+    /// No mode and no schedule begins a stop. A person orders it, or a UPS, whose empty battery would do more harm than any
+    /// of these. `doctor` shows them while there is time.
+    pub(crate) fn kind(self) -> WarningKind {
+        use WarningKind::*;
+        match self {
+            // The guests of such a node are down already, and it boots as it would without the stop.
+            Self::NodesOffline => Harmless,
+            // A retired copy of a server would be on the network.
+            Self::StoppedGuestsStartAtBoot => NeedsPerson,
+            // pitlane may be missing for the rest of the stop, or for the start.
+            Self::OwnGuestStaysOff | Self::OwnLocationUnset => NeedsPerson,
+            Self::NeededGuestGoesEarly | Self::NeededGuestStaysOff => NeedsPerson,
+            // A guest may lose its storage or its power while it runs.
+            Self::StorageServerUnknown | Self::ShortDeadline => NeedsPerson,
         }
     }
 }

@@ -2,7 +2,9 @@
 //! nodes first, and the gate sends a guest to a doubtful one only if a person has accepted that risk.
 
 mod failing_storage;
+mod fresh_disks;
 
+pub(crate) use fresh_disks::{FRESH_DISK_READING, list_disk_copies};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::PowerState;
@@ -85,6 +87,7 @@ pub(crate) fn find_unaccepted_risk(
     case: &Case,
     view: &DecisionView,
 ) -> Result<Option<MigrationObstacle>, Wait> {
+    fresh_disks::ensure_disks_are_freshly_read(id, node, case, view)?;
     let mut risks = list_move_risks(id, [node], &case.node, view)?;
     if let Phase::Draining { clearance, .. } = &case.phase {
         risks.retain(|risk| !risk.is_accepted_by(clearance.plan()));

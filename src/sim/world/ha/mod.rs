@@ -7,6 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 mod arming;
+mod arming_at_boot;
 mod candidates;
 mod crm;
 mod failed_starts;
@@ -17,6 +18,7 @@ mod rules;
 use std::collections::{BTreeMap, VecDeque};
 
 pub use arming::SimDisarming;
+pub(crate) use arming_at_boot::ArmingStep;
 use jiff::SignedDuration;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::{GuestKind, HaNodeState, HaRuleDoubt, LrmMode, NodeAffinity, ResourceAffinity};
@@ -55,6 +57,8 @@ pub struct SimHaManager {
     /// The queued `arm-ha` and `disarm-ha ignore` commands, each with its sender. No API call shows them.
     #[serde(default)]
     pub(crate) arming_commands: VecDeque<(OnOff, SimActor)>,
+    #[serde(default)]
+    pub(crate) boot_mark: Option<arming_at_boot::BootMark>,
     /// After a cold start there is no master before this time.
     #[serde(default)]
     pub(crate) no_master_until: Option<Time>,

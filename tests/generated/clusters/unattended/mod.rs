@@ -30,10 +30,10 @@ fn draw_site(seed: u64) -> (HealthySite, GeneratedCluster) {
         format!(
             "containers restart\n\
              at 20m hardware {node} fan FAN3 critical\n\
-             after handed-over 30s technician opens {node}\n\
-             after handed-over 40s hardware {node} fan FAN3 good\n\
-             after handed-over 50s technician closes {node}\n\
-             after handed-over 4m ask done"
+             after {node}:handed-over 30s technician opens {node}\n\
+             after {node}:handed-over 40s hardware {node} fan FAN3 good\n\
+             after {node}:handed-over 50s technician closes {node}\n\
+             after {node}:handed-over 4m ask done"
         )
     });
     (site, cluster)

@@ -1,5 +1,6 @@
 //! What a stop would cost or risk, without standing in its way.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -15,11 +16,13 @@ use pitlane_model::wait::{ClusterWait, Wait};
 use super::deadline_for;
 use super::scope::{Servers, find_layout, find_setup};
 use crate::features::cluster_stop::deadline::guest_off_by;
+use crate::rules::consent::StopWarning;
 use crate::view::DecisionView;
 
 /// What a guest without the option `down` is taken to need.
 const USUAL_SHUTDOWN_TIME: Duration = Duration::from_secs(60);
 
+/// Those that need a person come first.
 pub(super) fn list_warnings(
     options: StopOptions,
     scope: &StopScope,
@@ -27,68 +30,48 @@ pub(super) fn list_warnings(
     servers: &Servers,
     view: &DecisionView,
 ) -> Vec<Message> {
+    use StopWarning::*;
     let mut warnings = Vec::new();
     let offline: Vec<_> = cluster.nodes.keys().filter(|node| !scope.nodes.contains_key(*node)).collect();
     if !offline.is_empty() {
-        warnings.push(message!("the stop and the start leave out what is offline: {}", format_list(offline)));
+        let text = message!("the stop and the start leave out what is offline: {}", format_list(offline));
+        warnings.push((NodesOffline, text));
     }
 
     let starts_at_boot = |id: &GuestId| find_setup(*id, view).is_some_and(|setup| setup.onboot);
-    let is_unattended = options.within.is_some();
-    let off = scope.guests.iter().filter(|(_, guest)| guest.debt == StartDebt::None);
-    let off = off.filter(|(_, guest)| !(is_unattended && guest.is_ha_resource)).map(|(id, _)| *id);
-    let started_by_boot: Vec<GuestId> = off.filter(starts_at_boot).collect();
+    // After a stop with a deadline, the nodes arm HA before they start guests.
+    let is_kept_off_by_ha = |guest: &StopGuest| options.within.is_some() && guest.is_ha_resource;
+    let off = scope.guests.iter().filter(|(_, guest)| guest.debt == StartDebt::None && !is_kept_off_by_ha(guest));
+    let started_by_boot: Vec<GuestId> = off.map(|(id, _)| *id).filter(starts_at_boot).collect();
     if !started_by_boot.is_empty() {
         let guests = name_guests(&started_by_boot);
-        warnings.push(message!("the next boot starts what is off now and has \"Start at boot\": {guests}"));
-    }
-    if is_unattended {
-        warnings.extend(warn_of_ha_guests_at_boot(scope, view));
+        let text = message!("the next boot starts what is off now and has \"Start at boot\": {guests}");
+        warnings.push((StoppedGuestsStartAtBoot, text));
     }
 
     match scope.own_guest {
         Some(id) if !starts_at_boot(&id) => {
-            warnings.push(message!("pitlane's own guest {id} lacks \"Start at boot\", so you have to start it"));
+            let text = message!("pitlane's own guest {id} lacks \"Start at boot\", so you have to start it");
+            warnings.push((OwnGuestStaysOff, text));
         }
         None if view.rules.own.declared == DeclaredLocation::Unset => {
             let remedy = Wait::from(ClusterWait::OwnLocationUnset).remedy();
-            warnings.push(message!("pitlane does not know where it runs, and may stop itself too early; {remedy}"));
+            let text = message!("pitlane does not know where it runs, and may stop itself too early; {remedy}");
+            warnings.push((OwnLocationUnset, text));
         }
         Some(_) | None => {}
     }
 
     warnings.extend(warn_of_needed_guests(options, scope, view));
-    warnings.extend(warn_of_unknown_servers(scope, servers, view));
-    warnings.extend(warn_of_short_deadline(options, scope, view.now));
-    warnings
-}
+    warnings.extend(warn_of_unknown_servers(scope, servers, view).map(|text| (StorageServerUnknown, text)));
+    warnings.extend(warn_of_short_deadline(options, scope, view.now).map(|text| (ShortDeadline, text)));
 
-/// HA stays disarmed across the boot, so "Start at boot" decides for its guests too.
-fn warn_of_ha_guests_at_boot(scope: &StopScope, view: &DecisionView) -> Vec<Message> {
-    let mut warnings = Vec::new();
-    for (should_run, consequence) in [
-        (true, "HA guests without \"Start at boot\" stay off until pitlane's host is back"),
-        (false, "the boot starts HA's stopped guests that have \"Start at boot\""),
-    ] {
-        let is_set_wrongly = |id: GuestId, guest: &StopGuest| {
-            guest.is_ha_resource
-                && (guest.debt != StartDebt::None) == should_run
-                && find_setup(id, view).is_some_and(|setup| setup.onboot != should_run)
-        };
-        let found = scope.guests.iter().filter(|(id, guest)| is_set_wrongly(**id, guest));
-        let ids: Vec<GuestId> = found.map(|(id, _)| *id).collect();
-        let Some(first) = ids.first() else { continue };
-
-        let StopGuest { kind, node, .. } = &scope.guests[first];
-        let command = format!("{} set {first} --onboot {}", kind.cli_command(), u8::from(should_run));
-        let others = if ids.len() > 1 { ", and qm or pct for each other one on its node" } else { "" };
-        warnings.push(message!("{consequence}: {}; run [$ {command}] as root on {node}{others}", name_guests(&ids)));
-    }
-    warnings
+    warnings.sort_by_key(|(warning, _)| Reverse(warning.kind()));
+    warnings.into_iter().map(|(_, text)| text).collect()
 }
 
 /// A guest of `recovery.first` may be the router or the name server through which pitlane reaches the nodes.
-fn warn_of_needed_guests(options: StopOptions, scope: &StopScope, view: &DecisionView) -> Vec<Message> {
+fn warn_of_needed_guests(options: StopOptions, scope: &StopScope, view: &DecisionView) -> Vec<(StopWarning, Message)> {
     let mut warnings = Vec::new();
     for (id, guest) in scope.owed_guests() {
         let mut remedies = match guest.needed_until {
@@ -101,15 +84,17 @@ fn warn_of_needed_guests(options: StopOptions, scope: &StopScope, view: &Decisio
         }
 
         if !remedies.is_empty() {
-            warnings.push(message!(
+            let text = message!(
                 "guest {id} of recovery.first is shut down before the nodes; if pitlane reaches them through it, {}",
                 remedies.join(" and ")
-            ));
+            );
+            warnings.push((StopWarning::NeededGuestGoesEarly, text));
         }
         if find_setup(id, view).is_some_and(|setup| !setup.onboot) {
-            warnings.push(message!(
+            let text = message!(
                 "guest {id} of recovery.first lacks \"Start at boot\"; if pitlane reaches the nodes through it, set that"
-            ));
+            );
+            warnings.push((StopWarning::NeededGuestStaysOff, text));
         }
     }
     warnings
