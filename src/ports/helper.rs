@@ -25,8 +25,8 @@ pub trait HelperPort: Send + Sync {
     async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError>;
     /// Arms HA, or disarms it in the mode `ignore`. Success only means that the request is queued.
     async fn set_ha_armed(&self, state: OnOff) -> Result<(), PortError>;
-    /// Disarms HA in the same way, and has the nodes arm it when they have booted, if they are set up for that. The next
-    /// request to arm or disarm takes that back.
+    /// Disarms HA in the same way, and has the nodes arm it when they have booted, if they are set up for that. Any
+    /// further request before the boot takes that back.
     async fn disarm_ha_until_boot(&self) -> Result<(), PortError>;
     /// Ends the backup job that runs on the node, through the node's own helper. It works without quorum, and succeeds
     /// if none runs. A job that was waiting for this one begins next.

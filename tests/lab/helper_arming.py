@@ -5,6 +5,7 @@ from functools import partial
 
 from helper_member import FAKE, HAND, HEALTHY_HA, MEMBERS, check, equal
 
+SCRIPT = HAND.with_name("pitlane-arm-ha")
 ARM = "ha-manager crm-command arm-ha"
 DISARM = "ha-manager crm-command disarm-ha ignore"
 DISARMED = {**HEALTHY_HA, "disarm": {"mode": "ignore", "state": "disarmed"}}
@@ -49,11 +50,9 @@ class Boot:
         """Plays the next event whenever the script begins to wait. Returns what it said, whether HA was asked to arm, and
         whether the mark is left."""
         member = self.member
-        env = {"PATH": "%s:%s" % (member.bin, member.system_path), "FAKES": str(member.fakes), "PITLANE_HAND_ROOT": str(member.root)}
-        (member.bin / "timeout").unlink()
-
         said, remaining = [], list(events)
-        with subprocess.Popen(["timeout", "60", HAND.with_name("pitlane-arm-ha")], env=env, stdout=subprocess.PIPE, text=True) as script:
+        (member.bin / "timeout").unlink()
+        with subprocess.Popen(["timeout", "60", SCRIPT], env=member.environment(), stdout=subprocess.PIPE, text=True) as script:
             for line in script.stdout or ():
                 said.append(line.strip())
                 if line.startswith("waiting"):
@@ -86,10 +85,41 @@ def arming_at_boot(new):
         said, *outcome = boot.run(partial(boot.member.run, request), partial(boot.set_uptime, 320))
         equal("a second stop: " + request, ("stays disarmed" in said[-1], outcome), (True, [False, request != "ha disarm"]))
     boot = Boot(new(), is_pve3_back=False)
-    boot.member.tool("ha-manager", FAKE)
-    outcome = boot.run(partial(boot.member.run, "ha arm"), partial(boot.member.state, "ha/manager_status", HEALTHY_HA))
-    equal("pitlane arms HA first", outcome, (["waiting for pve3", "waiting for HA to arm", armed], True, False))
+    equal("pitlane arms HA first", boot.run(partial(boot.member.run, "ha arm")), (["waiting for pve3", armed], True, False))
+    for has_booted in (False, True):
+        boot = Boot(new())
+        if has_booted:
+            (boot.mark / "booted-pve1").touch()
+        check("arm", boot.member, "ha arm", 0, [ARM])
+        equal("the mark stays only for a script that will remove it", boot.mark.exists(), has_booted)
 
     boot = Boot(new())
     boot.member.state("ha/manager_status", {**HEALTHY_HA, "disarm": {"mode": "freeze", "state": "disarmed"}})
     equal("a person's disarming stays", boot.run()[1:], (False, False))
+
+    boot = Boot(new())
+    (boot.member.pve / "ha/manager_status").unlink()
+    boot.member.state("ha/crm_commands", "disarm-ha ignore\n")
+    outcome = boot.run(lambda: (boot.member.pve / "ha/crm_commands").unlink())
+    equal("the power failed before HA had disarmed", outcome, (["waiting for HA to arm", armed], True, False))
+
+
+def lrm_at_shutdown(new):
+    """Killing an LRM that has its watchdog would reset the node."""
+    idle = {"mode": "disarm", "state": "wait_for_agent_lock"}
+    for what, status, lrm, system, is_ended in (
+        ("idle", DISARMED, idle, "stopping", True),
+        ("still at work", DISARMED, {**idle, "state": "active"}, "stopping", False),
+        ("HA has just been armed", HEALTHY_HA, idle, "stopping", False),
+        ("only the unit is stopped", DISARMED, idle, "running", False),
+    ):
+        member = new()
+        member.state("ha/manager_status", status)
+        (member.pve / "nodes/pve1").mkdir(parents=True)
+        member.state("nodes/pve1/lrm_status", lrm)
+        member.tool("systemctl", FAKE)
+        member.answer("systemctl.is-system-running", system + "\n")
+        member.answer("calls", "")
+
+        subprocess.run([SCRIPT, "shutdown"], env=member.environment(), capture_output=True, check=True)
+        equal("the LRM at a shutdown: " + what, "systemctl kill" in (member.fakes / "calls").read_text(), is_ended)

@@ -80,8 +80,11 @@ class Member:
     def state(self, path, value):
         (self.pve / path).write_text(value if isinstance(value, str) else json.dumps(value))
 
+    def environment(self):
+        return {"PATH": "%s:%s" % (self.bin, self.system_path), "FAKES": str(self.fakes), "PITLANE_HAND_ROOT": str(self.root)}
+
     def run(self, request=None, argv=(), stdin=""):
-        env = {"PATH": "%s:%s" % (self.bin, self.system_path), "FAKES": str(self.fakes), "PITLANE_HAND_ROOT": str(self.root)}
+        env = self.environment()
         if request is not None:
             env["SSH_ORIGINAL_COMMAND"] = request
         (self.fakes / "calls").unlink(missing_ok=True)

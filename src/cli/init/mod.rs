@@ -346,7 +346,7 @@ fn build_commands_to_install_arming() -> String {
         r#"set -eu
 printf %s {script} | install -m 755 /dev/stdin "$ROOT/usr/local/sbin/pitlane-arm-ha"
 printf %s {unit} | install -D -m 644 /dev/stdin "$ROOT/etc/systemd/system/pitlane-arm-ha.service"
-systemctl --quiet enable pitlane-arm-ha.service"#
+systemctl --quiet enable --now pitlane-arm-ha.service"#
     )
 }
 

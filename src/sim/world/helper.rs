@@ -70,7 +70,7 @@ impl SimCluster {
             }
         }
         self.queue_arming_command(SimActor::Pitlane, helper_member, state)?;
-        self.ha.boot_mark = None;
+        self.ha.boot_mark.take_if(|mark| state == OnOff::Off || !mark.booted.contains(helper_member));
         Ok(())
     }
 

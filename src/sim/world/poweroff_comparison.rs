@@ -1,5 +1,5 @@
 //! Compares a stop that has a deadline with a plain `poweroff` of every node. A copy of the cluster gets that at the moment
-//! of the order, loses its power at the deadline, and boots again. No guest may fare worse with pitlane than in the copy.
+//! of the order, has time until the deadline, and boots again. No guest may fare worse with pitlane than in the copy.
 //!
 //! After a low battery, the recipe's fallback is played, and a stop counts also if it was refused or pitlane was hindered.
 
@@ -32,7 +32,9 @@ pub enum SimGuestOutcome {
     SameBoot,
     BetterBoot,
     Worse,
-    /// Worse, because a node is out of reach or stays off.
+    /// Worse, because HA could not be disarmed in time and has noted the shutdown, and pitlane's host is not back.
+    StoppedThroughHa,
+    /// Worse, because its node is out of reach, and a person's order has no fallback.
     DeadNode,
     /// Worse, because it is slow and shares its time with the server of a storage or a router, which has to go last.
     NeededGuestWentLast,
@@ -108,7 +110,7 @@ impl SimCluster {
         for name in names.iter().filter(|name| self.nodes[*name].state == SimNodeState::Up) {
             plain.begin_ordered_shutdown(name);
         }
-        plain.advance_to(deadline);
+        plain.advance_to(battery_ends_at.unwrap_or(deadline));
         plain.cut_power(&names);
 
         if let Some(comparison) = &mut self.safety.stop_judge.comparison {
@@ -256,17 +258,22 @@ impl SimCluster {
         let runs_in = |world: &Self, id: &GuestId| {
             world.guests.get(id).is_some_and(|guest| guest.has_booted()) && !world.has_lost_storage(*id)
         };
+        let is_requested =
+            |world: &Self, id: &GuestId, state| world.ha.resources.get(id).is_some_and(|one| one.requested == state);
+        let awaits_start = self.safety.cluster_stop.order.is_some();
         for id in &comparison.ran_at_order {
             let outcome = match (runs_in(self, id), runs_in(&plain, id)) {
                 (true, true) | (false, false) => SimGuestOutcome::SameBoot,
                 (true, false) => SimGuestOutcome::BetterBoot,
+                (false, true) if awaits_start && is_requested(self, id, "stopped") => SimGuestOutcome::StoppedThroughHa,
                 (false, true) if comparison.locked.contains(id) => SimGuestOutcome::NotComparable,
                 (false, true) => SimGuestOutcome::Worse,
             };
             self.record_outcome(outcome, || format!("guest {id} runs again only with poweroff"));
         }
 
-        for id in comparison.woken.difference(&woken_in_plain) {
+        // A guest that HA is to run was only off at the order because its node had failed.
+        for id in comparison.woken.difference(&woken_in_plain).filter(|id| !is_requested(&plain, id, "started")) {
             self.record_outcome(SimGuestOutcome::Worse, || format!("guest {id} stays off only with poweroff"));
         }
     }

@@ -22,9 +22,16 @@ const OBSTACLE_PATIENCE: Duration = Duration::from_secs(30);
 const ASKED_TIME_MIN: Duration = Duration::from_secs(20);
 /// What HA allows its guests, whatever their options say.
 const HA_SHUTDOWN_TIME: Duration = Duration::from_secs(60);
+const DISARMING_TAKES: Duration = Duration::from_secs(30);
 pub(super) const FORCE_TAKES: Duration = Duration::from_secs(10);
 /// A job that was queued begins when the running one ends.
 const BACKUP_ENDS_WITHIN: Duration = Duration::from_secs(5);
+
+/// For an order that pitlane gets to late. An armed HA notes a guest's shutdown, and does not start it after the boot.
+pub(super) fn leave_time_to_disarm(deadline: StopDeadline, now: Time) -> StopDeadline {
+    let wanted = time_after(now, DISARMING_TAKES).min(time_before(deadline.guests_off_by, HA_SHUTDOWN_TIME));
+    StopDeadline { flags_set_by: deadline.flags_set_by.max(wanted), ..deadline }
+}
 
 /// A backup locks its guest against every shutdown, and would not finish anyway.
 pub(super) fn end_backups(context: &mut StopContext) {

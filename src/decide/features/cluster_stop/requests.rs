@@ -20,6 +20,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::wait::{AccessWait, Wait};
 
+use super::deadline::leave_time_to_disarm;
 use super::plan::{deadline_for, find_setup, plan_stop};
 use super::stop::has_missed_deadline;
 use crate::features::notices::add_journal_entry;
@@ -220,7 +221,8 @@ fn new_stop(order: StopOrder, plan: StopPlan, now: Time) -> ClusterStop {
         phase_since: now,
         advanced_at: now,
         powers_off: order.options.powers_off(),
-        deadline: deadline_for(order.options, order.at, &plan.scope),
+        deadline: deadline_for(order.options, order.at, &plan.scope)
+            .map(|deadline| leave_time_to_disarm(deadline, now)),
         scope: plan.scope,
         owed_noout: BTreeSet::new(),
         owes_arming_ha: false,

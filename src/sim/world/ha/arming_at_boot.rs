@@ -17,7 +17,7 @@ const ARMING_SECS: u64 = 180;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct BootMark {
     members: BTreeSet<NodeName>,
-    booted: BTreeSet<NodeName>,
+    pub booted: BTreeSet<NodeName>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
