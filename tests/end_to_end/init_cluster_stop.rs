@@ -38,7 +38,10 @@ async fn a_cluster_stop_is_allowed_on_request_and_until_it_is_revoked() {
     assert_eq!(is_arming_installed(), [false; 2]);
     assert_eq!(set_up(&["--cluster-stop"]).await, [true; 3]);
     assert_eq!(is_arming_installed(), [true; 2]);
-    assert_eq!(fs::read_to_string(root.join("systemctl")).expect("called"), "--quiet enable --now pitlane-arm-ha.service\n");
+    assert_eq!(
+        fs::read_to_string(root.join("systemctl")).expect("called"),
+        "--quiet enable --now pitlane-arm-ha.service\n"
+    );
     assert_eq!(set_up(&[]).await, [true; 3], "a later run keeps it");
 
     fs::remove_file(root.join("acl.PitlanePower")).expect("it was granted");

@@ -33,8 +33,8 @@ pub use restore::SshRestoreScript;
 use serde::Deserialize;
 use tokio::time::Instant;
 
+use crate::helper_calls::{ArmingRequest, HelperError, HelperVerb, MemberOrder, is_safe_as_argument};
 pub use crate::helper_calls::{HelperConfig, HelperMember, SharedConnections};
-use crate::helper_calls::{HelperError, HelperVerb, MemberOrder, is_safe_as_argument};
 
 /// The version of the script next to this file. It increases with each change that must be installed on the members.
 const VERSION: u64 = 7;
@@ -123,10 +123,7 @@ impl SshHelper {
                 }
                 Err(error) if error.is_unreachable() => tried.push(error),
                 // A member whose connection broke may have queued the request, so this refusal proves nothing.
-                Err(error)
-                    if matches!(verb, HelperVerb::HaArmed(_) | HelperVerb::HaDisarmedUntilBoot)
-                        && !tried.is_empty() =>
-                {
+                Err(error) if matches!(verb, HelperVerb::Ha(_)) && !tried.is_empty() => {
                     tried.push(error);
                     break;
                 }
@@ -274,12 +271,14 @@ impl HelperPort for SshHelper {
     }
 
     async fn set_ha_armed(&self, to: OnOff) -> Result<(), PortError> {
-        let queued = self.run_anywhere_returning_member_and_stdout(HelperVerb::HaArmed(to), &BTreeSet::new()).await;
+        let request = if to == OnOff::On { ArmingRequest::Arm } else { ArmingRequest::Disarm };
+        let queued = self.run_anywhere_returning_member_and_stdout(HelperVerb::Ha(request), &BTreeSet::new()).await;
         queued.map(drop).map_err(describe_arming_failure)
     }
 
     async fn disarm_ha_until_boot(&self) -> Result<(), PortError> {
-        match self.run_anywhere_returning_member_and_stdout(HelperVerb::HaDisarmedUntilBoot, &BTreeSet::new()).await {
+        let verb = HelperVerb::Ha(ArmingRequest::DisarmUntilBoot);
+        match self.run_anywhere_returning_member_and_stdout(verb, &BTreeSet::new()).await {
             // An armed HA would fence the nodes that go off last, which is worse than one that waits for pitlane.
             Err(HelperError::Usage { .. }) => self.set_ha_armed(OnOff::Off).await,
             queued => queued.map(drop).map_err(describe_arming_failure),

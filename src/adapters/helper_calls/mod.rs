@@ -11,4 +11,4 @@ pub(crate) use member_order::MemberOrder;
 pub use shared_connections::SharedConnections;
 pub(crate) use ssh::is_safe_as_argument;
 pub use ssh::{HelperConfig, HelperMember};
-pub(crate) use verb::HelperVerb;
+pub(crate) use verb::{ArmingRequest, HelperVerb};

@@ -11,10 +11,7 @@ pub(crate) enum HelperVerb<'a> {
     Show,
     /// Switches HA maintenance mode for a node.
     Maintenance(OnOff, &'a str),
-    /// Arms HA, or disarms it in the mode `ignore`.
-    HaArmed(OnOff),
-    /// Disarms HA, and leaves the mark at which the nodes arm it after their boot.
-    HaDisarmedUntilBoot,
+    Ha(ArmingRequest),
     /// Switches noout for one CRUSH host.
     Noout(OnOff, &'a str),
     FailMgr(&'a str),
@@ -64,14 +61,23 @@ pub(crate) enum HelperVerb<'a> {
     },
 }
 
+/// HA is always disarmed in the mode `ignore`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ArmingRequest {
+    Arm,
+    Disarm,
+    /// It also leaves the mark at which the nodes arm HA after their boot.
+    DisarmUntilBoot,
+}
+
 impl<'a> HelperVerb<'a> {
     pub(crate) fn to_args(self) -> Vec<&'a str> {
         match self {
             Self::Show => vec!["show"],
             Self::Maintenance(to, node) => vec!["maintenance", on_off_argument(to), node],
-            Self::HaArmed(OnOff::On) => vec!["ha", "arm"],
-            Self::HaArmed(OnOff::Off) => vec!["ha", "disarm"],
-            Self::HaDisarmedUntilBoot => vec!["ha", "disarm-until-boot"],
+            Self::Ha(ArmingRequest::Arm) => vec!["ha", "arm"],
+            Self::Ha(ArmingRequest::Disarm) => vec!["ha", "disarm"],
+            Self::Ha(ArmingRequest::DisarmUntilBoot) => vec!["ha", "disarm-until-boot"],
             Self::Noout(to, host) => vec!["noout", on_off_argument(to), host],
             Self::FailMgr(name) => vec!["mgr-fail", name],
             Self::CephRead(names) => once("ceph-read").chain(names.iter().map(String::as_str)).collect(),
@@ -96,8 +102,7 @@ impl<'a> HelperVerb<'a> {
         match self {
             Self::Show
             | Self::Maintenance(..)
-            | Self::HaArmed(_)
-            | Self::HaDisarmedUntilBoot
+            | Self::Ha(_)
             | Self::Noout(..)
             | Self::FailMgr(_)
             | Self::CephRead(_)
@@ -133,6 +138,7 @@ impl<'a> HelperVerb<'a> {
 
     /// Returns every request that pitlane can send to the helper.
     pub(crate) fn list_possible_calls() -> Vec<ExternalCall> {
+        use ArmingRequest::{Arm, Disarm, DisarmUntilBoot};
         use OnOff::{Off, On};
         let names = ["NAME...".to_owned()];
         let ids = ["ID...".to_owned()];
@@ -140,9 +146,9 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::Show,
             HelperVerb::Maintenance(On, "NODE"),
             HelperVerb::Maintenance(Off, "NODE"),
-            HelperVerb::HaArmed(On),
-            HelperVerb::HaArmed(Off),
-            HelperVerb::HaDisarmedUntilBoot,
+            HelperVerb::Ha(Arm),
+            HelperVerb::Ha(Disarm),
+            HelperVerb::Ha(DisarmUntilBoot),
             HelperVerb::Noout(On, "HOST"),
             HelperVerb::Noout(Off, "HOST"),
             HelperVerb::FailMgr("MGR"),
@@ -165,10 +171,7 @@ impl<'a> HelperVerb<'a> {
             let command = verb.to_args().join(" ");
             let (script, right) = if verb.needs_work_script() {
                 ("pitlane-work", "the forced command of a second key, hand.work_key")
-            } else if matches!(
-                verb,
-                HelperVerb::HaArmed(Off) | HelperVerb::HaDisarmedUntilBoot | HelperVerb::EndBackup(_)
-            ) {
+            } else if matches!(verb, HelperVerb::Ha(Disarm | DisarmUntilBoot) | HelperVerb::EndBackup(_)) {
                 ("pitlane-hand", "the forced command, and the file /etc/pve/priv/pitlane-cluster-stop")
             } else {
                 ("pitlane-hand", "the forced command in root's authorized_keys")
