@@ -32,7 +32,8 @@ pub enum SimGuestOutcome {
     SameBoot,
     BetterBoot,
     Worse,
-    /// Worse, because HA could not be disarmed in time and has noted the shutdown, and pitlane's host is not back.
+    /// Worse, because HA could not be disarmed in time and has noted the shutdown. Only pitlane's start takes that back,
+    /// and its host or a node is missing.
     StoppedThroughHa,
     /// Worse, because its node is out of reach, and a person's order has no fallback.
     DeadNode,
@@ -42,12 +43,14 @@ pub enum SimGuestOutcome {
     /// other server would then take the storage away.
     ServerWasSlowerThanClient,
     /// Worse, because its node takes over after HA is disarmed, and applies its start order or its too short option `down`.
-    /// HA would have ignored both.
+    /// HA would have ignored both. Or it waits behind such a guest, which HA would have shut down beside it.
     HaGuestIsStoppedLikeAnyOther,
     /// Worse, because its node is outside corosync, and HA resets it while the fallback finds out that it is needed.
     FencedBeforeFallback,
     /// Worse, because its node takes over a guest before it that ignores the shutdown, and waits for that one anew.
     WaitsBehindRepeatedShutdown,
+    /// Worse, because the fallback cannot read the guest's shutdown task, and so cannot hand it over to the node.
+    ShutdownIsNotHandedOver,
     /// It shuts down cleanly, but only within [`BATTERY_RESERVE`], because it took time to find that pitlane is hindered.
     NeedsBatteryReserve,
     /// Worse, but the guest was locked only in the real cluster.
@@ -182,23 +185,27 @@ impl SimCluster {
             && storages.any(|(name, storage)| is_slower(&storage.provider) && self.is_on_storage(id, name))
     }
 
-    fn is_ha_guest_with_unused_options(&self, id: GuestId) -> bool {
-        let Some(guest) = self.guests.get(&id).filter(|_| self.ha.resources.contains_key(&id)) else { return false };
-        let times = guest.shutdown_limit_secs.zip(guest.shutdown_takes_secs);
-        !self.ha.armed && (guest.start_order.is_some() || times.is_some_and(|(limit, needed)| limit <= needed))
+    fn suffers_from_disarmed_ha(&self, id: GuestId) -> bool {
+        let Some(guest) = self.guests.get(&id).filter(|_| !self.ha.armed) else { return false };
+        if self.ha.resources.contains_key(&id) {
+            let times = guest.shutdown_limit_secs.zip(guest.shutdown_takes_secs);
+            return guest.start_order.is_some() || times.is_some_and(|(limit, needed)| limit <= needed);
+        }
+
+        let mut ha_guests = self.ha.resources.keys().filter_map(|other| self.guests.get(other));
+        ha_guests.any(|other| goes_before(other, guest) && other.shutdown_takes_secs > Some(CLIENT_SECS_MIN))
     }
 
     /// Whether pitlane has not asked it, but a guest before it on its node, which no shutdown task can wait for.
     fn is_behind_repeated_shutdown(&self, id: GuestId) -> bool {
         let asked = &self.safety.stop_judge.shutdown.asked_at;
         let Some(guest) = self.guests.get(&id).filter(|_| !asked.contains_key(&id)) else { return false };
-        let rank_of = |guest: &SimGuest| guest.start_order.unwrap_or(u32::MAX);
         let is_endless = |other: &SimGuest| {
             other.ignores_shutdown || other.shutdown_takes_secs.map(u64::from) > Some(SHUTDOWN_TIMEOUT_SECS)
         };
 
         let mut others = asked.keys().filter_map(|other| self.guests.get(other));
-        others.any(|other| other.node == guest.node && rank_of(other) > rank_of(guest) && is_endless(other))
+        others.any(|other| goes_before(other, guest) && is_endless(other))
     }
 
     fn is_pitlane_hindered(&self) -> bool {
@@ -219,10 +226,10 @@ impl SimCluster {
         let has_fallback = comparison.battery_ends_at.is_some();
         let Some(plain) = plain.filter(|_| has_fallback || (is_in_force && !comparison.was_hindered)) else { return };
 
-        let has_fallen_back = self.safety.stop_judge.shutdown.storage_order.has_fallen_back;
+        let shutdown = self.safety.stop_judge.shutdown.clone();
+        let has_fallen_back = shutdown.storage_order.has_fallen_back;
         for id in &comparison.ran_at_order {
-            let is_left_out =
-                self.guests.get(id).is_some_and(|guest| self.safety.stop_judge.shutdown.left_out.contains(&guest.node));
+            let is_left_out = self.guests.get(id).is_some_and(|guest| shutdown.left_out.contains(&guest.node));
             let is_hurt = comparison.hurt.contains(id);
             let outcome = match (is_hurt || comparison.ran_at_deadline.contains(id), plain.hurt.contains(id)) {
                 (true, true) | (false, false) => SimGuestOutcome::SameShutdown,
@@ -230,7 +237,7 @@ impl SimCluster {
                 (true, false) if is_left_out && !has_fallback => SimGuestOutcome::DeadNode,
                 (true, false) if comparison.locked.contains(id) => SimGuestOutcome::NotComparable,
                 (true, false) if comparison.was_hindered && !is_hurt => SimGuestOutcome::NeedsBatteryReserve,
-                (true, false) if comparison.was_hindered && self.is_ha_guest_with_unused_options(*id) => {
+                (true, false) if comparison.was_hindered && self.suffers_from_disarmed_ha(*id) => {
                     SimGuestOutcome::HaGuestIsStoppedLikeAnyOther
                 }
                 (true, false) if has_fallen_back && comparison.fenced.contains(id) => {
@@ -238,6 +245,9 @@ impl SimCluster {
                 }
                 (true, false) if comparison.was_hindered && self.is_behind_repeated_shutdown(*id) => {
                     SimGuestOutcome::WaitsBehindRepeatedShutdown
+                }
+                (true, false) if shutdown.storage_order.was_blind_at_fallback && shutdown.asked_at.contains_key(id) => {
+                    SimGuestOutcome::ShutdownIsNotHandedOver
                 }
                 (true, false) if self.is_too_slow_for_timetable(*id) => SimGuestOutcome::NeededGuestWentLast,
                 (true, false) if self.has_slower_server(*id) => SimGuestOutcome::ServerWasSlowerThanClient,
@@ -260,7 +270,8 @@ impl SimCluster {
         };
         let is_requested =
             |world: &Self, id: &GuestId, state| world.ha.resources.get(id).is_some_and(|one| one.requested == state);
-        let awaits_start = self.safety.cluster_stop.order.is_some();
+        let awaits_start =
+            self.safety.cluster_stop.order.is_some() || self.nodes.values().any(|node| !node.is_joined());
         for id in &comparison.ran_at_order {
             let outcome = match (runs_in(self, id), runs_in(&plain, id)) {
                 (true, true) | (false, false) => SimGuestOutcome::SameBoot,
@@ -300,4 +311,10 @@ impl SimCluster {
         *judge.outcome_counts.entry(outcome).or_default() += 1;
         judge.record_judgement(SimStopRule::NoWorseThanPoweroff, (outcome == SimGuestOutcome::Worse).then(describe));
     }
+}
+
+/// Whether their node's own shutdown waits for `earlier` before it asks `later`.
+fn goes_before(earlier: &SimGuest, later: &SimGuest) -> bool {
+    let rank_of = |guest: &SimGuest| guest.start_order.unwrap_or(u32::MAX);
+    earlier.node == later.node && rank_of(earlier) > rank_of(later)
 }

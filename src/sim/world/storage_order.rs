@@ -22,6 +22,7 @@ pub(super) struct StorageOrderFacts {
     pub was_hindered: bool,
     /// The nodes shut down by themselves, so only the comparison with `poweroff` judges.
     pub has_fallen_back: bool,
+    pub was_blind_at_fallback: bool,
     /// HA would have fenced the nodes that went first, or the node that had to go first carries pitlane's network.
     had_to_tell_all_at_once: bool,
     /// The guests that only their node's shutdown could stop.
@@ -40,6 +41,7 @@ impl SimCluster {
     /// Tells the judge that the recipe for a UPS has given up on the stop.
     pub fn report_fallback(&mut self) {
         self.safety.stop_judge.shutdown.storage_order.has_fallen_back = true;
+        self.safety.stop_judge.shutdown.storage_order.was_blind_at_fallback = self.are_calls_failing();
     }
 
     /// Call it before the node's shutdown begins.
