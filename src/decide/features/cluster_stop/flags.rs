@@ -109,14 +109,17 @@ fn is_ha_armed_for_good(context: &StopContext, ha: &HaView) -> bool {
 /// Whether fresh readings show every owed flag as undone, and no call of pitlane's can set one again.
 pub(super) fn are_flags_undone(context: &StopContext) -> bool {
     let view = context.view;
-    let is_ha_undone = !context.stop.owes_arming_ha
-        || view.ha_status().is_known_and("it stays owed", |ha| is_ha_armed_for_good(context, ha));
     let is_noout_undone = |host: &HostName| {
         view.ceph_status().is_known_and("it stays owed", |ceph| !ceph.has_noout(host))
             && !may_still_land(context, &noout_action(host, OnOff::On))
     };
 
-    is_ha_undone && context.stop.owed_noout.iter().all(is_noout_undone)
+    is_ha_undone(context) && context.stop.owed_noout.iter().all(is_noout_undone)
+}
+
+pub(super) fn is_ha_undone(context: &StopContext) -> bool {
+    !context.stop.owes_arming_ha
+        || context.view.ha_status().is_known_and("it stays owed", |ha| is_ha_armed_for_good(context, ha))
 }
 
 /// The hosts that need `noout` and lack it. Ceph may go on healing from a host whose OSDs are all down.

@@ -1,12 +1,14 @@
 //! Watches a stop that has ended or was interrupted: whether the power may be cut, and whether people have undone it.
 
-use pitlane_model::cluster_stop::{StartDebt, StopPhase};
+use std::collections::BTreeSet;
+
+use pitlane_model::cluster_stop::{StartDebt, StopAction, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;
 use pitlane_model::wait::{StopWait, Wait};
 
 use super::context::StopContext;
-use super::flags::are_flags_undone;
+use super::flags::{are_flags_undone, is_ha_undone};
 use super::guest_starts::pay_guests_started_by_others;
 use super::power_off::prove_all_are_off;
 use super::start::{ensure_cluster_lists_running_guests, finish_start, is_any_node_going_off};
@@ -51,6 +53,14 @@ pub(super) fn end_stop_if_undone(context: &mut StopContext) {
     let had_guests = context.stop.scope.guests.values().any(|guest| guest.debt != StartDebt::None);
     let had_flags = context.stop.owes_arming_ha || !context.stop.owed_noout.is_empty();
     let has_booted = matches!(context.stop.wait, Some(Wait::Stop(StopWait::NodeRebooted { .. })));
+
+    // After a deadline the nodes arm HA and start their guests, but clearing `noout` is left to pitlane.
+    let is_only_noout_left = are_all_guests_back && is_ha_undone(context) && !are_flags_undone(context);
+    let ends_with_boot = context.stop.disarming() == StopAction::DisarmHa { until_boot: true };
+    if has_booted && ends_with_boot && is_only_noout_left {
+        context.enter_phase(StopPhase::Starting { without: BTreeSet::new(), ceph_active_since: None });
+        return;
+    }
 
     let is_undone = (had_guests || had_flags || has_booted) && are_all_guests_back && are_flags_undone(context);
     if !is_undone || is_any_node_going_off(context) || ensure_cluster_lists_running_guests(context).is_err() {

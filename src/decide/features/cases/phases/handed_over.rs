@@ -39,6 +39,9 @@ use crate::rules::emptiness::{active_guests_on, confirm_node_is_empty};
 use crate::rules::task_evidence::{wait_for_targets_of_containers, wait_for_unknown_targets};
 use crate::view::{DecisionView, Reading};
 
+/// The uptime by which a stopped guest that the boot has started should be off again.
+const OFF_AGAIN_AFTER_BOOT_SECS: u64 = 300;
+
 pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let in_place = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
     let halfway = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Halfway, .. });
@@ -167,7 +170,7 @@ fn find_danger(context: &CaseContext, keeps_guests: bool, is_undone: bool) -> Re
 /// # Errors
 /// There is a danger.
 fn report_danger(context: &mut CaseContext, danger: Option<Wait>) -> Result<(), Wait> {
-    let danger = danger.map(|wait| excuse_start_at_boot(wait, context));
+    let danger = danger.and_then(|wait| excuse_start_at_boot(wait, context));
     let earlier_warning = context.case.owed.work_order.as_ref().and_then(|order| order.warning.clone());
     warn_on_work_order(context, danger.as_ref());
 
@@ -245,11 +248,12 @@ pub(crate) fn unexpected_guests_wait(context: &CaseContext) -> Result<Option<Wai
 }
 
 /// A node that is switched on starts the guests that stayed on it. That is the usual end of the work, and wakes nobody.
-fn excuse_start_at_boot(wait: Wait, context: &CaseContext) -> Wait {
+/// Those that pitlane is shutting down again need no warning at all.
+fn excuse_start_at_boot(wait: Wait, context: &CaseContext) -> Option<Wait> {
     let CaseContext { case, view, .. } = context;
     // If unknown, operators are paged.
     let (Wait::Drain(DrainWait::GuestsStartedOnNode { guests }), Ok(cluster)) = (&wait, view.cluster()) else {
-        return wait;
+        return Some(wait);
     };
 
     // Proxmox lists no uptime in a node's first seconds.
@@ -264,11 +268,14 @@ fn excuse_start_at_boot(wait: Wait, context: &CaseContext) -> Wait {
         is_left_by_failure || was_shut_down || case.owed.stopped_guests.contains_key(id)
     };
 
-    if has_booted && guests.iter().all(has_stayed) {
-        DrainWait::GuestsStartedAtBoot { guests: guests.clone() }.into()
-    } else {
-        wait
+    if !has_booted || !guests.iter().all(has_stayed) {
+        return Some(wait);
     }
+
+    let has_just_booted = uptime_secs.is_none_or(|secs| secs < OFF_AGAIN_AFTER_BOOT_SECS);
+    let mut guests = guests.clone();
+    guests.retain(|id| !(has_just_booted && case.owed.stopped_guests.contains_key(id)));
+    (!guests.is_empty()).then(|| DrainWait::GuestsStartedAtBoot { guests }.into())
 }
 
 /// The technician's claim that the work is done, from a request or from the ticket system.
