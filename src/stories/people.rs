@@ -78,6 +78,10 @@ impl StoryRunner {
         };
         let (open, words) = match words {
             ["case", id, rest @ ..] => (self.find_case(CaseId(parse_number(id)?)).await?, rest),
+            ["about", node, rest @ ..] => {
+                let cases = self.store.cached_cases().await?;
+                (cases.iter().find(|case| case.is_open() && case.node.as_str() == *node).cloned(), rest)
+            }
             rest => (self.newest_open_case().await?, rest),
         };
         let case = || open.as_ref().map(|case| case.id).unwrap_or(CaseId(0));

@@ -33,7 +33,7 @@ fn draw_site(seed: u64) -> (HealthySite, GeneratedCluster) {
              after {node}:handed-over 30s technician opens {node}\n\
              after {node}:handed-over 40s hardware {node} fan FAN3 good\n\
              after {node}:handed-over 50s technician closes {node}\n\
-             after {node}:handed-over 4m ask done"
+             after {node}:handed-over 4m ask about {node} done"
         )
     });
     (site, cluster)
