@@ -163,7 +163,7 @@ async fn ha_is_disarmed_and_armed_through_any_member() {
 async fn ha_is_disarmed_until_the_boot_or_at_least_disarmed() {
     let until_boot = "192.0.2.1: ha disarm-until-boot";
     let lacks_verb = "case $* in *until-boot) exit 2;; esac";
-    for (body, calls) in [("exit 0", vec![until_boot]), (lacks_verb, vec![until_boot, "192.0.2.1: ha disarm"])] {
+    for (body, calls) in [("exit 0", vec![until_boot]), (lacks_verb, vec![until_boot, "192.0.2.2: ha disarm"])] {
         let dir = temp_dir();
 
         assert_eq!(scripted_helper(dir.path(), body).disarm_ha_until_boot().await, Ok(()));

@@ -341,7 +341,8 @@ fn setup_script_variables(ssh_public_key: &str, needs_token: bool, args: &InitAr
 }
 
 fn build_commands_to_install_arming() -> String {
-    let (script, unit) = (quote_verbatim(ARMING_SCRIPT), quote_verbatim(ARMING_UNIT));
+    let script = quote_verbatim(ARMING_SCRIPT);
+    let unit = quote_verbatim(ARMING_UNIT);
     format!(
         r#"set -eu
 printf %s {script} | install -m 755 /dev/stdin "$ROOT/usr/local/sbin/pitlane-arm-ha"

@@ -268,23 +268,27 @@ impl SimCluster {
         let runs_in = |world: &Self, id: &GuestId| {
             world.guests.get(id).is_some_and(|guest| guest.has_booted()) && !world.has_lost_storage(*id)
         };
-        let is_requested =
-            |world: &Self, id: &GuestId, state| world.ha.resources.get(id).is_some_and(|one| one.requested == state);
+        let is_noted_as_stopped =
+            |world: &Self, id: &GuestId| world.ha.resources.get(id).is_some_and(|one| one.requested == "stopped");
         let awaits_start =
             self.safety.cluster_stop.order.is_some() || self.nodes.values().any(|node| !node.is_joined());
         for id in &comparison.ran_at_order {
             let outcome = match (runs_in(self, id), runs_in(&plain, id)) {
                 (true, true) | (false, false) => SimGuestOutcome::SameBoot,
                 (true, false) => SimGuestOutcome::BetterBoot,
-                (false, true) if awaits_start && is_requested(self, id, "stopped") => SimGuestOutcome::StoppedThroughHa,
+                (false, true) if awaits_start && is_noted_as_stopped(self, id) => SimGuestOutcome::StoppedThroughHa,
                 (false, true) if comparison.locked.contains(id) => SimGuestOutcome::NotComparable,
                 (false, true) => SimGuestOutcome::Worse,
             };
             self.record_outcome(outcome, || format!("guest {id} runs again only with poweroff"));
         }
 
-        // A guest that HA is to run was only off at the order because its node had failed.
-        for id in comparison.woken.difference(&woken_in_plain).filter(|id| !is_requested(&plain, id, "started")) {
+        // Proxmox tries to start these in the copy too, where a storage may just be late.
+        let is_due_to_start = |id: &GuestId| match plain.ha.resources.get(id) {
+            Some(resource) => resource.requested == "started",
+            None => plain.guests.get(id).is_some_and(|guest| guest.onboot),
+        };
+        for id in comparison.woken.difference(&woken_in_plain).filter(|id| !is_due_to_start(id)) {
             self.record_outcome(SimGuestOutcome::Worse, || format!("guest {id} stays off only with poweroff"));
         }
     }
