@@ -35,7 +35,7 @@ pub(crate) fn list_disk_copies(case: &Case) -> Vec<(GuestId, &NodeName)> {
     copies
 }
 
-pub(super) fn ensure_disks_are_freshly_read(
+pub(crate) fn ensure_disks_are_freshly_read(
     id: GuestId,
     node: &NodeName,
     case: &Case,

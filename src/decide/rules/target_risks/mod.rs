@@ -4,7 +4,7 @@
 mod failing_storage;
 mod fresh_disks;
 
-pub(crate) use fresh_disks::{FRESH_DISK_READING, list_disk_copies};
+pub(crate) use fresh_disks::{FRESH_DISK_READING, ensure_disks_are_freshly_read, list_disk_copies};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::PowerState;
@@ -87,7 +87,7 @@ pub(crate) fn find_unaccepted_risk(
     case: &Case,
     view: &DecisionView,
 ) -> Result<Option<MigrationObstacle>, Wait> {
-    fresh_disks::ensure_disks_are_freshly_read(id, node, case, view)?;
+    ensure_disks_are_freshly_read(id, node, case, view)?;
     let mut risks = list_move_risks(id, [node], &case.node, view)?;
     if let Phase::Draining { clearance, .. } = &case.phase {
         risks.retain(|risk| !risk.is_accepted_by(clearance.plan()));

@@ -40,7 +40,7 @@ use crate::rules::emptiness::active_guests_on;
 use crate::rules::guest_locks::{guest_locked_wait, may_run_only_for_backup};
 use crate::rules::migratability::{Migratability, MigrationTargets, migratability_in_case};
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
-use crate::rules::target_risks::find_unaccepted_risk;
+use crate::rules::target_risks::{ensure_disks_are_freshly_read, find_unaccepted_risk, list_disk_copies};
 use crate::rules::targets::find_faulty_targets;
 
 /// Moves every guest of the plan off the node. Returns `Ok` when no guest is left that has to go.
@@ -170,6 +170,9 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
 
     let policy = context.view.case_policy(&context.case)?;
     let approved = clearance.plan();
+    for (id, target) in list_disk_copies(&context.case).into_iter().filter(|(id, _)| approved.ha.contains_key(id)) {
+        ensure_disks_are_freshly_read(id, target, &context.case, context.view)?;
+    }
     let lost = BTreeMap::new();
     let failed_at = BTreeMap::new();
     let moves = &approved.moves;
