@@ -141,7 +141,7 @@ async fn the_real_helper_behind_a_real_sshd() {
 
     let seen = helper.read_helper_status(&node_set(&[])).await;
     let view = seen.last_value().unwrap_or_else(|| panic!("{seen:?}")).clone();
-    assert_eq!((view.member.as_str(), view.version.as_str(), view.quorate), ("pve1", "6", true));
+    assert_eq!((view.member.as_str(), view.version.as_str(), view.quorate), ("pve1", "7", true));
     let seen = helper.read_helper_status(&node_set(&["pve1"])).await;
     assert_eq!(seen.last_value().map(|view| view.member.as_str()), Some("pve2"), "{seen:?}");
 
