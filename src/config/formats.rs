@@ -6,7 +6,7 @@ use pitlane_model::alert::matcher::LabelMatcher;
 use pitlane_model::calendar::{CalendarDate, ClockTime, NamedTimeZone};
 use pitlane_model::certificate_pin::strip_fingerprint_label;
 use pitlane_model::rules::rounds::schedule::DayRule;
-use pitlane_model::text::address::{ensure_unambiguous_host, remove_harmless_leading_zeros};
+use pitlane_model::text::address::ensure_unambiguous_host;
 use pitlane_model::text_format;
 use pitlane_model::time::Period;
 use serde_json::Value;
@@ -78,27 +78,11 @@ pub(crate) fn convert_value_by_schema_format(schema: &Value, value: Value) -> Re
     .map(|()| value)
 }
 
-/// Corrects a value whose intended meaning is obvious, such as a size without a unit. Returns the value to use and a
-/// note.
-///
-/// Such a value does not make the file invalid, because an older version may have accepted it. After an upgrade, a
-/// service with a node in maintenance must still start.
+/// Handles a value that is probably a slip, such as a URL that was copied from a browser. Returns the value to use and
+/// a note.
 pub(crate) fn correct_obvious_mistake_with_note(schema: &Value, value: &Value) -> Option<(Value, String)> {
     let text = value.as_str()?;
     let (corrected, why) = match schema["format"].as_str()? {
-        "url" | "https-url" | "host" | "ipmi-address" | "socket-address"
-            if let Some(unpadded) = remove_harmless_leading_zeros(text) =>
-        {
-            (unpadded, "its address has leading zeros, which are left out; write it without them".to_owned())
-        }
-        // Read a small number without a unit as MiB, the unit that Proxmox uses. A size of 2048 cannot sensibly mean
-        // bytes.
-        "size" if text.parse().is_ok_and(|count: u64| (1..1 << 20).contains(&count)) => {
-            let corrected = format!("{text}MiB");
-            let why = format!("{text} has no unit and counts as {corrected}; write that");
-            (corrected, why)
-        }
-        "duration" if schema["formatNearest"] == true => clamp_duration_with_note(text, schema)?,
         "duration" => (text.to_owned(), warn_if_minutes_replace_days(text, schema)?),
         "url" | "https-url" => correct_page_url_with_note(text, schema["pages"].as_array()?)?,
         _ => return None,
@@ -113,16 +97,6 @@ fn warn_if_minutes_replace_days(text: &str, schema: &Value) -> Option<String> {
         return None;
     }
     text.parse::<Period>().ok()?.warn_if_only_minutes()
-}
-
-/// For a duration outside its range, returns the nearest bound and a note.
-fn clamp_duration_with_note(text: &str, schema: &Value) -> Option<(String, String)> {
-    let why = validate_duration(text, schema).err()?;
-    let span: Period = text.parse().ok()?;
-    let bounds = ["formatMinimum", "formatMaximum"].map(|key| schema[key].as_str());
-    let [least, most] = bounds.map(|bound| bound.and_then(|text| text.parse::<Period>().ok()));
-    let bound = if least.is_some_and(|least| span < least) { bounds[0] } else { most.and(bounds[1]) }?;
-    Some((bound.to_owned(), format!("{bound} is used, because {why}")))
 }
 
 /// Handles a URL that was copied from one of the system's web pages: returns the URL to use and a note.
@@ -247,6 +221,11 @@ const SIZES: [(&str, u64); 5] = [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 <
 
 /// Parses `2GiB`, `256MiB` or `1073741824` into bytes.
 fn parse_size(text: &str) -> Result<u64, String> {
+    // Proxmox counts in MiB, so whoever writes 2048 does not mean bytes.
+    if text.parse().is_ok_and(|count: u64| (1..1 << 20).contains(&count)) {
+        return Err(format!("{text} has no unit; write for example {text}MiB"));
+    }
+
     SIZES
         .into_iter()
         .find_map(|(unit, size)| text.strip_suffix(unit).map(|count| (count.trim(), size)))
@@ -296,6 +275,7 @@ mod tests {
             ("size", "2GiB", json!(2_u64 << 30), "2GB"),
             ("size", "1 KiB", json!(1024), "99999999TiB"),
             ("size", "2147483648", json!(2_u64 << 30), "GiB"),
+            ("size", "2048MiB", json!(2_u64 << 30), "2048"),
             ("size", "0", json!(0), "2 GB"),
             ("sha256", colons.as_str(), json!(digits), "ab:cd"),
             ("sha256", digits.as_str(), json!(digits), ""),

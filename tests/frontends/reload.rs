@@ -147,9 +147,9 @@ fn another_cluster_is_accepted_without_an_open_case() {
 fn a_reload_prints_only_the_notes_that_are_new() {
     let service = TestService::start("");
     let plain = service.read_file("pitlane.yaml");
-    service.write_file("pitlane.yaml", &format!("{plain}packing: {{node_reserve: 2048}}\n"));
+    service.write_file("pitlane.yaml", &format!("{plain}limits: {{backup_max_age: 2m}}\n"));
     let (_, out, err) = service.run_cli("operate", &["reload"]);
-    assert!(out.contains("2048 has no unit"), "{out}{err}");
+    assert!(out.contains("limits.backup_max_age: "), "{out}{err}");
     let (code, out, err) = service.run_cli("operate", &["reload"]);
     assert!(code == 0 && !out.contains("Note:"), "{out}{err}");
 }

@@ -3,8 +3,6 @@
 
 use std::fs;
 
-use pitlane_model::time::Period;
-
 use super::{
     CERTIFICATE, SSH_KEY, assert_each_edit_causes_one_mistake, load_config_and_format_mistakes,
     load_config_and_format_notes, load_config_with_files,
@@ -136,15 +134,11 @@ fn certificates_and_keys_are_read_as_they_will_be_used() {
     );
 }
 
-/// After an upgrade, a service with a node in maintenance must still start with the files that an older version
-/// accepted.
 #[test]
-fn a_slip_in_a_number_or_an_address_is_corrected_and_noted() {
+fn an_address_that_was_copied_from_a_browser_is_corrected_and_noted() {
     let good = "proxmox: {endpoints: [{node: pve1, url: 'https://192.0.2.11:8006/'}], token_file: token}\n\
          prometheus: {url: 'http://127.0.0.1:9090/prometheus/'}\n\
-         alertmanager: {urls: ['http://127.0.0.1:9093']}\n\
-         packing: {node_reserve: 2147483648, guest_overhead: 0}\n\
-         limits: {restore_rate: 100MiB, migration_max: 1h, fresh_for: 15s, ha_stuck_after: 90s}\n";
+         alertmanager: {urls: ['http://127.0.0.1:9093']}\n";
     assert_each_edit_causes_one_mistake(
         good,
         &[
@@ -158,30 +152,36 @@ fn a_slip_in_a_number_or_an_address_is_corrected_and_noted() {
             ("prometheus/'", "prometheus/query'", "unless a proxy has it so"),
             ("9093'", "9093/#/alerts'", "write only http://127.0.0.1:9093"),
             ("9093'", "9093/api/v2/alerts?active=true'", "write only http://127.0.0.1:9093"),
-            ("2147483648", "2048", "4:25: packing.node_reserve: 2048 has no unit and counts as 2048MiB"),
-            ("100MiB", "100", "limits.restore_rate: 100 has no unit and counts as 100MiB"),
-            (
-                "1h",
-                "0",
-                "limits.migration_max: 1m is used, because 0 is out of range; write 1m or more: a migration that takes longer is cancelled",
-            ),
-            (
-                "15s",
-                "15m",
-                "limits.fresh_for: 2m is used, because 15m is out of range; write 1s to 2m: older facts are not acted on",
-            ),
-            ("90s", "0s", "limits.ha_stuck_after: 10s is used, because 0s is out of range"),
         ],
         |text| load_config_and_format_notes(text, &[("token", TOKEN)]),
     );
-    let slips = good.replace("8006/", "8006/#v1:0").replace("2147483648", "2048").replace("15s", "15m");
-    let slips = slips.replace("prometheus/'", "prometheus/query'");
+    let slips = good.replace("8006/", "8006/#v1:0").replace("prometheus/'", "prometheus/query'");
     let config = load_config_with_files(&slips, &[("token", TOKEN)]).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let endpoint = config.proxmox.as_ref().map(|proxmox| proxmox.endpoints[0].url.as_str());
     let prometheus = config.prometheus.as_ref().map(|prometheus| prometheus.url.as_str());
     assert_eq!(endpoint, Some("https://192.0.2.11:8006"));
     assert_eq!(prometheus, Some("http://127.0.0.1:9090/prometheus/query"));
-    assert_eq!((config.rules.packing.node_reserve, config.rules.limits.fresh_for), (2 << 30, Period::mins(2)));
+}
+
+#[test]
+fn a_size_without_a_unit_and_a_limit_out_of_range_are_mistakes() {
+    let good = "packing: {node_reserve: 2147483648, guest_overhead: 0}\n\
+         limits: {restore_rate: 100MiB, migration_max: 1h, fresh_for: 15s, ha_stuck_after: 90s}\n";
+    assert_each_edit_causes_one_mistake(
+        good,
+        &[
+            ("2147483648", "2048", "1:25: packing.node_reserve: 2048 has no unit; write for example 2048MiB"),
+            ("100MiB", "100", "limits.restore_rate: 100 has no unit; write for example 100MiB"),
+            (
+                "1h",
+                "0",
+                "limits.migration_max: 0 is out of range; write 1m or more: a migration that takes longer is cancelled",
+            ),
+            ("15s", "15m", "limits.fresh_for: 15m is out of range; write 1s to 2m: older facts are not acted on"),
+            ("90s", "0s", "limits.ha_stuck_after: 0s is out of range; write 10s or more"),
+        ],
+        |text| load_config_and_format_mistakes(text, &[]),
+    );
 }
 
 /// If a secret or certificate file looks wrong and only one outside system needs it, it causes just a note. The

@@ -22,6 +22,7 @@ fn a_bmc_with_a_mistake_is_left_out_and_the_others_stay() {
     for (second, left_out) in [
         ("ipmi: 192.0.2.22, password_file: long", vec!["pve2"]),
         ("redfish: 'https://192.0.2.022', password_file: short", vec!["pve2"]),
+        ("redfish: 'https://10.000.002.001:8443', password_file: short", vec!["pve2"]),
         ("ipmi: '192.0.2.21:623', password_file: short", vec!["pve1", "pve2"]),
     ] {
         let first = "ipmi: 192.0.2.21, password_file: short";
@@ -61,12 +62,4 @@ fn a_calendar_whose_file_cannot_be_read_is_closed() {
 fn another_mistake_keeps_the_service_from_starting_and_all_are_named() {
     let yaml = "mode: sometimes\nbmc: {nodes: {pve1: {user: a, ipmi: 192.0.2.21, password_file: long}}}";
     assert_eq!(load_with_mistakes(yaml, &[]).expect_err("no such mode").as_slice().len(), 2);
-}
-
-#[test]
-fn leading_zeros_that_change_no_number_get_a_note() {
-    let yaml = "bmc: {nodes: {pve1: {user: a, redfish: 'https://10.000.002.001:8443', password_file: short}}}";
-    let config = super::load_config_with_files(yaml, &[("short", "secret")]).expect("valid");
-    assert_eq!(config.bmc.nodes.values().next().expect("a BMC").redfish.as_deref(), Some("https://10.0.2.1:8443"));
-    assert!(config.notes[0].text.contains("leading zeros"));
 }

@@ -263,7 +263,6 @@ pub struct LoopLimits {
     #[schemars(extend(
         "formatMinimum" = "1s",
         "formatMaximum" = "2m",
-        "formatNearest" = true,
         "formatReason" = "older facts are not acted on, and within two minutes HA may have started the guests elsewhere"
     ))]
     pub fresh_for: Period,
@@ -273,10 +272,10 @@ pub struct LoopLimits {
     /// How long all placement groups must be clean before noout is cleared.
     pub clean_for: Period,
     /// A migration is cancelled after this time, or after twice its expected time if that is longer.
-    #[schemars(extend("formatMinimum" = "1m", "formatNearest" = true, "formatReason" = "a migration that takes longer is cancelled"))]
+    #[schemars(extend("formatMinimum" = "1m", "formatReason" = "a migration that takes longer is cancelled"))]
     pub migration_max: Period,
     /// How long an HA guest may stay on a draining node without moving before it is reported as stuck.
-    #[schemars(extend("formatMinimum" = "10s", "formatNearest" = true, "formatReason" = "HA checks its guests every ten seconds"))]
+    #[schemars(extend("formatMinimum" = "10s", "formatReason" = "HA checks its guests every ten seconds"))]
     pub ha_stuck_after: Period,
     /// How long HA has to move its guests back after maintenance mode ends, before pitlane requests the migrations.
     pub ha_return_within: Period,

@@ -49,15 +49,6 @@ pub fn ensure_unambiguous_host(target: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// The target without the leading zeros of its IPv4 address, if they leave each number the same in octal and decimal.
-pub fn remove_harmless_leading_zeros(target: &str) -> Option<String> {
-    let host = host_of_target(target);
-    let unpad = |part: &str| part.parse::<u8>().ok().filter(|number| *number < 8 || !part.starts_with('0'));
-    let numbers: Vec<u8> = host.split('.').map(unpad).collect::<Option<_>>()?;
-    let unpadded = IpAddr::from(<[u8; 4]>::try_from(numbers).ok()?).to_string();
-    (unpadded != host).then(|| target.replacen(host, &unpadded, 1))
-}
-
 fn host_of_target(target: &str) -> &str {
     let without_scheme = target.split_once("://").map_or(target, |(_, rest)| rest);
     let authority = without_scheme.split(['/', '?', '#']).next().unwrap_or_default();
