@@ -32,13 +32,6 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
-{{- /* With OrderedReady, Kubernetes never replaces a pod that is not ready, so a wrong value could not be corrected.
-The field cannot be changed, so an installed StatefulSet keeps its own, and NOTES.txt says how to replace it. */ -}}
-{{- define "pitlane.podManagementPolicy" -}}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "pitlane.fullname" .) -}}
-{{- dig "spec" "podManagementPolicy" "Parallel" $installed -}}
-{{- end }}
-
 {{- define "pitlane.serviceHost" -}}
 {{ include "pitlane.fullname" . }}.{{ .Release.Namespace }}.svc
 {{- end }}

@@ -7,7 +7,8 @@ metadata:
     {{- include "pitlane.labels" . | nindent 4 }}
 spec:
   replicas: 1
-  podManagementPolicy: {{ include "pitlane.podManagementPolicy" . }}
+  # With OrderedReady, Kubernetes never replaces a pod that is not ready, so a wrong value could not be corrected.
+  podManagementPolicy: Parallel
   serviceName: {{ include "pitlane.fullname" . }}
   # The volume records the changes that pitlane has to undo, so it outlives the release.
   persistentVolumeClaimRetentionPolicy:

@@ -1,4 +1,4 @@
-"""What kubernetes-test does inside kubernetes-lab: one release from its installation to its removal, then one of chart 1.0.0."""
+"""What kubernetes-test does inside kubernetes-lab: one release from its installation to its removal."""
 import base64
 import copy
 import json
@@ -34,16 +34,12 @@ from chart_user import (
 )
 from checks import check, finish
 
-# `helm package` of the chart at 14a0e9e2.
-RELEASED_CHART = TOP / "tests/data/chart/pitlane-1.0.0.tgz"
-CLAIM = ("persistentvolumeclaim", "state-pitlane-0")
-
 readme = Readme()
 [BUILD_IMAGE] = readme.take("1. Build an image")
 [MAKE_TOKEN, CREATE_SECRETS] = readme.take("2. Create two Secrets")
 [INSTALL] = readme.take("3. Write the values and install")
 [STATUS] = readme.take("Run a command")
-[UPGRADE, REPLACE_STATEFUL_SET] = readme.take("Change the values, or upgrade")
+[UPGRADE] = readme.take("Change the values, or upgrade")
 [UPDATE_TOKENS] = readme.take("Change a token or another Secret")
 [LIST_OWED, UNINSTALL] = readme.take("Uninstall")
 [STOP_SERVICE, OPEN_STORE, RESTORE_STORE, CLOSE_STORE, START_SERVICE] = readme.take("Open the store without the service")
@@ -207,41 +203,6 @@ def check_volume_outlives_the_release() -> None:
     check("the new release takes the drain back", served_proxmox.list_guests("pve3") == [301, 302])
 
 
-def check_released_chart_upgrades(values: dict) -> None:
-    paste(UNINSTALL)
-    paste("kubectl delete %s %s" % CLAIM)
-    create_volume("volume-of-released-chart")
-    paste("helm install pitlane %s -f values.yaml" % shlex.quote(str(RELEASED_CHART)))
-    wait_for_ready_pod()
-    run_pitlane("pause --reason 'set under the released chart'")
-    claim = get_uid(*CLAIM)
-
-    def check_state_is_kept(when: str) -> None:
-        wait_for_ready_pod()
-        check("the volume is the same " + when, get_uid(*CLAIM) == claim)
-        check("the store is the same " + when, "set under the released chart" in paste(STATUS))
-
-    write_values(values | {"log": {"level": "debug"}})
-    delete_stateful_set, *_ = find_note_commands(paste(UPGRADE))
-    check_state_is_kept("after a plain upgrade")
-
-    pod = get_uid("pod", "pitlane-0")
-    output = paste(delete_stateful_set + "\n" + UPGRADE)
-    check_state_is_kept("after the step in the notes")
-    check("the step keeps the pod", get_uid("pod", "pitlane-0") == pod)
-    check("the step ends the warning", "WARNING" not in output, output)
-
-    write_values(with_empty_certificate(values))
-    paste(UPGRADE)
-    wait_for_crashing_pod()
-    write_values(values)
-    paste(UPGRADE)
-    check_state_is_kept("after a wrong value was corrected")
-
-    paste(REPLACE_STATEFUL_SET)
-    check_state_is_kept("after the step in the README")
-
-
 def check_chart(image: str) -> None:
     enforce_pod_security(image)
     create_volume("volume")
@@ -255,7 +216,6 @@ def check_chart(image: str) -> None:
     check_drain_outlives_its_pod()
     check_store_is_restored()
     check_volume_outlives_the_release()
-    check_released_chart_upgrades(values)
     check("every section of the README was pasted", not readme.unused, readme.unused)
 
 
