@@ -35,10 +35,8 @@ const STAND_INS: &[(&str, &[&str])] = &[
 ];
 /// How often a read-only command is repeated, each time half a simulated minute later.
 const WAITS_MAX: usize = 20;
-/// A page of at most this many words only keeps a released path alive, and links to its successor.
-const STUB_WORDS_MAX: usize = 20;
 /// Commands that change nothing, and may therefore be repeated.
-const READ_ONLY_COMMANDS: [&str; 19] = [
+const READ_ONLY_COMMANDS: [&str; 15] = [
     "alerts",
     "cases",
     "check",
@@ -48,14 +46,10 @@ const READ_ONLY_COMMANDS: [&str; 19] = [
     "customers preview",
     "hardware",
     "news",
-    "nodes",
     "owed",
     "patches",
-    "plan",
     "recovery plan",
     "recovery trial",
-    "round plan",
-    "round show",
     "show",
     "status",
 ];
@@ -101,15 +95,7 @@ fn how_to_pages() -> Vec<String> {
     pages
 }
 
-fn is_stub(page: &str) -> bool {
-    let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(page)).expect("text");
-    text.split_whitespace().count() <= STUB_WORDS_MAX
-}
-
 fn follow_page(page: &str) {
-    if is_stub(page) {
-        return;
-    }
     let blocks = read_doc_blocks(page);
     assert!(blocks.iter().any(|block| block.kind == DocBlockKind::Commands), "docs/{page} shows no command");
     let mut shell = PageShell::with_copy_of_demo();
