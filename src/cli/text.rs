@@ -321,10 +321,11 @@ mod tests {
 
     use super::*;
 
-    /// The answer of an older service, with these further fields.
+    /// The status of an idle service, with these further fields.
     fn status_with(fields: Value) -> ServiceStatus {
         let mut status = json!({
-            "version": "0.2.0", "now": "2026-01-01T12:00:00Z", "mode": "approve", "ready": true, "turns": true,
+            "version": "1.0.0", "site": SiteFeatures::NONE,
+            "now": "2026-01-01T12:00:00Z", "mode": "approve", "ready": true, "turns": true,
             "not_asked": {}, "unreadable": 0, "pace": "10s", "kill_file": false, "cases": [], "faults": [], "unplaced": [],
         });
         status.as_object_mut().expect("an object").extend(fields.as_object().cloned().expect("an object"));
@@ -333,9 +334,7 @@ mod tests {
 
     #[test]
     fn no_faults_are_reported_only_if_the_hardware_is_watched() {
-        let older = status_with(json!({}));
-        assert_eq!(older.site, SiteFeatures::default());
-        assert_eq!(format_alerts_report(&older), "No hardware faults.\n");
+        assert_eq!(format_alerts_report(&status_with(json!({}))), "No hardware faults.\n");
         let unwatched = format_alerts_report(&status_with(json!({"lacks_alert_source": true})));
         assert!(unwatched.starts_with("The hardware is not watched."), "{unwatched}");
     }

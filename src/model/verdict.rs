@@ -62,7 +62,6 @@ impl Verdict {
 
 /// The result of one check of a verdict.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(from = "PublishedCheck", into = "PublishedCheck")]
 pub struct VerdictCheck {
     pub name: CheckName,
     pub answer: CheckAnswer,
@@ -73,35 +72,8 @@ pub struct VerdictCheck {
     /// Why the check does not pass. Never empty if it warns, blocks or is unknown.
     pub reasons: Vec<Wait>,
     /// What follows from the design of the cluster or from the policy, and calls for no action.
-    pub notes: Vec<Wait>,
-}
-
-/// The JSON form of a check. Scripts look for planned downtime among a check's `reasons`, so it stands there as well as
-/// in `notes`. It does not change the check's answer.
-#[derive(Serialize, Deserialize)]
-struct PublishedCheck {
-    name: CheckName,
-    answer: CheckAnswer,
-    reading: Message,
-    age: Option<Period>,
-    reasons: Vec<Wait>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    notes: Vec<Wait>,
-}
-
-impl From<VerdictCheck> for PublishedCheck {
-    fn from(VerdictCheck { name, answer, reading, age, mut reasons, notes }: VerdictCheck) -> Self {
-        reasons.extend(notes.iter().filter(|note| note.is_planned_downtime()).cloned());
-        Self { name, answer, reading, age, reasons, notes }
-    }
-}
-
-impl From<PublishedCheck> for VerdictCheck {
-    fn from(PublishedCheck { name, answer, reading, age, mut reasons, notes }: PublishedCheck) -> Self {
-        reasons.retain(|reason| !notes.contains(reason));
-
-        Self { name, answer, reading, age, reasons, notes }
-    }
+    pub notes: Vec<Wait>,
 }
 
 impl VerdictCheck {
@@ -219,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn planned_downtime_is_published_among_the_reasons_and_read_back_as_a_note() {
+    fn planned_downtime_is_published_as_a_note_and_not_as_a_reason() {
         let check = VerdictCheck {
             name: CheckName::Guests,
             answer: CheckAnswer::Pass,
@@ -230,8 +202,8 @@ mod tests {
         };
         let json = serde_json::to_value(&check).expect("JSON");
         assert_eq!(json["answer"], "pass");
-        assert_eq!(json["reasons"], serde_json::json!([{"wait": "container-restarts", "guest": 200}]));
-        assert_eq!(json["notes"], json["reasons"]);
+        assert_eq!(json["notes"], serde_json::json!([{"wait": "container-restarts", "guest": 200}]));
+        assert_eq!(json["reasons"], serde_json::json!([]));
         assert_eq!(serde_json::from_value::<VerdictCheck>(json).expect("a check"), check);
     }
 }

@@ -31,7 +31,9 @@ class Comparison:
         elif isinstance(then, dict) and isinstance(now, dict):
             yield from self.find_entry_losses(then, now, path, ".{}")
         elif isinstance(then, list) and isinstance(now, list):
-            key = next((key for key in IDENTIFYING_KEYS if is_identifying(key, then) and is_identifying(key, now)), None)
+            # A report sorts its waits by their length, which may differ, so they are paired by their start.
+            keys = ("first",) if path == ".waits" else IDENTIFYING_KEYS
+            key = next((key for key in keys if is_identifying(key, then) and is_identifying(key, now)), None)
             yield from self.find_entry_losses(index_by(key, then), index_by(key, now), path, "[{}]")
         elif then != now and not self.may_differ(then, now, path):
             yield f"{path} was {then!r:.200} and is {now!r:.200}"

@@ -84,8 +84,7 @@ pub enum ConcernKind {
     NodeOffline,
     /// A case has its node out of service.
     Work,
-    /// A case confirms its fault, or waits for its turn or its date. Also a kind of a later release.
-    #[serde(other)]
+    /// A case confirms its fault, or waits for its turn or its date.
     Waiting,
 }
 

@@ -7,8 +7,8 @@ use crate::time::Time;
 const TIMESTAMP_SHAPE: &[u8] = b"0000-00-00T00:00:00Z";
 
 impl Message {
-    /// Reads a sentence of pitlane that has no spans: a stored one, or one from an older service. Left as text are
-    /// timestamps in double quotes, which people wrote, and those in a longer word, such as the name of a backup.
+    /// Reads a sentence of pitlane that has no spans, such as a stored one. Left as text are timestamps in
+    /// double quotes, which people wrote, and those in a longer word, such as the name of a backup.
     pub fn from_stored(text: &str) -> Self {
         text.split_inclusive('\n').map(read_line).collect()
     }

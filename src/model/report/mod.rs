@@ -55,7 +55,7 @@ pub struct CaseReport {
     /// A description of the ending; empty while the case is open.
     pub ending: String,
     pub promises: Vec<PromisedDuration>,
-    /// The checks and other waits that blocked the case, longest first. Those for a recovery follow in order of time.
+    /// The checks and other waits that blocked the case, longest first.
     pub waits: Vec<WaitSummary>,
     /// What pitlane held, and when it was released.
     pub held: Vec<HeldItem>,

@@ -158,9 +158,7 @@ impl CaseReport {
         if self.waits.is_empty() {
             return out + message!("Nothing.\n\n");
         }
-        let mut longest_first: Vec<_> = self.waits.iter().collect();
-        longest_first.sort_by_key(|waited| (std::cmp::Reverse(waited.took), waited.first));
-        for waited in longest_first {
+        for waited in &self.waits {
             let times = if waited.times > 1 { message!(", {} times", waited.times) } else { Message::new() };
             out.push(message!(
                 "- {:stored}: {} since {}{times}\n",

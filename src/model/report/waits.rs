@@ -13,7 +13,6 @@ use crate::wait::{CheckWait, DrainWait, GuestWait, RepairWait, Wait};
 /// Sums up the waits. Each lasts from its journal entry to the next entry that ends a wait.
 pub(super) fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
     let mut all: Vec<WaitSummary> = Vec::new();
-    let mut for_recovery: Vec<WaitSummary> = Vec::new();
     for (n, entry) in entries.iter().enumerate() {
         let Some(wait) = wait_started_by(&entry.what) else { continue };
         let over =
@@ -30,16 +29,15 @@ pub(super) fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSu
         };
         let judged = matches!(wait, Wait::Check(CheckWait::Verdict { .. } | CheckWait::NotInPlaceNow { .. }));
         let took = age_at(over, entry.at);
-        let summaries = if is_wait_for_recovery(wait) { &mut for_recovery } else { &mut all };
         for reason in reasons {
             let what = reason.to_string();
             let would_have = judged.then(|| reason.prevented_harm()).flatten();
-            match summaries.iter_mut().find(|known| known.what == what) {
+            match all.iter_mut().find(|known| known.what == what) {
                 Some(known) => {
                     known.took = Period(known.took.0 + Duration::from_secs(took.as_secs()));
                     known.times += 1;
                 }
-                None => summaries.push(WaitSummary {
+                None => all.push(WaitSummary {
                     what,
                     first: entry.at,
                     took: Period::secs(took.as_secs()),
@@ -50,7 +48,6 @@ pub(super) fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSu
         }
     }
     all.sort_by_key(|waited| (std::cmp::Reverse(waited.took), waited.first));
-    all.append(&mut for_recovery);
     all.truncate(LINES_MAX);
     all
 }

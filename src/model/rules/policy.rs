@@ -342,13 +342,10 @@ pub struct SensorQuery {
     #[schemars(with = "Option<OneOrManyQueries>")]
     pub promql: Vec<String>,
     /// Also reads the node's BMC, if one is configured.
-    #[serde(default)]
-    #[schemars(default = "default_true")]
+    #[serde(default = "default_true")]
     pub bmc: bool,
 }
 
-/// Tells the JSON schema that `bmc` is true if a policy file omits it. serde's own default is `false`, which applies to
-/// bug reports from older versions that lack the field.
 fn default_true() -> bool {
     true
 }
@@ -362,7 +359,7 @@ enum OneOrManyQueries {
     Several(Vec<String>),
 }
 
-/// Reads a list of Prometheus expressions. Also accepts a single expression, as found in bug reports of older versions.
+/// Reads a list of Prometheus expressions, or a single one.
 fn deserialize_one_or_many_queries<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     Ok(match OneOrManyQueries::deserialize(deserializer)? {
         OneOrManyQueries::One(one) => vec![one],
@@ -370,8 +367,8 @@ fn deserialize_one_or_many_queries<'de, D: serde::Deserializer<'de>>(deserialize
     })
 }
 
-/// Whether a step of a policy's checklist asks for the server's serial number. Operators keep their own copies of
-/// released policies, in which only these first words mark that step.
+/// Whether a step of a policy's checklist asks for the server's serial number. A checklist is plain text, so only
+/// these first words mark that step.
 pub fn is_serial_number_step(step: &str) -> bool {
     ["compare", "Compare"].iter().any(|verb| step.starts_with(&format!("{verb} the serial number on the sheet")))
 }

@@ -7,19 +7,11 @@ use crate::text::words::format_list;
 
 /// It only chooses words, and never decides what pitlane does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct SiteFeatures {
     pub customers: bool,
     pub status_page: bool,
     /// People other than the operators do the work on the servers.
     pub technicians: bool,
-}
-
-impl Default for SiteFeatures {
-    /// An older service does not say what it uses, so everything is mentioned.
-    fn default() -> Self {
-        Self { customers: true, status_page: true, technicians: true }
-    }
 }
 
 impl SiteFeatures {
@@ -63,7 +55,10 @@ mod tests {
     #[test]
     fn the_start_of_a_recovery_names_only_what_the_site_has() {
         assert_eq!(SiteFeatures::NONE.describe_recovery_start(), "opens the case");
-        let unknown: SiteFeatures = serde_json::from_str("{}").expect("every field is optional");
-        assert_eq!(unknown.describe_recovery_start(), "opens the case, notifies customers and updates the status page");
+        let provider = SiteFeatures { customers: true, status_page: true, technicians: true };
+        assert_eq!(
+            provider.describe_recovery_start(),
+            "opens the case, notifies customers and updates the status page"
+        );
     }
 }

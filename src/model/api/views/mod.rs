@@ -83,7 +83,6 @@ pub struct ServiceStatus {
     /// The service's current time. All ages are computed from it, never from the client's clock.
     pub now: Time,
     pub mode: AutomationMode,
-    #[serde(default)]
     pub site: SiteFeatures,
     /// Neither the monitor nor another system can report a hardware fault.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -277,7 +276,6 @@ pub struct CaseView {
     /// and `safe_to_pull`.
     pub now: Time,
     pub case: Case,
-    #[serde(default)]
     pub site: SiteFeatures,
     /// The state of the case's node, and who has to act; `None` once the case is closed.
     #[serde(default)]
