@@ -111,18 +111,6 @@ pub enum CliCommand {
         /// Show every check with its reading, and what could be restored of each guest.
         #[arg(long)]
         all: bool,
-        /// Poll the cluster from here, even if a service runs. It changes nothing.
-        #[arg(long, hide = true)]
-        standalone: bool,
-    },
-    /// Show where a drain would move each guest.
-    ///
-    /// If the node has a case, it shows the plan of that case. The plan has its hash and the expected duration, from
-    /// the migrations of the last 30 days or from a default speed. While the verdict is no, it ends with the reasons.
-    Plan {
-        /// The node's name, as Proxmox shows it.
-        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
-        node: String,
     },
     /// Move all guests off a node, for maintenance.
     ///
@@ -136,8 +124,6 @@ pub enum CliCommand {
     /// It also shows the mode, open cases, alerts that match no node, and which configuration is in force. Exits with 4
     /// while pitlane cannot read the cluster, or a service that is in use does not work.
     Status,
-    /// List the nodes with their state, guests and open case.
-    Nodes,
     /// Show the health of the hardware, and what is not watched.
     ///
     /// Without a node it shows one line for each node, and the faulty parts. With a node it shows every part, with the
@@ -236,32 +222,6 @@ pub enum CliCommand {
     /// node it needs your word that nobody works on the server. Exits with 5 if the rest waits for you: the node is
     /// off, or pitlane is paused.
     Cancel(CancelArgs),
-    /// An older form of `cancel`, which does not wait.
-    ///
-    /// After the hand-over nothing is undone until a person says that nobody works on the server.
-    Abort {
-        /// The case's number, or its node's name.
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
-        case: CaseRef,
-        /// Why; it is recorded in the journal.
-        #[arg(long)]
-        reason: String,
-        #[command(flatten)]
-        wait: WaitArgs,
-    },
-    /// An older form of `cancel`, for a drain that has not ended.
-    ///
-    /// It is `abort` with a default reason, and is refused from the hand-over until `done`.
-    Undrain {
-        /// The case's number, or its node's name.
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
-        case: CaseRef,
-        /// Why; it is recorded in the journal.
-        #[arg(long, default_value = "the drain is not wanted any more")]
-        reason: String,
-        #[command(flatten)]
-        wait: WaitArgs,
-    },
     /// After the work: return the node to service.
     ///
     /// The guests move back after the health checks have passed for the soak time. At a terminal, or without the
@@ -282,17 +242,6 @@ pub enum CliCommand {
     },
     #[command(flatten)]
     Conversation(super::conversation::ConversationCommand),
-    /// An older form of `cancel --gone`, for a node that does not come back.
-    ///
-    /// Its guests stay where they are.
-    Retire {
-        /// The case's number, or its node's name.
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
-        case: CaseRef,
-        /// Why; it is recorded in the journal.
-        #[arg(long)]
-        reason: String,
-    },
     /// Accept a difference in the node's hardware, network or services after the work.
     Accept {
         /// The case's number, or its node's name.
@@ -311,7 +260,7 @@ pub enum CliCommand {
     /// Upgrade or reboot all nodes, one by one.
     ///
     /// See docs/how-to/rolling-updates.md.
-    #[command(name = "update", visible_aliases = ["round", "upgrade"])]
+    #[command(name = "update", visible_alias = "upgrade")]
     #[command(subcommand)]
     Round(RoundCommand),
     /// Bring back the guests of a dead node, and be ready for that.

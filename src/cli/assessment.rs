@@ -9,7 +9,7 @@ pub(crate) fn format_assessment(assessment: &ClusterAssessment) -> Message {
 }
 
 /// Empty unless a stop is in force.
-pub(crate) fn format_cluster_stop(assessment: &ClusterAssessment) -> Message {
+fn format_cluster_stop(assessment: &ClusterAssessment) -> Message {
     let Some(concern) = assessment.find_cluster_stop() else { return Message::new() };
     message!("{}.\n", concern.headline) + format_detail_and_choices(concern)
 }

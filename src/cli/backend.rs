@@ -96,13 +96,12 @@ pub trait LocalBackend: Send + Sync {
     /// member name or configuration key.
     async fn certificate_pin_states_by_server(&self, config: &ClusterConfig) -> BTreeMap<String, PinState>;
 
-    /// Observes the cluster once, in this process, and computes the verdict for one node or all. `location` is the
+    /// Observes the cluster once, in this process, and computes the verdict for each node. `location` is the
     /// store in which a service on this machine keeps its cases.
     async fn compute_verdicts(
         &self,
         config: &ClusterConfig,
         location: Option<&StoreLocation>,
-        only_node: Option<&NodeName>,
     ) -> Result<LocalVerdicts, CliError>;
 
     /// Computes recovery cards and plans from the store, without the service. `config` is `None` if the configuration
@@ -216,7 +215,7 @@ impl Diagnosis {
 /// The verdicts that a command has computed without the service.
 pub struct LocalVerdicts {
     pub verdicts: Vec<VerdictWithPlan>,
-    /// What the store and the cluster say about each node. Empty if the cluster cannot be read.
+    /// What the store and the cluster say about each node.
     pub situations: Vec<NodeSituation>,
 }
 

@@ -12,28 +12,21 @@ use super::case_ref::CaseRef;
 use super::client::ServiceClient;
 use super::command_loop::{LookAt, WithoutService};
 use super::exit::{CliError, CliExit, CliResult};
-use super::{Printer, cancel, cases, check, cluster_stop, done, drain, nodes, plan, request, show, status};
+use super::{Printer, cancel, cases, check, cluster_stop, done, drain, plan, request, show, status};
 
 /// How the command begins if no service runs; `None` if it is not one of these commands, or needs the service.
 pub(crate) fn find_way_without_service(command: &CliCommand) -> Option<WithoutService> {
     Some(match command {
-        CliCommand::Drain(args) if args.date.at.is_none() => {
-            WithoutService { is_standalone: args.standalone, ..WithoutService::look_at(LookAt::Hardware) }
+        CliCommand::Drain(args) if args.date.at.is_none() => WithoutService::look_at(LookAt::Hardware),
+        CliCommand::Status | CliCommand::Check { .. } | CliCommand::Cancel(_) => {
+            WithoutService::look_at(LookAt::Hardware)
         }
-        CliCommand::Status
-        | CliCommand::Nodes
-        | CliCommand::Check { standalone: false, .. }
-        | CliCommand::Plan { .. }
-        | CliCommand::Cancel(_)
-        | CliCommand::Abort { .. }
-        | CliCommand::Undrain { .. } => WithoutService::look_at(LookAt::Hardware),
         CliCommand::Cases
         | CliCommand::Show { .. }
         | CliCommand::Report { .. }
         | CliCommand::Done(_)
         | CliCommand::Approve { .. }
         | CliCommand::Note { .. }
-        | CliCommand::Retire { .. }
         | CliCommand::Accept { .. }
         | CliCommand::Heal { .. }
         | CliCommand::Retry { .. } => WithoutService::look_at(LookAt::Cases),
@@ -51,9 +44,7 @@ pub(crate) async fn run_case_command(client: &ServiceClient, command: &CliComman
     };
     match command {
         CliCommand::Status => status::show_status(client, printer).await,
-        CliCommand::Nodes => nodes::list_nodes(client, printer).await,
-        CliCommand::Check { node, all, .. } => check::run_check(client, node.as_deref(), *all, printer).await,
-        CliCommand::Plan { node } => plan::show_plan(client, node, printer).await,
+        CliCommand::Check { node, all } => check::run_check(client, node.as_deref(), *all, printer).await,
         CliCommand::Cases => cases::list_cases(client, printer).await,
         CliCommand::Show { case, log } => show::show_case(client, case, *log, printer).await,
         CliCommand::Report { case: Some(case), post_mortem, .. } => {
@@ -64,15 +55,12 @@ pub(crate) async fn run_case_command(client: &ServiceClient, command: &CliComman
         CliCommand::Drain(args) => drain::run_drain(client, args, printer).await,
         CliCommand::Done(args) => done::run_done(client, args, printer).await,
         CliCommand::Cancel(args) => cancel::run_cancel(client, args, printer).await,
-        CliCommand::Abort { case, reason, wait } => cancel::run_abort(client, case, reason, wait, printer).await,
-        CliCommand::Undrain { case, reason, wait } => cancel::run_undrain(client, case, reason, wait, printer).await,
         CliCommand::Approve { case, plan, wait } => {
             request::approve_plan(client, case.resolve_open_case(client).await?, plan.as_deref(), wait, printer).await
         }
         CliCommand::Note { case, text, call } => {
             submit(case, &|case| RequestKind::Note { case, text: text.clone(), call: *call }).await
         }
-        CliCommand::Retire { case, reason } => cancel::run_retire(client, case, reason, printer).await,
         CliCommand::Accept { case, part, reason } => {
             submit(case, &|case| RequestKind::Accept { case, part: part.clone(), reason: reason.clone() }).await
         }

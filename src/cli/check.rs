@@ -1,7 +1,6 @@
-//! `pitlane check`: whether one node, or each node, may leave now. The verdict comes from the service or is computed in
-//! this process.
+//! `pitlane check`: whether one node, or each node, may leave now.
 
-use pitlane_model::api::views::{ServiceStatus, VerdictWithPlan};
+use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::{JoinMessages, Message, message};
 use pitlane_model::node_state::{NodeCondition, NodeSituation};
@@ -20,11 +19,11 @@ use super::{GlobalArgs, LocalBackend, LocalVerdicts, Printer, node_state, plan, 
 pub(crate) async fn run_check(client: &ServiceClient, node: Option<&str>, all: bool, printer: Printer) -> CliResult {
     let node = node.map(super::parse_node_name).transpose()?;
     let status = client.fetch_status().await?;
-    let verdicts = fetch_verdicts(client, &status, node.as_ref()).await?;
+    let verdicts = fetch_verdicts(client, node.as_ref()).await?;
     // No node's state is known while the service cannot read the cluster.
     let situations = if status.members.is_empty() { &[] } else { status.nodes.as_slice() };
     let (Some(node), [one]) = (&node, verdicts.as_slice()) else {
-        return Ok(print_verdict_table(&verdicts, situations, &[], printer));
+        return Ok(print_verdict_table(&verdicts, situations, printer));
     };
     let situation = situations.iter().find(|situation| &situation.node == node);
     let is_in_service = situation.is_none_or(|it| {
@@ -39,7 +38,11 @@ pub(crate) async fn run_check(client: &ServiceClient, node: Option<&str>, all: b
         describe_how_other_cases_go_on(client, &status, node).await
     };
     printer.print_prose(one, || {
-        let checks = format_checks(&one.verdict, all, &[]);
+        let checks = if all {
+            verdict::format_full_verdict(&one.verdict)
+        } else {
+            verdict::format_verdict_summary(&one.verdict)
+        };
         if has_plan_to_show {
             // A NO does not list its warnings.
             let warnings = if one.verdict.is_clear() { PlanWarnings::LeftToVerdict } else { PlanWarnings::Listed };
@@ -57,43 +60,13 @@ pub(crate) async fn run_check(client: &ServiceClient, node: Option<&str>, all: b
     Ok(request::exit_for_verdict(&one.verdict))
 }
 
-/// Like [`run_check`], but never asks a service.
-pub(crate) async fn run_standalone_check(
-    global: &GlobalArgs,
-    node: Option<&str>,
-    all: bool,
-    backend: &dyn LocalBackend,
-    printer: Printer,
-) -> CliResult {
-    const OPTION: &[&str] = &["--standalone"];
-    let node = node.map(super::parse_node_name).transpose()?;
-    let LocalVerdicts { verdicts, situations } =
-        compute_verdicts_without_service(global, node.as_ref(), backend).await?;
-    let (Some(node), [one]) = (&node, verdicts.as_slice()) else {
-        return Ok(print_verdict_table(&verdicts, &situations, OPTION, printer));
-    };
-
-    let situation = situations.iter().find(|situation| &situation.node == node);
-    printer.print_prose(one, || add_node_state(&one.verdict, format_checks(&one.verdict, all, OPTION), all, situation));
-    Ok(request::exit_for_verdict(&one.verdict))
-}
-
-fn format_checks(verdict: &Verdict, all: bool, options_to_repeat: &[&str]) -> Message {
-    if all {
-        verdict::format_full_verdict(verdict)
-    } else {
-        verdict::format_verdict_summary(verdict, options_to_repeat)
-    }
-}
-
 /// Returns the exit status of the worst verdict.
 pub(crate) fn print_verdict_table(
     verdicts: &[VerdictWithPlan],
     situations: &[NodeSituation],
-    options_to_repeat: &[&str],
     printer: Printer,
 ) -> CliExit {
-    printer.print_prose(&verdicts.to_vec(), || render_verdict_table(verdicts, situations, options_to_repeat));
+    printer.print_prose(&verdicts.to_vec(), || render_verdict_table(verdicts, situations));
     let exits = verdicts.iter().map(|judged| request::exit_for_verdict(&judged.verdict));
     exits.max_by_key(|exit| exit_severity_rank(*exit)).unwrap_or(CliExit::Unseen)
 }
@@ -140,14 +113,13 @@ fn exit_severity_rank(exit: CliExit) -> u8 {
 
 pub(crate) async fn compute_verdicts_without_service(
     global: &GlobalArgs,
-    node: Option<&NodeName>,
     backend: &dyn LocalBackend,
 ) -> Result<LocalVerdicts, CliError> {
     let usage = |text: String| CliError::new(CliExit::Usage, text);
     let service = pitlane_config::load_usable_service_config(&global.config)
         .map_err(|mistakes| CliError::new(CliExit::Usage, describe_config_mistakes(global, &mistakes)))?;
     let config = service.find_cluster(global.cluster.as_deref()).map_err(usage)?;
-    backend.compute_verdicts(config, super::store_location(global).ok().as_ref(), node).await
+    backend.compute_verdicts(config, super::store_location(global).ok().as_ref()).await
 }
 
 /// Formats configuration mistakes. If pitlane is not set up, says so first, since `init` fixes that and editing does
@@ -175,20 +147,12 @@ pub(crate) fn missing_setup_hint(global: &GlobalArgs) -> Option<Message> {
     }
 }
 
-async fn fetch_verdicts(
-    client: &ServiceClient,
-    status: &ServiceStatus,
-    node: Option<&NodeName>,
-) -> Result<Vec<VerdictWithPlan>, CliError> {
+async fn fetch_verdicts(client: &ServiceClient, node: Option<&NodeName>) -> Result<Vec<VerdictWithPlan>, CliError> {
     if let Some(node) = node {
-        return fetch_verdicts_one_by_one(client, std::slice::from_ref(node)).await;
+        return Ok(vec![plan::fetch_plan(client, node, &Default::default()).await?]);
     }
 
-    let all: Vec<VerdictWithPlan> = match client.get_verdict_json("/api/v1/verdicts").await {
-        // An older service does not have this route.
-        Err(error) if error.exit != CliExit::Unseen => fetch_verdicts_one_by_one(client, &status.members).await?,
-        answer => answer?,
-    };
+    let all: Vec<VerdictWithPlan> = client.get_verdict_json("/api/v1/verdicts").await?;
     if all.is_empty() {
         return Err(CliError::new(
             CliExit::Unseen,
@@ -198,22 +162,11 @@ async fn fetch_verdicts(
     Ok(all)
 }
 
-async fn fetch_verdicts_one_by_one(
-    client: &ServiceClient,
-    nodes: &[NodeName],
-) -> Result<Vec<VerdictWithPlan>, CliError> {
-    let mut verdicts = Vec::new();
-    for node in nodes {
-        verdicts.push(plan::fetch_plan(client, node, &Default::default()).await?);
-    }
-    Ok(verdicts)
-}
-
 /// A longer reason is printed only for the first node that has it.
 const REPEATED_REASON_LENGTH_MAX: usize = 200;
 
 /// Renders one line per node, with its verdict and the first reason.
-fn render_verdict_table(verdicts: &[VerdictWithPlan], situations: &[NodeSituation], how: &[&str]) -> Message {
+fn render_verdict_table(verdicts: &[VerdictWithPlan], situations: &[NodeSituation]) -> Message {
     let mut rows = plain_table();
     let mut first_node_by_reason = std::collections::BTreeMap::new();
     for VerdictWithPlan { verdict, .. } in verdicts {
@@ -239,8 +192,8 @@ fn render_verdict_table(verdicts: &[VerdictWithPlan], situations: &[NodeSituatio
         _ => "Each YES is for one node alone.\n",
     };
     message!(
-        "May this node leave now?\n\n{}\n{alone}All reasons, and what helps:\n  [pitlane check {example} {how..}]\n\
-         Every check and warning:\n  [pitlane check {example} {how..} --all]\n",
+        "May this node leave now?\n\n{}\n{alone}All reasons, and what helps:\n  [pitlane check {example}]\n\
+         Every check and warning:\n  [pitlane check {example} --all]\n",
         render_table(rows)
     )
 }

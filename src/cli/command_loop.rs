@@ -34,8 +34,6 @@ pub trait CommandLoop: Send + Sync {
 /// Who runs the command.
 pub struct LoopCaller {
     pub token: Option<String>,
-    /// `--standalone` needs no token.
-    pub is_standalone: bool,
 }
 
 /// What a command needs of the loop, from the least to the most.
@@ -81,20 +79,18 @@ pub enum LoopRoute {
 /// How a command begins if no service runs.
 pub(crate) struct WithoutService {
     pub first_task: LoopTask,
-    /// Refuse to use a service.
-    pub is_standalone: bool,
     /// How long a response may take, if that is unusually long.
     pub response_timeout: Option<Duration>,
 }
 
 impl WithoutService {
     pub(crate) fn look_at(subject: LookAt) -> Self {
-        Self { first_task: LoopTask::Look(subject), is_standalone: false, response_timeout: None }
+        Self { first_task: LoopTask::Look(subject), response_timeout: None }
     }
 
     /// For a request that needs no look first, and must not wait for one.
     pub(crate) fn request_at_once() -> Self {
-        Self { first_task: LoopTask::Requests, is_standalone: false, response_timeout: None }
+        Self { first_task: LoopTask::Requests, response_timeout: None }
     }
 }
 

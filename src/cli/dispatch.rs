@@ -17,9 +17,9 @@ use super::exit::{CliError, CliExit, CliResult};
 use super::recovery::{self, vendor};
 use super::schedule::DateArgs;
 use super::{
-    LocalBackend, Printer, calls, case_commands, check, cluster_config_file, complete, connection_check, customers,
-    discover, doctor, explain, files, init, journal_lines, local, owed, planner, resolve, rounds, schedule,
-    status_page, store_location, text,
+    LocalBackend, Printer, calls, case_commands, cluster_config_file, complete, connection_check, customers, discover,
+    doctor, explain, files, init, journal_lines, local, owed, planner, resolve, rounds, schedule, status_page,
+    store_location, text,
 };
 
 /// The most deliveries that `alerts --unreadable` shows.
@@ -63,9 +63,6 @@ pub(crate) async fn dispatch_command(
     }
     let client = || ServiceClient::new(global);
     match command {
-        CliCommand::Check { node, all, standalone: true } => {
-            check::run_standalone_check(global, node.as_deref(), *all, backend, printer).await
-        }
         CliCommand::Doctor => doctor::run_doctor(global, backend, printer).await,
         CliCommand::Drill(args) => super::drill::run_drill(client()?, args, printer).await,
         CliCommand::Init(args) => init::run_init(global, args, backend, printer).await,
@@ -182,20 +179,15 @@ pub(crate) async fn dispatch_command(
         }
         // Only their forms that need the service get here.
         CliCommand::Status
-        | CliCommand::Nodes
         | CliCommand::Check { .. }
-        | CliCommand::Plan { .. }
         | CliCommand::Cases
         | CliCommand::Show { .. }
         | CliCommand::Report { .. }
         | CliCommand::Drain(_)
         | CliCommand::Done(_)
         | CliCommand::Cancel(_)
-        | CliCommand::Abort { .. }
-        | CliCommand::Undrain { .. }
         | CliCommand::Approve { .. }
         | CliCommand::Note { .. }
-        | CliCommand::Retire { .. }
         | CliCommand::Accept { .. }
         | CliCommand::Heal { .. }
         | CliCommand::Retry { .. }

@@ -95,7 +95,7 @@ fn is_service_expected(global: &GlobalArgs, backend: &dyn LocalBackend) -> bool 
     if global.url.is_some() {
         return true;
     }
-    let command_loop = backend.prepare_command_loop(global, LoopCaller { token: None, is_standalone: true });
+    let command_loop = backend.prepare_command_loop(global, LoopCaller { token: None });
     command_loop.ok().is_none_or(|command_loop| command_loop.is_service_expected())
 }
 
@@ -120,7 +120,7 @@ pub async fn examine_demo_setup(config: &ClusterConfig, backend: &dyn LocalBacke
     findings
 }
 
-/// Only the service has the monitor's readings. One of an older version lacks the route, and is reported as outdated.
+/// Only the service has the monitor's readings.
 async fn fetch_hardware_report(global: &GlobalArgs) -> Option<HardwareReport> {
     ServiceClient::new(global).ok()?.get_json("/api/v1/hardware").await.ok()
 }
@@ -307,8 +307,8 @@ async fn add_external_system_findings(
     SystemFacts { update_scripts, may_power_off, fan_watch }
 }
 
-/// Describes how the policies in `dir` differ from the shipped ones. A directory that an earlier version of pitlane
-/// wrote lacks later changes to those policies.
+/// Describes how the policies in `dir` differ from the shipped ones. The directory is the operator's, so an upgrade
+/// does not change it.
 fn describe_differences_from_shipped_policies(dir: &Path) -> Vec<Message> {
     let mut absent = Vec::new();
     let mut other = Vec::new();

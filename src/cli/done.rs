@@ -13,11 +13,10 @@ use super::request::{submit_and_await_acceptance, submit_request_for_open_case};
 use super::systemd_unit::instructions_for_starting_service;
 
 pub(crate) async fn run_done(client: &ServiceClient, args: &DoneArgs, printer: Printer) -> CliResult {
-    let DoneArgs { case, note, leave_guests, hands_off, wait } = args;
+    let DoneArgs { case, note, leave_guests, wait } = args;
     let deadline = WaitDeadline::from_timeout(wait.timeout);
     let id = case.resolve_open_case(client).await?;
-    let done =
-        |case| RequestKind::Done { case, note: note.clone(), hands_off: *hands_off, leave_guests: *leave_guests };
+    let done = |case| RequestKind::Done { case, note: note.clone(), hands_off: false, leave_guests: *leave_guests };
     let case = client.fetch_case(id).await?.case;
     if *leave_guests && let Some(by_ha) = case.describe_guests_that_ha_returns() {
         printer.print_hint(by_ha);

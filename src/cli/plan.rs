@@ -1,4 +1,4 @@
-//! `pitlane plan` and `pitlane drain --dry-run`: what a drain would do.
+//! What a drain would do, as `pitlane drain --dry-run` and `pitlane check` show it.
 
 use pitlane_model::ids::{GuestId, NodeName};
 use std::collections::BTreeSet;
@@ -12,10 +12,6 @@ use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::plan_text::PlanWarnings;
 use super::{DrainArgs, Printer, node_state, parse_node_name, plan_text, request, schedule};
-
-pub(crate) async fn show_plan(client: &ServiceClient, node: &str, printer: Printer) -> CliResult {
-    print_plan(client, &fetch_plan(client, &parse_node_name(node)?, &BTreeSet::new()).await?, None, printer).await
-}
 
 pub(crate) async fn show_dry_run(client: &ServiceClient, args: &DrainArgs, printer: Printer) -> CliResult {
     let scheduling = match &args.date.at {

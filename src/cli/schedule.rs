@@ -27,7 +27,7 @@ use super::{DrainArgs, Printer, node_state, outcome, request};
 pub struct DateArgs {
     /// Plan a maintenance window for this time, or move it there: "2027-01-12 22:00" in the local time zone,
     /// 2027-01-12T21:00Z, or +7d.
-    #[arg(long, value_name = "TIME", value_parser = parse_start_time, conflicts_with = "standalone")]
+    #[arg(long, value_name = "TIME", value_parser = parse_start_time)]
     pub at: Option<TimeArg>,
     /// The length of the window, until the guests are back. Default: the policy's time limit.
     #[arg(long = "for", value_name = "DURATION", value_parser = read_duration, requires = "at")]

@@ -78,7 +78,7 @@ mod tests {
         for (text, expected) in [
             (message!("Next: [pitlane show 1]\n"), format!("Next: {typed} show 1\n")),
             (message!("bob notes: {note}; see [pitlane doctor]"), format!("bob notes: {note}; see {typed} doctor")),
-            (message!("[pitlane nodes --cluster a]"), "pitlane --config 'my site.yaml' nodes --cluster a".to_owned()),
+            (message!("[pitlane cases --cluster a]"), "pitlane --config 'my site.yaml' cases --cluster a".to_owned()),
             (message!("[pitlane files x]"), "pitlane files x".to_owned()),
         ] {
             let completed = add_options(&text, &options);

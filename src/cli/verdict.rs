@@ -13,9 +13,8 @@ use super::screen::{fit_to_terminal, format_cell, render_table, table_with_heade
 /// The most causes of one kind (such as guests without a target) that are listed; the rest are only counted.
 const SAME_KIND_MAX: usize = 3;
 
-/// Formats a verdict to fit on one screen. `extra_options` are the command-line options to repeat in the suggested
-/// `--all` command.
-pub(crate) fn format_verdict_summary(verdict: &Verdict, cli_options_to_repeat: &[&str]) -> Message {
+/// Formats a verdict to fit on one screen.
+pub(crate) fn format_verdict_summary(verdict: &Verdict) -> Message {
     let clear = verdict.is_clear();
     let mut out = format_headline(verdict);
     let mut rows = Vec::new();
@@ -46,7 +45,7 @@ pub(crate) fn format_verdict_summary(verdict: &Verdict, cli_options_to_repeat: &
     if unlisted > 0 {
         out.push(message!("\n{} may end with that maintenance.", format_count(unlisted, "other obstacle")));
     }
-    out.push(message!("\n{}\n", summarize_unlisted_checks(verdict, clear, cli_options_to_repeat)));
+    out.push(message!("\n{}\n", summarize_unlisted_checks(verdict, clear)));
     out
 }
 
@@ -170,7 +169,7 @@ fn push_unique<T: PartialEq>(items: &mut Vec<T>, item: T) {
 }
 
 /// Counts the checks that were not listed: `The other checks: 12 pass, 1 warn (mds), 3 n/a.`
-fn summarize_unlisted_checks(verdict: &Verdict, verdict_is_clear: bool, cli_options_to_repeat: &[&str]) -> Message {
+fn summarize_unlisted_checks(verdict: &Verdict, verdict_is_clear: bool) -> Message {
     let mut counted = Vec::new();
     for answer in [CheckAnswer::Pass, CheckAnswer::Warn, CheckAnswer::NotApplicable] {
         let names: Vec<_> = checks_with_answer(verdict, answer).map(|check| check.name.to_string()).collect();
@@ -182,10 +181,7 @@ fn summarize_unlisted_checks(verdict: &Verdict, verdict_is_clear: bool, cli_opti
         }
     }
     let counted = if counted.is_empty() { message!("none") } else { counted.iter().join_messages(", ") };
-    message!(
-        "The other checks: {counted}. Each of them: [pitlane check {} --all {cli_options_to_repeat..}]",
-        verdict.node
-    )
+    message!("The other checks: {counted}. Each of them: [pitlane check {} --all]", verdict.node)
 }
 
 /// Shows how each guest could be restored if it were lost now.
@@ -231,15 +227,12 @@ mod tests {
         };
         let restarts =
             (101..=105).map(|guest| Wait::Guest(GuestWait::ContainerRestarts { guest: GuestId(guest) })).collect();
-        let out = format_verdict_summary(
-            &sample_verdict(vec![
-                sample_verdict_check(CheckName::Quorum, CheckAnswer::Unknown, silent(ReadingSource::Cluster)),
-                sample_verdict_check(CheckName::Ha, CheckAnswer::Unknown, silent(ReadingSource::Ha)),
-                sample_verdict_check(CheckName::Guests, CheckAnswer::Block, restarts),
-                sample_verdict_check(CheckName::Mds, CheckAnswer::Pass, Vec::new()),
-            ]),
-            &[],
-        );
+        let out = format_verdict_summary(&sample_verdict(vec![
+            sample_verdict_check(CheckName::Quorum, CheckAnswer::Unknown, silent(ReadingSource::Cluster)),
+            sample_verdict_check(CheckName::Ha, CheckAnswer::Unknown, silent(ReadingSource::Ha)),
+            sample_verdict_check(CheckName::Guests, CheckAnswer::Block, restarts),
+            sample_verdict_check(CheckName::Mds, CheckAnswer::Pass, Vec::new()),
+        ]));
         let lines: Vec<&str> = out.lines().filter(|line| !line.is_empty() && !line.starts_with(' ')).collect();
         assert_eq!(
             lines,
@@ -259,17 +252,18 @@ mod tests {
     fn planned_downtime_is_listed_although_its_check_passes() {
         let mut check = sample_verdict_check(CheckName::Guests, CheckAnswer::Pass, Vec::new());
         check.notes.push(Wait::Guest(GuestWait::ContainerRestarts { guest: GuestId(101) }));
-        let out = format_verdict_summary(&sample_verdict(vec![check]), &[]);
+        let out = format_verdict_summary(&sample_verdict(vec![check]));
         assert!(out.starts_with("YES, pve3 may leave now.\n\nnote  container 101"), "{out}");
     }
 
     #[test]
     fn warnings_are_listed_when_the_verdict_is_yes() {
         let warns = vec![Wait::Guest(GuestWait::ContainerRestarts { guest: GuestId(101) })];
-        let out = format_verdict_summary(
-            &sample_verdict(vec![sample_verdict_check(CheckName::Guests, CheckAnswer::Warn, warns)]),
-            &[],
-        );
+        let out = format_verdict_summary(&sample_verdict(vec![sample_verdict_check(
+            CheckName::Guests,
+            CheckAnswer::Warn,
+            warns,
+        )]));
         assert!(out.starts_with("YES, pve3 may leave now.\n\nwarn  container 101"), "{out}");
     }
 
@@ -284,7 +278,7 @@ mod tests {
             sample_verdict_check(CheckName::Quorum, CheckAnswer::Block, quorum),
             sample_verdict_check(CheckName::Budgets, CheckAnswer::Block, budget),
         ]);
-        let out = format_verdict_summary(&verdict, &[]).split_whitespace().collect::<Vec<_>>().join(" ");
+        let out = format_verdict_summary(&verdict).split_whitespace().collect::<Vec<_>>().join(" ");
         let reason = "pve1 is in maintenance (case 1). Without pve3 too, the cluster would lose its quorum";
         assert!(out.contains(reason) && out.contains("pitlane done pve1") && !out.contains("missing nodes"), "{out}");
     }

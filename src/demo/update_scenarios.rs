@@ -85,7 +85,7 @@ impl DemoEnvironment {
         });
         let Some((name, key)) = planned.await? else {
             let text = format!("{} The plan is not ready yet.", skipped.text);
-            return Ok(describe_outcome(text, "/rounds", &["round schedules"]));
+            return Ok(describe_outcome(text, "/rounds", &["update schedules"]));
         };
         let text = format!(
             "{} The schedule has planned rolling update {name}.\nIf it restarts customers' containers, it \

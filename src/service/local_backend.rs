@@ -135,9 +135,8 @@ impl LocalBackend for InProcessBackend {
         &self,
         config: &ClusterConfig,
         state: Option<&StoreLocation>,
-        only: Option<&NodeName>,
     ) -> Result<LocalVerdicts, CliError> {
-        standalone::compute_verdicts(config, state, only).await
+        standalone::compute_verdicts(config, state).await
     }
 
     async fn offline_recovery_view(

@@ -1,5 +1,5 @@
-//! Implements `check --standalone` and the verdicts of `init` with the loop of a command that looks. It needs no token
-//! and no listener, works beside a service with any store, and writes nothing.
+//! Computes the verdicts of `init` with the loop of a command that looks. It needs no token and no listener,
+//! works beside a service with any store, and writes nothing.
 
 use std::io::Write as _;
 use std::sync::Arc;
@@ -15,7 +15,6 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::rules::CephSetup;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
-use pitlane_model::text::words::format_list;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::{Clock, StorePort};
 use pitlane_reconcile::{CommandRun, KeptReadings, Ports, Reconciler};
@@ -29,14 +28,13 @@ use super::{ClusterContext, SystemClock, command_failed_error, systemd, wiring};
 /// How long to wait for the store. The command must also work while the database is down.
 const STORE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Computes the verdict for `only_node` if given, or else for every member.
+/// Computes the verdict for every member.
 ///
 /// # Errors
 /// The configuration is invalid, or the cluster cannot be observed.
 pub(crate) async fn compute_verdicts(
     config: &ClusterConfig,
     state: Option<&StoreLocation>,
-    only_node: Option<&NodeName>,
 ) -> Result<LocalVerdicts, CliError> {
     let mut config = config.clone();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
@@ -61,28 +59,15 @@ pub(crate) async fn compute_verdicts(
 
     let snapshot = Arc::clone(&reconciler.subscribe_snapshots().borrow());
     let view = &snapshot.observed.pve;
-    let members = view.first.last_value().map(|seen| seen.nodes.keys().cloned().collect::<Vec<NodeName>>());
-    let nodes = match (only_node, members) {
-        (Some(node), Some(members)) if !members.contains(node) => {
-            let text = format!("there is no node {node} in this cluster; the nodes are {}", format_list(members));
-            return Err(CliError::new(CliExit::Usage, text));
-        }
-        // Continue even if the cluster is unreachable: the verdict then reports what is unknown.
-        (Some(node), _) => vec![node.clone()],
-        (None, Some(members)) => members,
-        (None, None) => {
-            let why = match &view.first {
-                Seen::Unknown { why } => format!("the cluster cannot be read: {why}"),
-                _ => "the cluster cannot be read".to_owned(),
-            };
-            return Err(unseen(&why));
-        }
+    let Some(cluster) = view.first.last_value() else {
+        let why = match &view.first {
+            Seen::Unknown { why } => format!("the cluster cannot be read: {why}"),
+            _ => "the cluster cannot be read".to_owned(),
+        };
+        return Err(unseen(&why));
     };
-    let is_cluster_known = view.first.last_value().is_some();
-    if is_cluster_known {
-        let alerts = alerts?;
-        memory.inbox.ingest_alerts(alerts).await.map_err(|why| unseen(&why))?;
-    }
+    let nodes: Vec<NodeName> = cluster.nodes.keys().cloned().collect();
+    memory.inbox.ingest_alerts(alerts?).await.map_err(|why| unseen(&why))?;
 
     let judged = reconciler.assess_nodes_with_state(&nodes, &state).await.map_err(|why| unseen(&why))?;
     // This command does not query Alertmanager. So return only the verdict for a drain that an operator requests, and
@@ -91,8 +76,7 @@ pub(crate) async fn compute_verdicts(
 
     // The loop has looked with an empty store, so its snapshot knows no case and no outage.
     let with_state = TurnSnapshot { state: Arc::new(state), ..TurnSnapshot::clone(&snapshot) };
-    let situations = if is_cluster_known { with_state.node_situations() } else { Vec::new() };
-    Ok(LocalVerdicts { verdicts: verdicts.collect(), situations })
+    Ok(LocalVerdicts { verdicts: verdicts.collect(), situations: with_state.node_situations() })
 }
 
 async fn load_service_state_or_warn(location: Option<&StoreLocation>, memory_store: &StoreHandles) -> StoredState {

@@ -126,14 +126,10 @@ impl StoryRunner {
                 let plan = plan.ok_or("--plan is missing")?;
                 RequestKind::Approve { case: self.resolve_case(case)?, hash: PlanHash(plan) }
             }
-            CliCommand::Abort { case, reason, .. } => RequestKind::Abort { case: self.resolve_case(case)?, reason },
-            CliCommand::Done(DoneArgs { case, note, hands_off, leave_guests, .. }) => {
-                RequestKind::Done { case: self.resolve_case(case)?, note, hands_off, leave_guests }
+            CliCommand::Done(DoneArgs { case, note, leave_guests, .. }) => {
+                RequestKind::Done { case: self.resolve_case(case)?, note, hands_off: false, leave_guests }
             }
             CliCommand::Cancel(args) => return Ok(self.next_request_of_cancel(args)),
-            CliCommand::Retire { case, reason } => {
-                RequestKind::Retire { case: self.resolve_case(case)?, reason, hands_off: false }
-            }
             CliCommand::Accept { case, part, reason } => {
                 RequestKind::Accept { case: self.resolve_case(case)?, part, reason }
             }
@@ -197,7 +193,6 @@ fn round_request(command: RoundCommand) -> Option<RoundRequest> {
         RoundCommand::Approve { round, plan } => RoundRequest::Approve { round, hash: PlanHash(plan) },
         RoundCommand::Pause { round, reason } => RoundRequest::Pause { round, reason },
         RoundCommand::Resume { round, reason } => RoundRequest::Resume { round, reason },
-        RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },
         RoundCommand::Skip { round, node, reason } => RoundRequest::Skip { round, node: node.as_str().into(), reason },
         RoundCommand::Again { round, node } => RoundRequest::Again { round, node: node.as_str().into() },
         _ => return None,

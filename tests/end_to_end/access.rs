@@ -48,7 +48,7 @@ async fn a_guest_that_the_token_cannot_see_is_missing_and_one_that_cannot_move_i
     site.write_config(CONFIG);
 
     site.world.lock().expect("unhurt").guests.get_mut(&GuestId(101)).expect("it exists").lock = Some("backup".into());
-    assert_eq!(site.run_cli("alice", &["check", "pve1", "--standalone"]).await.code, 3);
+    assert_eq!(site.run_cli("alice", &["check", "pve1"]).await.code, 3);
     assert_doctor_says(&site, 0, &["a drain can be judged for pve1, pve2 and pve3"]).await;
 
     site.world.lock().expect("unhurt").token.insert("/vms/102".to_owned(), ["VM.Migrate".to_owned()].into());

@@ -31,7 +31,7 @@ async fn read_doctor_list(site: &TestSite, list: &str) -> String {
 }
 
 async fn check_pve1(site: &TestSite) -> String {
-    site.run_cli("alice", &["--json", "check", "pve1", "--standalone"]).await.out
+    site.run_cli("alice", &["--json", "check", "pve1"]).await.out
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -128,7 +128,7 @@ async fn the_doctor_and_the_verdict_agree_about_two_nodes() {
     site.write_file("pitlane.yaml", &with_ca.replace(&ca_line, &format!("fingerprints: {{{}}}", pins.join(", "))));
     let run_doctor = async || site.run_cli("alice", &["doctor"]).await.out;
     let check_config = async || site.run_cli("alice", &["config", "check", "--send"]).await.out;
-    let may_pve1_leave = async || site.run_cli("alice", &["check", "pve1", "--standalone"]).await.code == 0;
+    let may_pve1_leave = async || site.run_cli("alice", &["check", "pve1"]).await.code == 0;
 
     let out = run_doctor().await;
     assert!(out.contains("Blocks every drain") && out.contains("1 of 2 votes"), "{out}");

@@ -22,9 +22,9 @@ async fn check_and_doctor_say_which_nodes_need_no_helper() {
     let site = TestSite::new(cluster_with_ha_guests(), 1.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
     site.write_config(CONFIG);
-    let new = site.run_cli("alice", &["check", "pve1", "--standalone"]).await;
+    let new = site.run_cli("alice", &["check", "pve1"]).await;
     assert!(new.out.contains("YES"), "{new:?}");
-    let old = site.run_cli("alice", &["check", "pve3", "--standalone"]).await;
+    let old = site.run_cli("alice", &["check", "pve3"]).await;
     assert!(old.out.contains("NO") && old.out.contains("9.3"), "{old:?}");
 
     let read_findings = async || {

@@ -51,7 +51,7 @@ async fn each_privilege_that_the_token_lacks_is_named_and_only_needed_ones_stop_
         assert_eq!(output.code, i32::from(answer != "warn"), "{privilege}: {output:?}");
         assert!(output.out.contains(&format!("lacks {privilege} on /")), "{output:?}");
 
-        let judged = parse_json_output(&site.run_cli("alice", &["--json", "check", "pve1", "--standalone"]).await);
+        let judged = parse_json_output(&site.run_cli("alice", &["--json", "check", "pve1"]).await);
         let text = judged.to_string();
         let checks = find_nested(&judged, "checks").unwrap_or_else(|| panic!("{text}"));
         let check = checks.as_array().into_iter().flatten().find(|check| check["name"] == "privileges");

@@ -84,7 +84,7 @@ async fn long_a_round_refreshes_checks_and_updates_in_place() {
     };
     put_check(&site, true);
     site.start_service().await;
-    let plan = run_as_operator(&site, "round start round.yaml").await;
+    let plan = run_as_operator(&site, "update start round.yaml").await;
 
     put_check(&site, false);
     let doctor = site.run_cli("alice", &["doctor"]).await;
@@ -130,7 +130,7 @@ async fn long_a_cluster_of_a_fleet_sees_the_patch_state_of_the_one_that_it_waits
     let plan = plan.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(plan.contains(&format!("cluster staging must first run kernel {KERNEL} for 7 days")), "{plan}");
     write_round("stage");
-    let said = site.run_cli("alice", &["--cluster", "production", "round", "start", "round.yaml"]).await;
+    let said = site.run_cli("alice", &["--cluster", "production", "update", "start", "round.yaml"]).await;
     assert!(said.err.contains("round.yaml:4:") && said.err.contains("there is no cluster stage"), "{said:?}");
 }
 
@@ -181,14 +181,14 @@ impl OperatorInterface {
                 run_checked(python.arg("-B").arg(top.join("tests/pages/rounds.py")).args([step, &site.url])).await;
             }
             (_, "start") => {
-                says("round plan round.yaml", &format!("1 package and a reboot (kernel {KERNEL})")).await;
-                says("round show", "There was no rolling update yet").await;
-                let plan = says("round start round.yaml", "No guest stops.").await;
+                says("update plan round.yaml", &format!("1 package and a reboot (kernel {KERNEL})")).await;
+                says("update show", "There was no rolling update yet").await;
+                let plan = says("update start round.yaml", "No guest stops.").await;
                 run_as_operator(site, plan.trim().rsplit("pitlane ").next().expect("the command that approves")).await;
             }
             (_, "wait") => drop(says("status", "Rolling update december: 2 of 6 done, next window").await),
-            (_, "resume") => drop(run_as_operator(site, "round resume december").await),
-            _ => drop(says("round report december", "on pve1, pve2, pve3, pve4, pve5 and pve6").await),
+            (_, "resume") => drop(run_as_operator(site, "update resume december").await),
+            _ => drop(says("update report december", "on pve1, pve2, pve3, pve4, pve5 and pve6").await),
         }
     }
 }

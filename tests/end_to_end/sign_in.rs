@@ -138,7 +138,7 @@ async fn long_a_link_in_a_mail_leads_through_each_kind_of_sign_in_to_the_approva
         let journal = async || site.case_journal(case).await;
         let names_person = |text: &String| text.contains(&format!("{person} approves plan"));
         site.wait_until(&format!("{person} has approved"), EVENT_TIMEOUT, journal, names_person).await;
-        site.run_cli("alice", &["abort", &case.to_string(), "--reason", "only a test"]).await;
+        site.run_cli("alice", &["cancel", &case.to_string(), "--hands-off"]).await;
         site.wait_for_phase(case, "closed", EVENT_TIMEOUT).await;
     }
     let log = std::fs::read_to_string(site.path("log")).expect("the log");

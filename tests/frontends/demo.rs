@@ -134,14 +134,14 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     assert!(!preview.contains("pitlane drain pve5"), "that command would drain it at once: {preview}");
     let planned = demo.run_command("drain pve5 --at +7d --yes");
     assert!(planned.contains(" 2026-03-14 "), "seven days count from the demo's clock: {planned}");
-    demo.run_command("undrain pve5 --wait");
+    demo.run_command("cancel pve5");
     let (code, refusal) = demo.try_command("cluster stop --within 5m");
     assert!(code == 3 && refusal.contains("may not switch nodes off"), "{refusal}");
     demo.run_command("config check");
     let doctor = demo.run_command("doctor");
     assert!(doctor.contains("this is the demo") && !doctor.contains("no drain is allowed"), "{doctor}");
     assert!(narration.contains("Downtime: container 205") && !narration.contains("Warning: "), "{narration}");
-    assert!(!demo.try_command("plan pve2").1.contains("Start at boot"), "it is off for guest 207");
+    assert!(!demo.try_command("drain pve2 --dry-run").1.contains("Start at boot"), "it is off for guest 207");
 
     for (scenario, node) in [("break-disk", "pve1"), ("break-fan", "pve2")] {
         let outcome = demo.read_json(&format!("demo {scenario}"));

@@ -12,7 +12,7 @@ fn a_wrong_command_line_is_usage_and_says_what_to_write() {
     let dir = tempfile::tempdir().expect("a directory");
     for (words, expected) in [
         (&["chekc", "pve1"][..], "check"),
-        (&["plan"], "<NODE>"),
+        (&["drain"], "<NODE>"),
         (&["check"], "pitlane init root@NODE"),
         (&["drain", "pve1", "--timeout", "90"], "such as 30d, 90min"),
         (&["approve"], "<CASE|NODE>"),

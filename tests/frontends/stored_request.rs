@@ -55,9 +55,3 @@ fn a_request_without_a_receipt_may_have_been_stored() {
     let (code, err) = run_against_dying_service(None, &["resume"]);
     assert!(code == 4 && err.contains("may have been stored") && err.contains("within 10m"), "{code} {err}");
 }
-
-#[test]
-fn an_abort_is_sent_although_the_status_cannot_be_read() {
-    let (code, err) = run_against_dying_service(Some(r#"{"request": "1"}"#), &["abort", "1", "--reason", "x"]);
-    assert!(code == 5 && err.contains("the request is stored"), "{code} {err}");
-}

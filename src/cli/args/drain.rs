@@ -36,9 +36,6 @@ pub struct DrainArgs {
     /// Begin a planned maintenance at once, before its date.
     #[arg(long, conflicts_with = "at")]
     pub now: bool,
-    /// Refuse to use a service, and wait until the node is drained.
-    #[arg(long, hide = true)]
-    pub standalone: bool,
     #[command(flatten)]
     pub date: DateArgs,
     #[command(flatten)]
@@ -56,9 +53,6 @@ pub struct DoneArgs {
     /// Return only the node: the moved guests stay where they are, unless HA moves them back.
     #[arg(long)]
     pub leave_guests: bool,
-    /// After an abort: confirm that nobody works on the server.
-    #[arg(long, hide = true)]
-    pub hands_off: bool,
     #[command(flatten)]
     pub wait: WaitArgs,
 }

@@ -9,7 +9,7 @@ use pitlane_model::request::RequestKind;
 use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::wait::{ApprovalWait, ClusterWait, Wait};
 
-use super::faults::find_fault_warning;
+use super::faults::describe_remaining_faults;
 use super::{Cancellation, nothing_cancelled_error};
 use crate::exit::{CliError, CliExit, CliResult};
 use crate::follow::{CaseFollower, WaitGoal};
@@ -47,8 +47,8 @@ impl Cancellation<'_> {
 
     async fn end_work(&self, case: &Case) -> Result<(), CliError> {
         let mut preview = describe_undoing(case);
-        if let Some(warning) = find_fault_warning(self.client, case.id).await {
-            preview.push(warning.text);
+        if let Some(warning) = describe_remaining_faults(&self.status, case) {
+            preview.push(warning);
         }
         if may_somebody_work_on_server(case) {
             return self.abort_with_hands_off(case, &preview).await;
@@ -251,7 +251,7 @@ fn describe_giving_up(case: &Case) -> Message {
     text
 }
 
-pub(super) fn describe_guests_of_gone_node(case: &Case) -> Message {
+fn describe_guests_of_gone_node(case: &Case) -> Message {
     let node = &case.node;
     let mut text = message!("No guest returns to {node}: all stay where they are.\n");
     let down = list_guests(case, |at| matches!(at, GuestLocation::OnNode | GuestLocation::ShutDown));

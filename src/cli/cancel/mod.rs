@@ -1,13 +1,11 @@
 //! `pitlane cancel`: ends any kind of work in any phase. It says what it will undo, asks at a terminal, and follows to
-//! the end. It sends the requests that the older commands send, so an interrupted `cancel` goes on when it is repeated.
+//! the end. An interrupted `cancel` goes on when it is repeated.
 
-mod abort;
 mod case;
 mod faults;
 mod recovery;
 mod updates;
 
-pub(crate) use abort::{run_abort, run_retire, run_undrain};
 use clap::Args;
 use clap_complete::ArgValueCandidates;
 use pitlane_model::api::views::{CaseListEntry, ServiceStatus};
@@ -42,9 +40,6 @@ pub struct CancelArgs {
     /// The node is off and never returns. Its guests stay where they are.
     #[arg(long)]
     pub gone: bool,
-    /// `cancel` always waits. The flag lets it take the place of `undrain` in a script.
-    #[arg(long, hide = true)]
-    pub wait: bool,
     /// Stop waiting this long after the command started.
     #[arg(long, value_name = "TIME", value_parser = read_duration, default_value = "4h")]
     pub timeout: Period,

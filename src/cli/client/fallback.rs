@@ -16,7 +16,7 @@ use super::ServiceClient;
 use super::endpoint::{CONNECT_TIMEOUT, Endpoint, read_token};
 use crate::case_runner::CaseRunner;
 use crate::command_loop::{CommandLoop, LoopCaller, LoopRoute, LoopTask, WithoutService};
-use crate::exit::{CliError, CliExit};
+use crate::exit::CliError;
 use crate::{GlobalArgs, LocalBackend};
 
 /// How long the next holder of the loop may take to answer. The one before it finishes its turn first.
@@ -39,24 +39,20 @@ impl ServiceClient {
     pub(crate) async fn with_fallback(
         global: &GlobalArgs,
         backend: &dyn LocalBackend,
-        WithoutService { first_task, is_standalone, response_timeout }: WithoutService,
+        WithoutService { first_task, response_timeout }: WithoutService,
     ) -> Result<Self, CliError> {
-        if !is_standalone && (global.url.is_some() || may_service_listen(global).await) {
+        if global.url.is_some() || may_service_listen(global).await {
             let endpoint = Endpoint::of_cluster(global)?.with_response_timeout(response_timeout);
             return Ok(Self::from_endpoint(endpoint, global));
         }
         let token = match read_token(global.token_file.as_deref()) {
-            Err(error) if global.token_file.is_some() && !is_standalone => return Err(error),
+            Err(error) if global.token_file.is_some() => return Err(error),
             token => token.ok(),
         };
-        let command_loop = match backend.prepare_command_loop(global, LoopCaller { token, is_standalone }) {
+        let command_loop = match backend.prepare_command_loop(global, LoopCaller { token }) {
             Ok(command_loop) => command_loop,
-            Err(error) if is_standalone => return Err(error),
             Err(error) => return Self::for_service_or_explain(global, &error).await,
         };
-        if is_standalone && command_loop.has_service_claim() {
-            return Err(CliError::new(CliExit::Failed, "the service runs; leave out --standalone"));
-        }
         let fallback =
             Fallback { global: global.clone(), command_loop, task: Mutex::new(first_task), response_timeout };
         match fallback.find_endpoint(&fallback.current_task()).await {

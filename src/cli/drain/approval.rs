@@ -69,7 +69,7 @@ impl Drain<'_> {
     /// Follows the case until the node is drained.
     pub(super) async fn follow_with_consent(&self, mut follower: CaseFollower<'_>, mut consent: Consent) -> CliResult {
         let id = follower.case_id();
-        let waits_for_others = !self.may_ask() && self.is_told_to_wait();
+        let waits_for_others = !self.may_ask() && self.args.wait.wait;
         let mut questions = 0;
         let mut revision_when_asked = None;
         while let Some(view) = follower.follow_until(|case| !waits_for_others && awaited_plan(case).is_some()).await? {

@@ -68,12 +68,8 @@ impl<'a> Drain<'a> {
         self.printer.is_interactive() && !self.args.yes
     }
 
-    fn is_told_to_wait(&self) -> bool {
-        self.args.wait.wait || self.args.standalone
-    }
-
     fn needs_following(&self) -> bool {
-        self.is_told_to_wait() || self.may_ask() || !self.client.has_service()
+        self.args.wait.wait || self.may_ask() || !self.client.has_service()
     }
 
     async fn run(&self, status: &ServiceStatus) -> CliResult {
@@ -102,7 +98,7 @@ impl<'a> Drain<'a> {
         let judged = self.deadline.run_before_deadline(self.fetch_plan()).await?;
         let judged = judged.for_manual_drain();
         if !judged.verdict.is_clear() && !args.when_clear {
-            printer.print_prose(judged, || verdict::format_verdict_summary(&judged.verdict, &[]));
+            printer.print_prose(judged, || verdict::format_verdict_summary(&judged.verdict));
             printer.print_hint(self.describe_refusal(judged, open.as_ref(), status).await);
             return Ok(exit_for_verdict(&judged.verdict));
         }
@@ -212,7 +208,7 @@ impl<'a> Drain<'a> {
     }
 
     /// Success must mean that the node may be switched off, because that is what people type next. A script that only
-    /// waits for the service keeps its released exit code.
+    /// waits for the service gets 0 at the hand-over, as the manual says.
     async fn ensure_safe_to_power_off(&self, id: CaseId) -> CliResult {
         if self.client.has_service() && !self.may_ask() {
             return Ok(CliExit::Done);
@@ -291,7 +287,7 @@ impl<'a> Drain<'a> {
     /// `scheduled` is a case that gives up its date first.
     async fn request_drain(&self, scheduled: Option<CaseId>, consent: &Consent) -> Result<Option<CaseId>, CliError> {
         let DrainArgs { reason, yes, .. } = self.args;
-        let deadline = Some(&self.deadline).filter(|_| self.is_told_to_wait());
+        let deadline = Some(&self.deadline).filter(|_| self.args.wait.wait);
         let mut approved_plan = consent.hash_as_shown();
         if let Some(case) = scheduled {
             let reason = if reason.trim().is_empty() { "it is wanted now".to_owned() } else { reason.clone() };

@@ -97,27 +97,18 @@ pub(crate) async fn run_init(
         )
         .await;
     }
-    let mut monitor_options = monitor::read_monitor_options(args)?;
-    let mut restore_key = args.restore_key;
-    let mut update_key = args.update_key;
+    let monitor_options = monitor::read_monitor_options(args)?;
     match (&args.member, &args.answer) {
         (Some(member), None) => {
             let intro = if is_set_up_already(global) { UPGRADE_CONFIRMATION_TEXT } else { CONFIRMATION_TEXT };
             let maintenance = if args.maintenance_api { MAINTENANCE_CONFIRMATION_TEXT } else { "" };
             let cluster_stop = if args.cluster_stop { CLUSTER_STOP_CONFIRMATION_TEXT } else { "" };
             let more = [maintenance, cluster_stop].concat();
-            let scripts = [(UPDATE_SCRIPT, update_key), (RESTORE_SCRIPT, restore_key)]
+            let scripts = [(UPDATE_SCRIPT, args.update_key), (RESTORE_SCRIPT, args.restore_key)]
                 .map(|(script, is_requested)| script.describe_for_confirmation(is_requested, dir));
             let question =
                 message!("{intro}\nTo read the commands first: [pitlane init --print]{more}{}", scripts.concat());
-            // Released versions offered these letters, and scripts may type them.
-            let answer =
-                ask_for_answer(member, &question, args.yes, &['m', RESTORE_SCRIPT.letter, UPDATE_SCRIPT.letter])?;
-            restore_key |= answer.contains(RESTORE_SCRIPT.letter);
-            update_key |= answer.contains(UPDATE_SCRIPT.letter);
-            if answer.contains('m') {
-                monitor_options.get_or_insert_default();
-            }
+            ask_for_confirmation(member, &question, args.yes)?;
         }
         (None, None) if !args.print => {
             return Err(usage_error(message!(
@@ -134,7 +125,6 @@ pub(crate) async fn run_init(
     }
 
     let config_dir = ConfigDir::open(dir)?;
-    let args = &InitArgs { restore_key, update_key, ..args.clone() };
     let again = message!(
         "The same command goes on, and asks again for what is not written; [pitlane init --undo root@NODE] removes \
          what was created"
@@ -236,7 +226,7 @@ async fn perform_setup(
     printer.print_hint(&written.text);
     let discovered = GlobalArgs { config: written.file, ..global.clone() };
     warn_about_pin_expiry(&discovered, &members, backend, printer).await;
-    let judged = check::compute_verdicts_without_service(&discovered, None, backend).await?;
+    let judged = check::compute_verdicts_without_service(&discovered, backend).await?;
     let summary = summary::SetupSummary {
         global,
         found: &found,
@@ -353,13 +343,8 @@ systemctl --quiet enable --now pitlane-arm-ha.service"#
 
 /// Asks the user to confirm, unless `--yes` was given.
 fn ask_for_confirmation(member: &str, question: &Message, skip_prompt: bool) -> Result<(), CliError> {
-    ask_for_answer(member, question, skip_prompt, &[]).map(drop)
-}
-
-/// Returns the user's consent: `y`, `yes`, or some of the `letters`, each once. Any other answer refuses. `--yes` counts as `y`.
-fn ask_for_answer(member: &str, question: &Message, skip_prompt: bool, letters: &[char]) -> Result<String, CliError> {
     if skip_prompt {
-        return Ok("y".to_owned());
+        return Ok(());
     }
     if !std::io::stdin().is_terminal() {
         return Err(usage_error(message!(
@@ -372,9 +357,8 @@ fn ask_for_answer(member: &str, question: &Message, skip_prompt: bool, letters: 
     let mut line = String::new();
     let read = std::io::stdin().lock().read_line(&mut line);
     let answer = line.trim().to_ascii_lowercase();
-    let chosen = letters.iter().filter(|letter| answer.contains(**letter)).count();
-    if read.is_ok() && (answer == "y" || answer == "yes" || chosen > 0 && chosen == answer.len()) {
-        return Ok(answer);
+    if read.is_ok() && (answer == "y" || answer == "yes") {
+        return Ok(());
     }
     Err(CliError::new(CliExit::Refused, "nothing was changed"))
 }

@@ -20,8 +20,6 @@ pub(super) struct OptionalScript {
     setting: &'static str,
     /// The prefix of its variables in the setup script.
     variable: &'static str,
-    /// The answer to the confirmation that requests it.
-    pub letter: char,
     /// What pitlane can do with it; completes "pitlane can also".
     purpose: &'static str,
     /// What its key allows; completes "That key can".
@@ -37,7 +35,6 @@ pub(super) const RESTORE_SCRIPT: OptionalScript = OptionalScript {
     key_file: "secrets/restore",
     setting: "restore_key",
     variable: "RESTORE",
-    letter: 'r',
     purpose: "test backups by itself and, after an approval, recover the guests of a failed node",
     powers: "restore and remove test copies, and move, restore and start the guests of a node that is offline",
     option: "--restore-key",
@@ -50,7 +47,6 @@ pub(super) const UPDATE_SCRIPT: OptionalScript = OptionalScript {
     key_file: "secrets/work",
     setting: "work_key",
     variable: "UPDATE",
-    letter: 'u',
     purpose: "update and reboot the nodes one at a time, and show their pending packages",
     powers: "upgrade and reboot a drained node, install harmless packages beside guests, and run your installed scripts",
     option: "--update-key",

@@ -42,7 +42,7 @@ impl SetupSummary<'_> {
             printer.print_summary(format!("{} Each of {nodes} can be drained now.", self.describe_cluster()));
         } else {
             printer.print_hint(self.describe_cluster());
-            check::print_verdict_table(self.verdicts, self.situations, &[], printer);
+            check::print_verdict_table(self.verdicts, self.situations, printer);
         }
         // Without the helper or a token, no backup can be listed.
         if let Some(storages) = self.found.backup_storages.as_ref().filter(|_| !is_brief || !self.ready.helper) {

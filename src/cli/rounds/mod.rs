@@ -63,6 +63,7 @@ pub enum RoundCommand {
     /// Approve the plan of a rolling update, for all its nodes.
     Approve {
         /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
+        #[arg(value_name = "NAME")]
         round: String,
         /// The plan's hash, or its first 12 characters.
         #[arg(long, value_name = "HASH")]
@@ -71,6 +72,7 @@ pub enum RoundCommand {
     /// Give a rolling update a date, or another one; with second_person, both approve again.
     Reschedule {
         /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
+        #[arg(value_name = "NAME")]
         round: String,
         /// When it begins or goes on: "2027-01-12 22:00" in the local time zone, 2027-01-12T21:00Z, or +7d.
         #[arg(long, value_name = "TIME", value_parser = parse_round_date)]
@@ -79,11 +81,13 @@ pub enum RoundCommand {
     /// Plan a rolling update that waits for its date again, with today's packages and guests.
     Replan {
         /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
+        #[arg(value_name = "NAME")]
         round: String,
     },
     /// Start no further node; a node whose drain has begun is still updated.
     Pause {
         /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
+        #[arg(value_name = "NAME")]
         round: String,
         /// Why; it is recorded in the journal.
         #[arg(long, value_name = "TEXT")]
@@ -92,23 +96,16 @@ pub enum RoundCommand {
     /// Continue a paused or halted rolling update.
     Resume {
         /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
+        #[arg(value_name = "NAME")]
         round: String,
         /// Why; it is recorded in the journal.
         #[arg(long, value_name = "TEXT", default_value = "")]
         reason: String,
     },
-    /// End a rolling update; a drain is undone, an installation or reboot is finished.
-    #[command(hide = true)]
-    Stop {
-        /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
-        round: String,
-        /// Why; it is recorded in the journal.
-        #[arg(long, value_name = "TEXT")]
-        reason: String,
-    },
     /// Leave a node out; if it is drained, its guests move back.
     Skip {
         /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
+        #[arg(value_name = "NAME")]
         round: String,
         /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
@@ -120,6 +117,7 @@ pub enum RoundCommand {
     /// Update a node again that failed, is done or was skipped.
     Again {
         /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
+        #[arg(value_name = "NAME")]
         round: String,
         /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
@@ -131,6 +129,7 @@ pub enum RoundCommand {
     #[command(visible_aliases = ["status", "list"])]
     Show {
         /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
+        #[arg(value_name = "NAME")]
         round: Option<String>,
     },
     /// List the schedules, with their next dates and their last result.
@@ -141,6 +140,7 @@ pub enum RoundCommand {
     /// Print a report in Markdown: nodes, packages, guests and refusals.
     Report {
         /// The rolling update's name, which means the newest of that name, or an ID from `update show`.
+        #[arg(value_name = "NAME")]
         round: String,
     },
 }
@@ -204,7 +204,6 @@ pub(crate) async fn run_round_command(global: &GlobalArgs, command: &RoundComman
         RoundCommand::Approve { round, plan } => RoundRequest::Approve { round, hash: PlanHash(plan) },
         RoundCommand::Pause { round, reason } => RoundRequest::Pause { round, reason },
         RoundCommand::Resume { round, reason } => RoundRequest::Resume { round, reason },
-        RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },
         RoundCommand::Skip { round, node, reason } => RoundRequest::Skip { round, node: node.as_str().into(), reason },
         RoundCommand::Schedules => return update_schedules::show_schedules(&make_client()?, printer).await,
         RoundCommand::Schedule(command) => {

@@ -235,8 +235,8 @@ fn ensure_command_may_run_loop(config: &ClusterConfig) -> Result<(), CliError> {
 fn choose_caller_token(config: &ClusterConfig, caller: LoopCaller) -> Result<Option<String>, CliError> {
     let known = caller.token.as_ref().map(|token| config.tokens.iter().find(|known| known.sha256 == hash_token(token)));
     let token = match known {
-        Some(Some(known)) if known.role == Role::Operate || !caller.is_standalone => caller.token,
-        Some(None) if !caller.is_standalone && !config.tokens.is_empty() => {
+        Some(Some(_)) => caller.token,
+        Some(None) if !config.tokens.is_empty() => {
             return Err(usage_error("your token is not in the configuration's tokens file"));
         }
         _ => None,

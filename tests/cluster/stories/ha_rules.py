@@ -31,7 +31,7 @@ def ha_rules(scene: Scene) -> None:
 
 
 def expect_plan_to_name(scene: Scene, allowed: dict[int, set[str]]) -> None:
-    plan = wait_until("pitlane has a plan", lambda: scene.pitlane.read("plan", scene.node, path="plan"))
+    plan = wait_until("pitlane has a plan", lambda: scene.pitlane.read("check", scene.node, path="plan"))
     named = {int(guest): set(nodes) for guest, nodes in plan["ha"].items()}
     expect("the plan names the nodes that HA's rules allow", named == allowed, named)
     doubts = [warning for warning in plan["warnings"] if warning["wait"] == "ha-rules-not-understood"]

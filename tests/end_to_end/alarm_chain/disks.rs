@@ -61,13 +61,13 @@ async fn long_an_osds_disk_is_changed_in_place_and_a_mirror_waits_for_a_person()
     assert!(!has_noout(&chain, "pve2"));
     assert!(chain.site.displaced_guests().is_empty(), "nobody was moved at all");
 
-    // The other two alarms clear, but pitlane cannot verify these repairs, so an operator must abort the cases.
+    // The other two alarms clear, but pitlane cannot verify these repairs, so an operator must cancel the cases.
     chain.run_lab_command("raid", &["pve1", "ok"]);
     chain.run_lab_command("smart", &["pve3", "/dev/sda", "ok"]);
     let quiet = async || chain.count_firing("disk").await;
     chain.site.wait_until("no disk fails", EVENT_TIMEOUT, quiet, |alerts| *alerts == Some(0)).await;
     for case in [one, three] {
-        let said = chain.site.run_cli("alice", &["abort", &case.to_string(), "--reason", "the mirror is whole"]).await;
+        let said = chain.site.run_cli("alice", &["cancel", &case.to_string(), "--reason", "the mirror is whole"]).await;
         assert_eq!(said.code, 0, "{said:?}");
         chain.site.wait_for_phase(case, "closed", EVENT_TIMEOUT).await;
     }

@@ -123,7 +123,8 @@ async fn long_zabbix_raises_and_ends_an_alert_and_gets_its_maintenance_period() 
 async fn long_icingas_downtime_ends_when_the_case_is_aborted_after_the_hand_over() {
     let (site, icinga) = start_icinga_with_failed_fan().await;
     hand_over_node_in_downtime(&site, &icinga).await;
-    run_as_operator(&site, &["abort", "1", "--reason", "no spare fan"]).await;
+    let abort = json!({"ask": "abort", "case": 1, "reason": "no spare fan"});
+    site.submit_request("alice", &abort, "abort").await.expect("a receipt");
     wait_for_downtimes(&site, &icinga, 0).await;
     assert_eq!(list_webhook_alerts(&site).await.len(), 1);
 }

@@ -188,7 +188,7 @@ fn add_to_file(path: &str, addition: &str) {
 /// The last command, if it is read-only and may therefore be repeated until its output matches.
 fn last_read_only_command(commands: &str) -> Option<&str> {
     let last = commands.lines().last()?;
-    let looks = ["alerts", "cases", "check", "nodes", "owed", "plan", "show", "status"];
+    let looks = ["alerts", "cases", "check", "owed", "show", "status"];
     let command = last.strip_prefix("pitlane ")?.split_whitespace().next()?;
     looks.contains(&command).then_some(last)
 }

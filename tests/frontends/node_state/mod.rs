@@ -258,7 +258,8 @@ async fn the_date_and_the_letters_stand_where_people_approve() {
     );
     assert_says(banner_of(&overview), &["waits for an approval"], &[]);
     assert_says(&served.command("show 1").await, &["Date: 2026-01-19 12:00 UTC", "an email to 3 customers"], &[]);
-    assert_says(&served.command("plan pve2").await, &["Date: 2026-01-19 12:00 UTC", "an email to 3 customers"], &[]);
+    let plan = served.command("drain pve2 --dry-run").await;
+    assert_says(&plan, &["Date: 2026-01-19 12:00 UTC", "an email to 3 customers"], &[]);
 }
 
 #[tokio::test]

@@ -46,12 +46,12 @@ async fn each_answer_says_what_is_true_and_ends_with_the_next_command() {
     let site = start_site().await;
     let run = async |line: &str| run_in_berlin(&site, line, 0).await;
 
-    let plan = run("pitlane plan pve1").await;
+    let plan = run("pitlane drain pve1 --dry-run").await;
     let opened = run(last_command(&plan)).await;
     let approve = last_command(&opened);
     assert!(approve.starts_with("pitlane approve 1 --plan ") && !opened.contains("by itself"), "{opened}");
     assert_eq!(last_command(&run_in_berlin(&site, "pitlane approve pve1", 2).await), approve);
-    assert_eq!(last_command(&run("pitlane plan pve1").await), approve);
+    assert_eq!(last_command(&run("pitlane drain pve1 --dry-run").await), approve);
     assert_eq!(last_command(&run("pitlane show pve1").await), approve);
 
     let paused = run("pitlane pause").await;
@@ -63,14 +63,14 @@ async fn each_answer_says_what_is_true_and_ends_with_the_next_command() {
     for answer in [&drained, &run("pitlane show pve1").await] {
         assert!(answer.ends_with("pitlane done pve1\nTo take it back: pitlane cancel pve1\n"), "{answer}");
     }
-    for reading in ["status", "cases", "nodes"] {
+    for reading in ["status", "cases"] {
         assert_eq!(last_command(&run(&format!("pitlane {reading}")).await), "pitlane done pve1", "{reading}");
     }
     assert_eq!(run("pitlane cases").await.lines().count(), 3, "a header, the case, and the command");
-    let nodes = run("pitlane nodes").await;
-    let row = |index: usize| nodes.lines().nth(index).expect("a row").split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(row(1), "pve1 in maintenance 0 1 handed over whoever does the work");
-    assert!(row(2).starts_with("pve2 in service"), "{nodes}");
+    let status = run("pitlane status").await;
+    let rows: Vec<String> = status.lines().map(|row| row.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
+    assert!(rows.iter().any(|row| row == "pve1 in maintenance 0 1 handed over whoever does the work"), "{status}");
+    assert!(rows.iter().any(|row| row.starts_with("pve2 in service")), "{status}");
     assert!(run("pitlane check pve1").await.starts_with("pve1 is already in maintenance, in case 1."));
 
     let shown = run("pitlane show pve1").await;
@@ -99,8 +99,8 @@ async fn planned_work_is_shown_in_the_zone_in_which_it_was_typed() {
 async fn a_suggested_command_keeps_the_typed_options_and_works_when_pasted() {
     let site = start_site().await;
     std::fs::copy(site.path("pitlane.yaml"), site.path("v5.yaml")).expect("a copy");
-    let answer = run_in_berlin(&site, "pitlane check --standalone --config v5.yaml", 0).await;
-    let suggested = "pitlane --config v5.yaml check pve1 --standalone";
+    let answer = run_in_berlin(&site, "pitlane check --config v5.yaml", 0).await;
+    let suggested = "pitlane --config v5.yaml check pve1";
     assert!(answer.contains(suggested), "{answer}");
     std::fs::remove_file(site.path("pitlane.yaml")).expect("it was there");
     run_in_berlin(&site, suggested, 0).await;
@@ -130,7 +130,7 @@ async fn the_status_page_is_shown_in_the_callers_zone_and_within_the_width() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs an idle machine: tests/run timed"]
-async fn the_answer_to_retire_promises_no_return_to_service() {
+async fn giving_a_node_up_promises_no_return_to_service() {
     let site = start_site().await;
     let run = async |line: &str| run_in_berlin(&site, line, 0).await;
     run("pitlane drain pve1 --yes --wait").await;
@@ -139,7 +139,7 @@ async fn the_answer_to_retire_promises_no_return_to_service() {
 
     // The request is refused until the service sees that the node is off.
     let retire = async || {
-        let answer = site.run_cli("alice", &["retire", "pve1", "--reason", "scrapped"]).await;
+        let answer = site.run_cli("alice", &["cancel", "pve1", "--gone", "--reason", "scrapped"]).await;
         (answer.code, format!("{answer:?}"))
     };
     let (_, answer) = site.wait_until("the node is retired", EVENT_TIMEOUT, retire, |answer| answer.0 == 0).await;

@@ -17,13 +17,18 @@ prove: {soak: 2s, checks: [alerts_clear, node_services]}
 #[ignore = "needs an idle machine: tests/run timed"]
 async fn cancelling_at_a_terminal_names_the_fault_and_needs_a_yes() {
     let site = start_site_with_drained_faulty_node().await;
-    for (answer, expected_code) in [("", 3), ("n", 3), ("y", 0)] {
-        let mut abort = Terminal::start(&site, "abort pve2 --reason later");
-        abort.answer("Cancel case 1? [y/N]", answer).await;
+    for (command, question, answer, expected_code) in [
+        ("cancel pve2 --hands-off", "Cancel the maintenance of pve2? [y/N]", "", 3),
+        ("cancel pve2 --hands-off", "Cancel the maintenance of pve2? [y/N]", "n", 3),
+        ("cancel pve2", "Is anybody working on pve2? [y/n]", "", 3),
+        ("cancel pve2", "Is anybody working on pve2? [y/n]", "y", 5),
+    ] {
+        let mut cancel = Terminal::start(&site, command);
+        cancel.answer(question, answer).await;
         let warning = ["fan FAN3 of pve2", "return to pve2 despite the fault"];
-        abort.wait_for_end().await.assert_ends(expected_code, &warning);
+        cancel.wait_for_end().await.assert_ends(expected_code, &warning);
         let view = site.api_get("/api/v1/cases/1").await.expect("the case");
-        assert_eq!(view["case"]["phase"]["cancelled"].is_object(), expected_code == 0, "{view}");
+        assert_eq!(view["case"]["phase"]["cancelled"].is_object(), answer == "y", "{view}");
     }
 }
 

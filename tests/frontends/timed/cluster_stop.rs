@@ -55,11 +55,9 @@ async fn a_service_that_starts_while_all_nodes_are_off_is_healthy_and_starts_the
 
     site.kill_service().await;
     site.start_service().await;
-    for command in ["status", "nodes"] {
-        let text = run(&site, command, 0).await.out;
-        assert!(text.contains("The cluster is stopped") && text.contains("pitlane cluster start"), "{text}");
-        assert!(!text.contains("BLIND") && !text.contains("OFFLINE"), "{text}");
-    }
+    let status = run(&site, "status", 0).await.out;
+    assert!(status.contains("The cluster is stopped") && status.contains("pitlane cluster start"), "{status}");
+    assert!(!status.contains("BLIND") && !status.contains("OFFLINE"), "{status}");
     assert!(run(&site, "doctor", 1).await.out.contains("a stop of the whole cluster is in force"));
     let metrics = site.api_get("/metrics").await.expect("an answer").to_string();
     for line in ["pitlane_cluster_stopped 1", "pitlane_blind 0"] {

@@ -11,7 +11,7 @@ mod instances;
 mod piped;
 mod same_answer;
 mod service;
-mod standalone;
 mod systemd;
 mod typed_times;
 mod waiting;
+mod without_service;

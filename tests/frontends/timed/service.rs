@@ -70,7 +70,7 @@ fn requests_are_answered_and_debts_are_listed_without_the_service() {
     assert!(out.contains("Paused by alice") && out.contains("storm"), "{code} {out}");
     assert!(code == 4 && out.contains("BLIND, the cluster cannot be read"), "{code} {out}");
     assert_eq!(service.run_cli("operate", &["resume"]).0, 0);
-    let (code, _, err) = service.run_cli("operate", &["abort", "99", "--reason", "x"]);
+    let (code, _, err) = service.run_cli("operate", &["heal", "99"]);
     assert!(code == 3 && err.contains("refused"), "{code} {err}");
     assert_eq!(service.run_cli("read", &["show", "99"]).0, 1);
 

@@ -109,9 +109,9 @@ async fn a_drain_that_may_not_begin_says_which_guest_stands_in_the_way() {
         assert!(text.contains(words), "{words}: not in\n{text}");
     }
 
-    let ended = site.run_cli("alice", &["undrain", "pve2", "--wait"]).await;
+    let ended = site.run_cli("alice", &["cancel", "pve2"]).await;
     assert_eq!(ended.code, 0, "{ended:?}");
-    let again = site.run_cli("alice", &["undrain", "pve2"]).await;
+    let again = site.run_cli("alice", &["cancel", "pve2"]).await;
     assert!(again.code == 3 && again.err.contains("pve2 has no open case"), "{again:?}");
 }
 
@@ -127,7 +127,7 @@ async fn tab_offers_the_nodes_and_cases_of_the_service() {
         ("pitlane drain ", "pve1 pve2 pve3"),
         ("pitlane --drain ", "pve1 pve2 pve3"),
         ("pitlane check pve2", "pve2"),
-        ("pitlane undrain ", "1 pve1"),
+        ("pitlane cancel ", "1 pve1"),
         ("pitlane show pv", "pve1"),
         ("pitlane drain pve1 --reas", "--reason"),
     ] {

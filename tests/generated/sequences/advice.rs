@@ -51,7 +51,7 @@ fn is_blocked_alternative_to_disk_change(line: &str, judged: &BTreeMap<NodeName,
     drained.is_some_and(|judged| judged.in_place.is_some() && !judged.verdict.is_clear())
 }
 
-/// The remedies that `show`, `check` and `round show` print, each with the node that it is about.
+/// The remedies that `show`, `check` and `update show` print, each with the node that it is about.
 fn current_advice<'a>(
     run: &SequenceRun,
     judged: &'a BTreeMap<NodeName, VerdictWithPlan>,

@@ -1,4 +1,4 @@
-//! `check`, `plan`, `drain`, `--standalone`, the loop and the web pages must all agree on whether a node may leave.
+//! `check`, `drain`, `init`, the loop and the web pages must all agree on whether a node may leave.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,11 +23,11 @@ pub(super) async fn check_agreement(run: &mut SequenceRun<'_>) -> Result<BTreeMa
     let nodes: Vec<NodeName> = run.teller.ports.lock_cluster().nodes.keys().cloned().collect();
     let mut all = BTreeMap::new();
     // The nodes share it, because creating the tables takes longer than a verdict.
-    let standalone_store = StoryStore::in_memory(&run.teller.ports);
+    let empty_store = StoryStore::in_memory(&run.teller.ports);
     for node in nodes {
         let judged = run.teller.request_verdict(&node).await?;
         check_nothing_is_wrongly_blamed(run, &judged.verdict);
-        compare_with_standalone(run, &judged, &standalone_store).await?;
+        compare_with_init(run, &judged, &empty_store).await?;
         all.insert(node, judged);
     }
     check_round_plan(run).await?;
@@ -117,9 +117,9 @@ fn compare_with_loop(run: &mut SequenceRun, case: &Case, judged: &VerdictWithPla
     }
 }
 
-/// Compares the verdict with that of a process without the service's store. While no node is out, only budgets that
+/// Compares the verdict with that of `init`, which may lack the service's store. While no node is out, only budgets that
 /// depend on history may differ.
-async fn compare_with_standalone(
+async fn compare_with_init(
     run: &mut SequenceRun<'_>,
     judged: &VerdictWithPlan,
     store: &Arc<StoryStore>,
@@ -156,9 +156,9 @@ async fn compare_with_standalone(
     let alone_reasons = alone.verdict.blocking_reasons();
     let alone = of_the_cluster(&alone.verdict);
     let agrees = served == alone || (is_interrupted && !alone.is_empty());
-    run.findings.record_check(SequenceProperty::StandaloneAgreesWithCheck, agrees, || {
+    run.findings.record_check(SequenceProperty::InitAgreesWithCheck, agrees, || {
         let describe = |reasons: &[Wait]| reasons.iter().map(Wait::to_string).collect::<Vec<_>>();
-        format!("{node}: the service says {:?}, --standalone {:?}", describe(&reasons), describe(&alone_reasons))
+        format!("{node}: the service says {:?}, init {:?}", describe(&reasons), describe(&alone_reasons))
     });
     Ok(())
 }

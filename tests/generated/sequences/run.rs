@@ -260,7 +260,7 @@ impl SequenceRun<'_> {
         self.teller.reconciler.subscribe_snapshots().borrow().clone()
     }
 
-    /// The unfinished round, as `round show` and the web pages display it.
+    /// The unfinished round, as `update show` and the web pages display it.
     pub(super) fn round_view(&self) -> Option<RoundView> {
         let state = &self.turn_snapshot().state;
         let rules = &self.teller.rules.rounds;

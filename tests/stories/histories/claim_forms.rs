@@ -33,7 +33,7 @@ fn play_drain_with_second_failure() -> PlayedStory {
         channels pager mail
         at 30s check pve2
         at 1m types "pitlane drain pve2 --yes"
-        at 5m types "pitlane abort 9 --reason typo"
+        at 5m types "pitlane heal 9"
         at 6m page pve2
         at 10m dies pve5
         until 15m"#,

@@ -14,7 +14,7 @@ pub(super) const MAIN_GROUP: CommandGroup = CommandGroup {
 };
 
 /// `pitlane help --all` and the reference add these.
-const OTHER_GROUPS: [CommandGroup; 11] = [
+const OTHER_GROUPS: [CommandGroup; 10] = [
     CommandGroup { title: "Look", commands: &["cases", "alerts", "hardware", "patches", "report", "owed"] },
     CommandGroup { title: "Intervene", commands: &["pause", "resume", "retry", "heal", "accept", "note"] },
     CommandGroup { title: "Power work", commands: &["cluster"] },
@@ -28,7 +28,6 @@ const OTHER_GROUPS: [CommandGroup; 11] = [
         title: "Hosting providers",
         commands: &["customers", "proceed", "post", "news", "shift", "clusters"],
     },
-    CommandGroup { title: "Older names", commands: &["nodes", "plan", "abort", "undrain", "retire"] },
 ];
 
 pub(super) fn all_groups() -> impl Iterator<Item = &'static CommandGroup> {

@@ -116,7 +116,7 @@ fn build_command_tree() -> Command {
 /// The command that a line names. Unlike clap's result, it is also known if the line has a mistake.
 struct TypedCommand<'a> {
     command: &'a Command,
-    /// The names from the top, such as `round`, `plan`, with aliases resolved. Empty for `pitlane` itself.
+    /// The names from the top, such as `update`, `plan`, with aliases resolved. Empty for `pitlane` itself.
     path: Vec<&'a str>,
     /// The words after the command that are neither options nor their values.
     operands: Vec<String>,

@@ -95,7 +95,7 @@ fn the_overview_shows_the_daily_commands_and_leads_to_all() {
 fn the_help_of_the_main_commands_names_nothing_that_only_providers_have() {
     for name in MAIN_GROUP.commands {
         let help = help_for(&format!("pitlane {name} --help"), 200).to_lowercase();
-        for word in ["customer", "technician", "status page", "--cluster <", "--standalone"] {
+        for word in ["customer", "technician", "status page", "--cluster <"] {
             assert!(!help.contains(word), "{name} names {word}:\n{help}");
         }
     }
@@ -143,7 +143,7 @@ fn the_word_help_asks_for_help_unless_it_is_clearly_an_argument() {
 fn aliases_run_the_command_that_they_mean() {
     let parse = |line| parse_or_reply(&split_words(line), 80).expect(line).command;
     assert!(matches!(parse("pitlane evacuate pve1"), Some(CliCommand::Drain(drain)) if drain.node == "pve1"));
-    for line in ["pitlane round status", "pitlane upgrade list", "pitlane update show"] {
+    for line in ["pitlane update status", "pitlane upgrade list", "pitlane update show"] {
         assert!(matches!(parse(line), Some(CliCommand::Round(crate::RoundCommand::Show { .. }))), "{line}");
     }
 }
@@ -157,6 +157,8 @@ fn words_from_other_tools_get_a_whole_command() {
         ("pitlane help maintenance", "pitlane drain NODE "),
         ("pitlane reboot", "pitlane update start [FILE]"),
         ("pitlane undo pve2", "pitlane cancel pve2 "),
+        ("pitlane abort pve2", "pitlane cancel pve2 "),
+        ("pitlane plan pve2", "pitlane check pve2 "),
         ("pitlane upgrade cancel", "pitlane cancel NAME"),
         ("pitlane list", "pitlane status"),
         ("pitlane logs", "pitlane show NODE"),

@@ -1,4 +1,4 @@
-//! The verdict and the plan that `check`, `plan`, `drain` and the web pages ask for.
+//! The verdict and the plan that `check`, `drain` and the web pages ask for.
 //!
 //! If the loop is evaluating a case for the node, the result is that case's verdict and plan. Otherwise it is what a
 //! manual drain would get.

@@ -59,10 +59,10 @@ impl Situation {
     /// The commands whose answers are searched for advice.
     fn typed_commands(self) -> &'static [&'static str] {
         match self {
-            Self::HandedOver => &["show pve3", "undrain pve3", "drain pve3", "cancel pve3", "check pve1"],
-            Self::Aborted => &["abort pve3 --reason x", "done pve3 --timeout 5s"],
-            Self::Verifying => &["done pve3 --timeout 3s", "retire pve3 --reason x", "status"],
-            Self::SwitchedOff => &["retire pve3 --reason x", "cancel pve3 --hands-off"],
+            Self::HandedOver => &["show pve3", "drain pve3", "cancel pve3", "check pve1"],
+            Self::Aborted => &["show pve3", "done pve3 --timeout 5s"],
+            Self::Verifying => &["done pve3 --timeout 3s", "cancel pve3 --gone", "status"],
+            Self::SwitchedOff => &["cancel pve3 --gone", "cancel pve3 --hands-off"],
             Self::NodeDied => &["status", "recovery pve3", "cancel pve3"],
             Self::MigrationFails => &["drain pve3 --yes --wait --timeout 3s", "show pve3"],
             Self::UpdateWaits => &["update start update.yaml", "status"],
@@ -95,7 +95,13 @@ impl Situation {
             lab.start_service().await;
         }
         match self {
-            Self::HandedOver | Self::Aborted | Self::Verifying => lab.drain().await,
+            Self::HandedOver | Self::Verifying => lab.drain().await,
+            Self::Aborted => {
+                lab.drain().await;
+                let mut cancel = lab.start_at_terminal("cancel pve3");
+                cancel.answer("Is anybody working on pve3? [y/n]", "y").await;
+                cancel.wait_for_end().await.assert_ends(5, &["pitlane cancel pve3 --hands-off"]);
+            }
             Self::SwitchedOff => {
                 lab.drain().await;
                 lab.switch_node_off().await;

@@ -214,13 +214,18 @@ impl Homelab {
     }
 
     pub(super) async fn wait_until_node_is_offline(&self) {
-        let is_offline = |nodes: &Value| nodes[2]["name"] == "pve3" && nodes[2]["online"] == false;
-        self.site
-            .wait_until("pve3 is offline", STATE_TIMEOUT, async || self.read_json("nodes").await, is_offline)
-            .await;
+        let is_offline = async || self.is_node_offline().await;
+        self.site.wait_until("pve3 is offline", STATE_TIMEOUT, is_offline, |is_offline| *is_offline).await;
     }
 
-    /// Needs the service. Returns when the fault's case waits for an approval.
+    /// What the service saw at its last poll or, without the service, what a command sees.
+    pub(super) async fn is_node_offline(&self) -> bool {
+        match self.site.api_get("/api/v1/nodes").await {
+            Some(nodes) => nodes[2]["name"] == "pve3" && nodes[2]["online"] == false,
+            None => self.read_json("check pve3").await["verdict"].to_string().contains(r#""wait":"node-offline""#),
+        }
+    }
+
     pub(super) async fn report_fan_fault(&self) {
         let fault =
             json!({"source": "test", "key": "1", "state": "bad", "host": "pve3", "kind": "fan", "part": "FAN1"});

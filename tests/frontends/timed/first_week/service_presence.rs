@@ -64,16 +64,6 @@ async fn a_mistake_in_the_configuration_is_not_blamed_on_the_missing_service() {
     assert!(!check.err.contains("needs the service"), "{check:?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run first_week"]
-async fn standalone_beside_the_service_is_refused_without_a_way_around_the_lock() {
-    let lab = Homelab::with_service(Equipment::Plain).await;
-    let drain = lab.run("drain pve3 --standalone --yes").await;
-    assert!(drain.code == 1 && drain.err.contains("leave out --standalone"), "{drain:?}");
-    assert!(!drain.err.contains("state directory"), "{drain:?}");
-    lab.assert_no_case_is_open().await;
-}
-
 /// Whoever stops the service wants the work to stop. The command began with its own loop, so it could go back to one.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run first_week"]
@@ -138,8 +128,7 @@ async fn a_node_that_failed_in_its_drain_and_is_back_can_be_taken_back() {
     lab.let_node_die_during_drain().await;
     lab.kill_service().await;
     lab.world().node_boots(&"pve3".into());
-    let is_online = |nodes: &serde_json::Value| nodes[2]["online"] == true;
-    lab.site.wait_until("pve3 is back", EVENT_TIMEOUT, async || lab.read_json("nodes").await, is_online).await;
+    lab.site.wait_until("pve3 is back", EVENT_TIMEOUT, async || lab.is_node_offline().await, |is_off| !is_off).await;
     lab.run_ok("cancel pve3 --hands-off").await;
     assert_eq!(lab.read_json("show 1").await["case"]["phase"]["phase"], "closed");
     assert!(lab.site.displaced_guests().is_empty(), "{:?}", lab.site.displaced_guests());

@@ -13,8 +13,8 @@ const NOT_PASTED: [&str; 4] = ["run", "init", "demo", "help"];
 const NOT_FOR_NOW: [&str; 3] = ["echo \"", " is refused: ", "If pve3 is back"];
 const PLACEHOLDERS: [(&str, &str); 6] =
     [("NODE", "pve3"), ("CASE", "pve3"), ("TIME", "+3d"), ("…", "why"), ("FILE", "update.yaml"), ("SERIAL", "SN-4711")];
-const READING_COMMANDS: [&str; 11] =
-    ["show", "plan", "check", "status", "cases", "nodes", "report", "owed", "doctor", "alerts", "hardware"];
+const READING_COMMANDS: [&str; 9] =
+    ["show", "check", "status", "cases", "report", "owed", "doctor", "alerts", "hardware"];
 
 static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?:^|[\s`(])pitlane ((?:--config \S+ )?)([a-z-]+)((?: [^\s`;,()]+)*)").expect("a pattern")

@@ -14,11 +14,11 @@ async fn a_trial_leaves_no_case_for_a_later_command_to_start() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
     site.write_config(&format!("mode: observe\n{QUICK_CONFIG}ceph: {{setup: none}}\n"));
-    let trial = site.run_cli("alice", &["drain", "pve2", "--standalone", "--yes"]).await;
+    let trial = site.run_cli("alice", &["drain", "pve2", "--wait", "--yes"]).await;
     assert!(trial.err.contains("--yes approves nothing") && trial.err.contains("is cancelled"), "{trial:?}");
 
     site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\n"));
-    let later = interrupt_once_printed(&site, &["drain", "pve1", "--standalone"], "a person has to approve").await;
+    let later = interrupt_once_printed(&site, &["drain", "pve1", "--wait"], "a person has to approve").await;
     assert!(!later.err.contains("is open too"), "{later:?}");
     assert!(site.displaced_guests().is_empty());
 }
@@ -34,7 +34,7 @@ async fn a_fault_is_named_without_the_service_and_after_its_case_is_cancelled() 
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
     site.write_file("policies/disk.yaml", include_str!("../../../policies/disk.yaml"));
     site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\nmonitor: {{proxmox: true}}\n"));
-    let verdict = site.run_cli("alice", &["check", "pve2", "--standalone"]).await;
+    let verdict = site.run_cli("alice", &["check", "pve2"]).await;
     assert!(verdict.out.contains("pve3 has a fault"), "{verdict:?}");
 
     site.start_service().await;
@@ -47,9 +47,9 @@ async fn a_fault_is_named_without_the_service_and_after_its_case_is_cancelled() 
         is_listed,
     )
     .await;
-    let cancelled = site.run_cli("alice", &["undrain", "pve3", "--wait"]).await;
+    let cancelled = site.run_cli("alice", &["cancel", "pve3"]).await;
     assert!(cancelled.code == 0 && is_listed(&cancelled.err), "{cancelled:?}");
-    for command in ["alerts", "status", "nodes"] {
+    for command in ["alerts", "status"] {
         let output = site.run_cli("alice", &[command]).await;
         assert!(is_listed(&output.out), "{output:?}");
     }
@@ -69,7 +69,7 @@ async fn hardware_that_cannot_be_read_is_named_without_the_service() {
         "mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\nmonitor: {{bmc: true}}\n\
          bmc: {{nodes: {{pve3: {{redfish: 'https://{address}', user: pitlane, password_file: bmc-password}}}}}}\n"
     ));
-    let verdict = site.run_cli("alice", &["check", "pve2", "--standalone"]).await;
+    let verdict = site.run_cli("alice", &["check", "pve2"]).await;
     assert!(verdict.err.contains("pve3 may have a fault") && !verdict.err.contains("pve1 may"), "{verdict:?}");
 }
 
@@ -85,6 +85,6 @@ async fn the_checks_of_several_nodes_do_not_make_a_slow_ceph_client_time_out() {
     let client = format!("{{program: '{}', conf: /dev/null, keyring: keyring}}", program.display());
     site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{client: {client}}}\n"));
 
-    let verdicts = site.run_cli("alice", &["check", "--standalone"]).await;
+    let verdicts = site.run_cli("alice", &["check"]).await;
     assert!(verdicts.out.contains("the answer of Ceph") && !verdicts.out.contains("did not answer"), "{verdicts:?}");
 }
