@@ -268,10 +268,11 @@ async fn add_external_system_findings(
     for (node, helper) in helpers {
         match helper {
             Err(why) => missing.push(AccessPath::Helper(node).describe_failure(&why)),
-            Ok(version) if version.is_outdated() || (may_power_off && !version.can_end_backups()) => {
-                let list = if version.reads_ceph { &mut *missing } else { &mut *could_be_added };
-                list.push(message!("the helper on {node} has version {}, and this pitlane brings {}; run [pitlane init root@NODE] again", version.installed, version.brought));
-            }
+            Ok(version) if version.is_outdated() => missing.push(message!(
+                "the helper on {node} has version {}, and this pitlane brings {}; run [pitlane init root@NODE] again",
+                version.installed,
+                version.brought
+            )),
             Ok(_) => {}
         }
     }

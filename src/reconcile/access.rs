@@ -145,8 +145,8 @@ async fn test_path(
     (path, AccessTest { at: observed.at, failure: why.map(|why| AccessFailure { since, why }) })
 }
 
-async fn find_helper_failure(node: &NodeName, TurnInputs { ports, rules }: &TurnInputs) -> Option<PortError> {
-    ports.helper.as_ref()?.find_helper_failure(node, rules.ceph_through_helper).await
+async fn find_helper_failure(node: &NodeName, inputs: &TurnInputs) -> Option<PortError> {
+    inputs.ports.helper.as_ref()?.find_helper_failure(node).await
 }
 
 fn find_ceph_failure(observed: &Observed, TurnInputs { ports, rules }: &TurnInputs) -> Option<PortError> {

@@ -295,8 +295,8 @@ impl HelperPort for CrashingPorts {
         self.ports.read_helper_status(avoid).await
     }
 
-    async fn find_helper_failure(&self, node: &NodeName, reads_ceph: bool) -> Option<PortError> {
-        self.ports.find_helper_failure(node, reads_ceph).await
+    async fn find_helper_failure(&self, node: &NodeName) -> Option<PortError> {
+        self.ports.find_helper_failure(node).await
     }
 
     async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {

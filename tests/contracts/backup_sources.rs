@@ -166,7 +166,7 @@ async fn an_old_helper_changes_nothing_and_is_named() {
     let (survey, unused) = lab.survey_node("pve1").await;
     let lists = summarize_lists(&survey);
     assert_eq!([&lists[1], &lists[4]], ["local ProxmoxApi []", "nas_1 ProxmoxApi [100]"]);
-    assert!(unused.len() == 5 && unused.iter().all(|why| why.contains("is too old to list backups")), "{unused:?}");
+    assert!(unused.len() == 5 && unused.iter().all(|why| why.contains("does not know `backups ")), "{unused:?}");
 }
 
 #[tokio::test]

@@ -146,7 +146,7 @@ async fn a_batch_that_lacks_an_answer_is_read_again_one_by_one() {
 #[tokio::test]
 async fn a_failed_read_names_its_causes() {
     for (exceptions, expected) in [
-        ("*) exit 2;;", "the helper on the nodes is too old to read Ceph; run pitlane init again"),
+        ("*) exit 2;;", "does not know `ceph-read`, so it is too old; run pitlane init again"),
         ("*) echo Permission denied >&2; exit 255;;", "forced-commands-only"),
         ("1*) exit 127;; *) echo timed out >&2; exit 1;;", "not installed on pve1; pve2: ceph failed: timed out"),
     ] {

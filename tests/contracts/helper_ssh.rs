@@ -60,12 +60,10 @@ fn temp_dir() -> tempfile::TempDir {
     tempfile::tempdir().expect("a directory")
 }
 
-/// Returns a script that prints a healthy `show` response for the member called, with the given Ceph flags.
-fn show_script(flags: &str) -> String {
-    format!(
-        "echo '{{\"hand\":1,\"node\":\"pve'\"${{host##*.}}\"'\",\"quorate\":true,\"manager_status\":{{}},\
-         \"ceph\":\"answered\",\"crush_node_flags\":{flags}}}'"
-    )
+/// Returns a script that prints a healthy `show` response for the member called, with only the fields that every
+/// helper has.
+fn show_script() -> String {
+    r#"echo '{"hand":1,"node":"pve'"${host##*.}"'","quorate":true}'"#.to_owned()
 }
 
 fn node_set(names: &[&str]) -> BTreeSet<NodeName> {
@@ -75,7 +73,7 @@ fn node_set(names: &[&str]) -> BTreeSet<NodeName> {
 #[tokio::test]
 async fn the_first_member_not_to_be_avoided_is_asked() {
     let dir = temp_dir();
-    let seen = scripted_helper(dir.path(), &show_script("{}")).read_helper_status(&node_set(&["pve1"])).await;
+    let seen = scripted_helper(dir.path(), &show_script()).read_helper_status(&node_set(&["pve1"])).await;
     let view = HelperView {
         member: "pve2".into(),
         version: "1".into(),
@@ -104,7 +102,7 @@ async fn the_first_member_not_to_be_avoided_is_asked() {
 #[tokio::test]
 async fn it_says_how_many_nodes_it_lets_out_and_how_many_votes_corosync_expects() {
     let dir = temp_dir();
-    let more = show_script("{}").replace("crush_node_flags", r#"nodes_max":2,"votes_expected":5,"crush_node_flags"#);
+    let more = show_script().replace("quorate", r#"nodes_max":2,"votes_expected":5,"quorate"#);
     let seen = scripted_helper(dir.path(), &more).read_helper_status(&node_set(&["pve1"])).await;
     let view = seen.last_value().unwrap_or_else(|| panic!("{more}: {seen:?}"));
     assert_eq!((view.nodes_max, view.votes_expected), (2, Some(5)));
@@ -113,7 +111,7 @@ async fn it_says_how_many_nodes_it_lets_out_and_how_many_votes_corosync_expects(
 #[tokio::test]
 async fn it_says_whether_it_may_disarm_ha() {
     let dir = temp_dir();
-    let allowed = show_script("{}").replace("crush_node_flags", r#"may_disarm_ha":true,"crush_node_flags"#);
+    let allowed = show_script().replace("quorate", r#"may_disarm_ha":true,"quorate"#);
 
     let seen = scripted_helper(dir.path(), &allowed).read_helper_status(&node_set(&[])).await;
 
@@ -121,32 +119,52 @@ async fn it_says_whether_it_may_disarm_ha() {
 }
 
 #[tokio::test]
-async fn a_helper_is_outdated_only_if_it_lacks_verbs_that_the_site_needs() {
-    for (version, reads_ceph, is_outdated) in [(2, false, true), (3, false, false), (4, true, true), (5, true, false)] {
+async fn a_helper_is_outdated_only_if_it_is_older_than_the_shipped_one() {
+    let read_version = async |version: u64| {
         let dir = temp_dir();
-        let script = show_script("{}").replace(r#""hand":1"#, &format!(r#""hand":{version}"#));
+        let script = show_script().replace(r#""hand":1"#, &format!(r#""hand":{version}"#));
+        let (_, installed) = scripted_helper(dir.path(), &script).installed_versions().await.remove(0);
+        installed.expect("it answers")
+    };
+    let shipped = read_version(1).await.brought;
 
-        let (_, installed) = scripted_helper(dir.path(), &script).installed_versions(reads_ceph).await.remove(0);
+    for (version, is_outdated) in [(2, true), (shipped - 1, true), (shipped, false), (shipped + 1, false)] {
+        assert_eq!(read_version(version).await.is_outdated(), is_outdated, "{version}");
+    }
+}
 
-        assert_eq!(installed.expect("it answers").is_outdated(), is_outdated, "{version}");
+#[tokio::test]
+async fn a_verb_that_the_helper_does_not_know_is_not_set_up() {
+    let dir = temp_dir();
+    let helper = scripted_helper(dir.path(), "exit 2");
+    let node = NodeName::from("pve2");
+
+    for result in [
+        helper.read_links(&node).await.map(drop),
+        helper.read_drbd_volumes(&node).await.map(drop),
+        helper.list_backups("nas", std::slice::from_ref(&node), Duration::from_secs(20)).await.map(drop),
+        helper.end_backup(&node).await,
+        helper.set_ha_armed(OnOff::Off).await,
+        helper.disarm_ha_until_boot().await,
+    ] {
+        let why = result.expect_err("no verb is known");
+        assert!(matches!(&why, PortError::NotConfigured(text) if text.ends_with("run pitlane init again")), "{why:?}");
     }
 }
 
 #[tokio::test]
 async fn the_test_of_one_helper_finds_what_a_drain_would_meet() {
-    let find_failure = async |script: &str, node: &str, reads_ceph| {
+    let find_failure = async |script: &str, node: &str| {
         let dir = temp_dir();
-        scripted_helper(dir.path(), script).find_helper_failure(&node.into(), reads_ceph).await
+        scripted_helper(dir.path(), script).find_helper_failure(&node.into()).await
     };
 
-    let old = show_script("{}");
-    assert_eq!(find_failure(&old, "pve1", false).await, None);
-    assert!(find_failure(&old, "pve1", true).await.is_some_and(|why| why.message().contains("too old to read Ceph")));
+    assert_eq!(find_failure(&show_script(), "pve1").await, None, "no helper fails for its number");
 
     let reinstalled = "echo 'Host key verification failed.' >&2; exit 255";
-    let why = find_failure(reinstalled, "pve2", false).await;
+    let why = find_failure(reinstalled, "pve2").await;
     assert!(matches!(&why, Some(PortError::WrongHostKey(text)) if text.contains("run pitlane init")), "{why:?}");
-    assert_eq!(find_failure(reinstalled, "unlisted", false).await, None);
+    assert_eq!(find_failure(reinstalled, "unlisted").await, None);
 }
 
 #[tokio::test]
@@ -243,7 +261,7 @@ async fn each_helper_failure_maps_to_its_error_kind() {
             "in maintenance already: pve3",
         ),
         ("echo 'ha-manager crm-command failed with 2' >&2; exit 1", "refused", "a tool failed: ha-manager"),
-        ("echo 'pitlane-hand: usage: show' >&2; exit 2", "nonsense", "does not know `maintenance on pve1`"),
+        ("echo 'pitlane-hand: usage: show' >&2; exit 2", "not_configured", "does not know `maintenance on pve1`"),
         ("echo 'pitlane-hand: ceph mgr did not answer in 15 s' >&2; exit 4", "too_slow", "did not answer in 15 s"),
         ("exit 127", "not_configured", "not installed on pve2"),
         ("exit 77", "nonsense", "unknown exit code 77"),
@@ -299,7 +317,7 @@ async fn a_response_that_does_not_name_the_called_member_is_rejected() {
         assert!(matches!(&seen, Seen::Unknown { why } if why.metric_label() == "nonsense"), "{body}: {seen:?}");
     }
     let dir = temp_dir();
-    let unsure = show_script("null").replace("\"quorate\":true", "\"quorate\":null");
+    let unsure = show_script().replace("\"quorate\":true", "\"quorate\":null");
     let seen = scripted_helper(dir.path(), &unsure).read_helper_status(&node_set(&[])).await;
     assert!(seen.last_value().is_some_and(|view| !view.quorate), "{seen:?}");
 }

@@ -149,12 +149,8 @@ fn combine_failures(failures: BTreeMap<NodeName, HelperError>) -> PortError {
     if failures.is_empty() {
         return PortError::TooSlow("no time was left to ask a node".to_owned());
     }
-    if failures.values().all(|error| matches!(error, HelperError::Usage { .. })) {
-        return PortError::NotConfigured(
-            "the helper on the nodes is too old to read Ceph; run pitlane init again".to_owned(),
-        );
-    }
 
+    let is_verb_unknown = failures.values().all(|error| matches!(error, HelperError::Usage { .. }));
     let is_login_refused = failures.values().any(|error| matches!(error, HelperError::KeyRefused { .. }));
     let is_late = failures.values().any(|error| matches!(error, HelperError::TooSlow { .. }));
     let mut reasons: Vec<String> =
@@ -165,5 +161,11 @@ fn combine_failures(failures: BTreeMap<NodeName, HelperError>) -> PortError {
     }
 
     let text = reasons.join("; ");
-    if is_late { PortError::TooSlow(text) } else { PortError::Unreachable(text) }
+    if is_verb_unknown {
+        PortError::NotConfigured(text)
+    } else if is_late {
+        PortError::TooSlow(text)
+    } else {
+        PortError::Unreachable(text)
+    }
 }

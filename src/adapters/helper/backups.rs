@@ -33,11 +33,8 @@ pub(super) async fn list_backups(
     for member in members {
         let why = match list_backups_on_member(config, storage, member, until).await {
             Ok(backups) => return Ok(backups),
-            Err(HelperError::Usage { member, .. }) => PortError::NotConfigured(format!(
-                "the helper on {member} is too old to list backups; install version {}",
-                super::VERSION
-            )),
-            Err(error) if error.is_unreachable() || matches!(error, HelperError::NotInstalled { .. }) => error.into(),
+            Err(error @ (HelperError::NotInstalled { .. } | HelperError::Usage { .. })) => error.into(),
+            Err(error) if error.is_unreachable() => error.into(),
             // Proxmox could not read the storage. That is no refusal, and no other node is likely to read it.
             Err(error @ HelperError::Tool { .. }) => return Err(PortError::Unreachable(error.to_string())),
             Err(error) => return Err(error.into()),

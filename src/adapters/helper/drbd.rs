@@ -48,11 +48,8 @@ impl SshHelper {
         let member = member.ok_or_else(|| PortError::NotConfigured(format!("hand.members lacks {node}")))?;
         let verb = HelperVerb::ReadDrbd(validate_name_as_argument(node.as_str())?);
 
-        match self.run_on_member_capturing_stdout(member, verb, self.config.call_timeout).await {
-            Ok(printed) => Ok(parse_volumes(node, &printed)?),
-            Err(error @ HelperError::Usage { .. }) => Err(PortError::NotConfigured(error.to_string())),
-            Err(error) => Err(error.into()),
-        }
+        let printed = self.run_on_member_capturing_stdout(member, verb, self.config.call_timeout).await?;
+        Ok(parse_volumes(node, &printed)?)
     }
 }
 

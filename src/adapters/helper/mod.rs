@@ -59,12 +59,12 @@ struct HelperShowResponse {
     node: Option<String>,
     /// Whether the member has quorum; null if it cannot determine that.
     quorate: Option<bool>,
-    /// How many nodes the helper allows to be out at once. Older helpers omit it, and allow one.
+    /// How many nodes the helper allows to be out at once. A helper that does not say allows one.
     #[serde(default = "default_nodes_max")]
     nodes_max: u32,
     #[serde(default)]
     votes_expected: Option<u32>,
-    /// Older helpers omit it, and cannot disarm HA.
+    /// A helper that does not say cannot disarm HA.
     #[serde(default)]
     may_disarm_ha: bool,
 }
@@ -159,7 +159,7 @@ impl SshHelper {
         HelperShowResponse::from_output(&member, &stdout)
     }
 
-    async fn read_version(&self, member: &HelperMember, reads_ceph: bool) -> Result<HelperVersion, PortError> {
+    async fn read_version(&self, member: &HelperMember) -> Result<HelperVersion, PortError> {
         let words = HelperVerb::Show.to_args();
         let limit = self.config.call_timeout;
         let output = if self.shares_access_tests {
@@ -172,16 +172,16 @@ impl SshHelper {
         }
 
         let installed = HelperShowResponse::from_output(member, &output.stdout)?.hand;
-        Ok(HelperVersion { installed, brought: VERSION, reads_ceph })
+        Ok(HelperVersion { installed, brought: VERSION })
     }
 
     /// Returns the installed helper version of each member, in the order of the configuration.
-    pub async fn installed_versions(&self, reads_ceph: bool) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
+    pub async fn installed_versions(&self) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
         let all = self
             .config
             .members
             .iter()
-            .map(|member| async move { (member.node.clone(), self.read_version(member, reads_ceph).await) });
+            .map(|member| async move { (member.node.clone(), self.read_version(member).await) });
         let all: Vec<_> = all.collect();
         stream::iter(all).buffered(MAX_PARALLEL_CALLS).collect().await
     }
@@ -210,14 +210,9 @@ impl HelperPort for SshHelper {
         }
     }
 
-    async fn find_helper_failure(&self, node: &NodeName, reads_ceph: bool) -> Option<PortError> {
+    async fn find_helper_failure(&self, node: &NodeName) -> Option<PortError> {
         let member = self.config.members.iter().find(|member| &member.node == node)?;
-        match self.read_version(member, reads_ceph).await {
-            Ok(version) if reads_ceph && version.is_outdated() => {
-                Some(PortError::NotConfigured(format!("version {} is too old to read Ceph", version.installed)))
-            }
-            answer => answer.err(),
-        }
+        self.read_version(member).await.err()
     }
 
     async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {
@@ -232,11 +227,8 @@ impl HelperPort for SshHelper {
         };
         let verb = HelperVerb::EndBackup(validate_name_as_argument(node.as_str())?);
 
-        match self.run_on_member_capturing_stdout(member, verb, self.config.call_timeout).await {
-            Ok(_) => Ok(()),
-            Err(error @ HelperError::Usage { .. }) => Err(PortError::NotConfigured(error.to_string())),
-            Err(error) => Err(error.into()),
-        }
+        self.run_on_member_capturing_stdout(member, verb, self.config.call_timeout).await?;
+        Ok(())
     }
 
     async fn list_backups(
@@ -279,7 +271,8 @@ impl HelperPort for SshHelper {
     async fn disarm_ha_until_boot(&self) -> Result<(), PortError> {
         let verb = HelperVerb::Ha(ArmingRequest::DisarmUntilBoot);
         match self.run_anywhere_returning_member_and_stdout(verb, &BTreeSet::new()).await {
-            // An armed HA would fence the nodes that go off last, which is worse than one that waits for pitlane.
+            // Arming at the boot is not set up. An armed HA would fence the nodes that go off last, which is worse than
+            // one that waits for pitlane.
             Err(HelperError::Usage { .. }) => self.set_ha_armed(OnOff::Off).await,
             queued => queued.map(drop).map_err(describe_arming_failure),
         }

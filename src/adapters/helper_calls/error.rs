@@ -28,6 +28,7 @@ pub(crate) enum HelperError {
     NotInstalled { member: NodeName },
     #[error("on {member} a tool failed: {text}")]
     Tool { member: NodeName, text: String },
+    /// The service is upgraded before the nodes, so a verb that the helper does not know counts as not set up.
     #[error("pitlane-hand on {member} does not know `{asked}`, so it is too old; run pitlane init again")]
     Usage { member: NodeName, asked: String },
     #[error("{member}: {text}")]
@@ -87,13 +88,15 @@ impl From<HelperError> for PortError {
                 ChildError::Missing { .. } => Self::NotConfigured(format!("{source}: install openssh-client")),
                 _ => Self::BadResponse(format!("{text}: {source}")),
             },
-            HelperError::NoMembers | HelperError::NotInstalled { .. } => Self::NotConfigured(text),
+            HelperError::NoMembers | HelperError::NotInstalled { .. } | HelperError::Usage { .. } => {
+                Self::NotConfigured(text)
+            }
             HelperError::KeyRefused { .. }
             | HelperError::Tool { .. }
             | HelperError::Refused { .. }
             | HelperError::NotAName(_) => Self::Refused(text),
             HelperError::ToolTooSlow { .. } | HelperError::TooSlow { .. } => Self::TooSlow(text),
-            HelperError::Usage { .. } | HelperError::BadResponse { .. } => Self::BadResponse(text),
+            HelperError::BadResponse { .. } => Self::BadResponse(text),
         }
     }
 }

@@ -92,26 +92,12 @@ pub struct HelperView {
 pub struct HelperVersion {
     pub installed: u64,
     pub brought: u64,
-    /// This site reads Ceph through the helper.
-    #[serde(default)]
-    pub reads_ceph: bool,
 }
 
 impl HelperVersion {
-    /// Version 4 only adds the verbs of a cluster stop, and `init --cluster-stop` installs those.
-    const NEEDED_BY_EVERY_SITE: u64 = 3;
-    const NEEDED_FOR_CEPH: u64 = 5;
-    const NEEDED_TO_END_BACKUPS: u64 = 5;
-
-    /// Whether a cluster stop with a deadline can end a running backup.
-    pub fn can_end_backups(self) -> bool {
-        self.installed >= Self::NEEDED_TO_END_BACKUPS
-    }
-
-    /// Whether the installed helper may lack commands that this pitlane uses. A newer helper supports all of them.
+    /// Whether the installed helper may lack verbs that this pitlane uses. This is for reports: no call depends on it.
     pub fn is_outdated(self) -> bool {
-        let needed = if self.reads_ceph { Self::NEEDED_FOR_CEPH } else { Self::NEEDED_BY_EVERY_SITE };
-        self.installed < needed
+        self.installed < self.brought
     }
 }
 

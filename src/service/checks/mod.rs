@@ -156,7 +156,7 @@ async fn fetch_helper_versions(
     clock: Arc<dyn Clock>,
 ) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
     match wiring::build_ssh_helper(config, &clock) {
-        Some(helper) => helper.installed_versions(config.rules.ceph_through_helper).await,
+        Some(helper) => helper.installed_versions().await,
         None => Vec::new(),
     }
 }

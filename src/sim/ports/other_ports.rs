@@ -59,7 +59,7 @@ impl HelperPort for SimulatedPorts {
         result_to_seen(shown)
     }
 
-    async fn find_helper_failure(&self, node: &NodeName, _reads_ceph: bool) -> Option<PortError> {
+    async fn find_helper_failure(&self, node: &NodeName) -> Option<PortError> {
         self.lock_cluster().require_helper_on(node).err()
     }
 
@@ -77,7 +77,7 @@ impl HelperPort for SimulatedPorts {
         _: std::time::Duration,
     ) -> Result<Vec<GuestBackup>, PortError> {
         if !self.lock_cluster().backups.helper_lists {
-            return Err(PortError::NotConfigured("the helper is too old to list backups".to_owned()));
+            return Err(PortError::NotConfigured(format!("pitlane-hand does not know `backups {storage}`")));
         }
         self.run_query(PortCall::HelperShow, |world| {
             let member = pick_helper_member(world, |node| !nodes.contains(node))?;

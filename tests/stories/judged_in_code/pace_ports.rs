@@ -177,9 +177,9 @@ impl HelperPort for TimedPorts {
         HelperPort::read_helper_status(&self.simulation, avoid).await
     }
 
-    async fn find_helper_failure(&self, node: &NodeName, reads_ceph: bool) -> Option<PortError> {
+    async fn find_helper_failure(&self, node: &NodeName) -> Option<PortError> {
         self.record_and_delay("helper show").await;
-        HelperPort::find_helper_failure(&self.simulation, node, reads_ceph).await
+        HelperPort::find_helper_failure(&self.simulation, node).await
     }
 
     async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {
