@@ -135,9 +135,9 @@ def network(node):
     }.items():
         node.write({"sys/class/net/%s/%s" % (link, name): "1\n" for name in ["flags", "carrier", *files.split()]})
     node.write({"usr/local/lib/systemd/network/50-pmx-nic0.link": "[Link]\nName=nic0\n"})
-    node.sees("bonds and VLANs", bridges=["vmbr0", "vnet8"], linked_ports=["nic0"], names_pinned=True)
+    node.sees("bonds and VLANs", bridges=["vmbr0", "vnet8"], names_pinned=True)
     node.write({"sys/class/net/nic0/carrier": "0\n", "sys/class/net/eno2/device/id": "", "sys/class/net/eno2/flags": "0x1003\n"})
-    node.sees("no cable, and a card without a pin", bridges=[], linked_ports=[], names_pinned=False)
+    node.sees("no cable, and a card without a pin", bridges=[], names_pinned=False)
 
 
 def state_of_the_node(node):

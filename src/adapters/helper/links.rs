@@ -5,7 +5,6 @@ use pitlane_model::observed::description::NodeLinks;
 use pitlane_model::seen::PortError;
 use serde::Deserialize;
 
-use super::rounds::read_node_software;
 use super::{HelperError, HelperVerb, SshHelper};
 
 #[derive(Deserialize)]
@@ -20,21 +19,9 @@ impl SshHelper {
         let member = self.config.members.iter().find(|member| &member.node == node);
         let member = member.ok_or_else(|| PortError::NotConfigured(format!("hand.members lacks {node}")))?;
 
-        match self.run_on_member_capturing_stdout(member, HelperVerb::ReadLinks, self.config.call_timeout).await {
-            Ok(printed) => Ok(parse_links(node, &printed)?),
-            Err(HelperError::Usage { .. }) => self.read_links_with_older_helper(node).await,
-            Err(error) => Err(error.into()),
-        }
-    }
-
-    /// A site with the key for rolling updates keeps the check that it had before its helpers are updated.
-    async fn read_links_with_older_helper(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
-        if self.config.work_key.is_none() {
-            let why = "its pitlane-hand is too old to read links; pitlane init root@NODE updates it";
-            return Err(PortError::NotConfigured(why.to_owned()));
-        }
-        let software = read_node_software(&self.config, node).await?;
-        Ok(NodeLinks { bridges: software.bridges, ports: software.linked_ports, ..NodeLinks::default() })
+        let printed =
+            self.run_on_member_capturing_stdout(member, HelperVerb::ReadLinks, self.config.call_timeout).await?;
+        Ok(parse_links(node, &printed)?)
     }
 }
 

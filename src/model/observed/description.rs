@@ -19,7 +19,7 @@ pub struct DescriptionReading {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct NodeLinks {
     pub bridges: BTreeSet<String>,
-    /// `None` if the node's script is too old to list them.
+    /// The physical ports; `None` where only the bridges were saved.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ports: Option<BTreeSet<String>>,
     /// Of those ports whose driver reports a speed.

@@ -44,9 +44,6 @@ pub struct NodeSoftware {
     pub guests: Option<Vec<GuestId>>,
     /// The bridges that are up and have an uplink.
     pub bridges: BTreeSet<String>,
-    /// The physical ports that have a carrier. Scripts up to version 0.2 do not print them.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub linked_ports: Option<BTreeSet<String>>,
     pub dkms: BTreeSet<String>,
     /// The names of the network cards are pinned, so a new kernel does not change them.
     pub names_pinned: bool,

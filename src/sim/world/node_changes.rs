@@ -104,7 +104,7 @@ impl SimNode {
                 let ports =
                     self.network.interfaces.iter().filter(|(_, interface)| interface.kind == InterfaceKind::Port);
                 let linked = ports.map(|(name, _)| name).filter(|name| self.network.has_link(name));
-                self.system.software.linked_ports = Some(linked.cloned().collect());
+                self.system.linked_ports = Some(linked.cloned().collect());
             }
             SimNodeChange::StopService(service) => {
                 self.services.insert(service.clone(), false);

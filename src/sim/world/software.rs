@@ -48,6 +48,9 @@ pub struct SimOperatingSystem {
     /// When the kernel or microcode that awaits a reboot was installed.
     #[serde(default)]
     pub reboot_due_since: Option<Time>,
+    /// The ports that have a carrier; `None` until an interface has changed.
+    #[serde(default)]
+    pub linked_ports: Option<BTreeSet<String>>,
     /// The kinds and IDs of the jobs that the node remembers, oldest first.
     #[serde(default)]
     job_order: Vec<(String, String)>,
@@ -98,6 +101,7 @@ impl Default for SimOperatingSystem {
             repositories: SimRepositories::default(),
             checks: SimChecks::default(),
             reboot_due_since: None,
+            linked_ports: None,
             job_order: Vec::new(),
             quirks: BTreeSet::new(),
             job_secs: 60,
@@ -167,7 +171,7 @@ impl SimOperatingSystem {
         let software =
             NodeSoftware { upgrade: self.running.is_none().then(|| self.pending_upgrade()), ..self.software.clone() };
         if self.quirks.contains(&UpdateFault::ReleasedScript) {
-            return NodeSoftware { checks: Default::default(), linked_ports: None, ..software };
+            return NodeSoftware { checks: Default::default(), ..software };
         }
         let due_since = self.reboot_due_since.filter(|_| software.reboot_reason().is_some());
         NodeSoftware {
@@ -250,7 +254,8 @@ impl SimCluster {
 
     /// Simulates the helper's `links`.
     pub(crate) fn read_links(&self, node: &NodeName) -> Result<NodeLinks, PortError> {
-        let NodeSoftware { bridges, linked_ports, .. } = self.read_software(node)?;
+        let bridges = self.read_software(node)?.bridges;
+        let linked_ports = &self.nodes[node].system.linked_ports;
         let network = &self.nodes[node].network;
         let linked = || linked_ports.iter().flatten();
 
@@ -264,7 +269,7 @@ impl SimCluster {
             bridges,
             speeds_mbit: linked().map(speed_of).collect(),
             bonds: bonds.collect(),
-            ports: linked_ports,
+            ports: linked_ports.clone(),
         })
     }
 

@@ -1,5 +1,4 @@
-# The bridges and ports that have a link, and whether a new kernel can rename the network cards.
-# pitlane takes the links from pitlane-hand. They stay here for the releases, and the helpers, that lack its verb `links`.
+# The bridges that have a link, and whether a new kernel can rename the network cards.
 package PitlaneWork::Network;
 use v5.36;
 use Exporter qw(import);
@@ -13,12 +12,11 @@ our @EXPORT_OK = qw(describe_network);
 my $NET = "$ROOT/sys/class/net";
 
 sub describe_network() {
-    return (bridges => [list_working_bridges()], linked_ports => [list_linked_ports()], names_pinned => json_boolean(are_names_pinned()));
+    return (bridges => [list_working_bridges()], names_pinned => json_boolean(are_names_pinned()));
 }
 
 # Virtual functions are left out: they are named after their card, and come and go with guests.
 sub list_ports_in_use() { return grep { -e "$NET/$_/device" && !-e "$NET/$_/device/physfn" && is_up($_) } list_directory($NET) }
-sub list_linked_ports() { return grep { read_first_word("$NET/$_/carrier") } list_ports_in_use() }
 
 sub list_working_bridges() {
     my %ovs_has_uplink;

@@ -154,13 +154,9 @@ fn journal_limits_once(context: &mut CaseContext) {
         context.record_event(RepairEvent::ComparedWithPeers { node: node.clone(), why: why.to_owned() });
     }
 
-    let current = readings::describe_node(&node, context.view);
-    let has_unchecked_bond =
-        current.is_known_and("only a journal entry is missing", |current| network::has_unchecked_bond(&current));
     let why = match why_links_are_unread(context) {
         Some(PortError::NotConfigured(missing)) => missing.clone(),
         Some(why) => why.to_string(),
-        None if has_unchecked_bond => "its helper is too old to report each port of a bond".to_owned(),
         None if why_peers.is_some() || links_before_work(&context.case).is_some() => return,
         None => "its helper did not answer before the work".to_owned(),
     };

@@ -103,13 +103,6 @@ fn find_slower_ports(before: &NodeLinks, after: &NodeLinks) -> Vec<NodeDifferenc
     slower.collect()
 }
 
-/// An old script reports only bridges, and a bridge has a link while any port of its bond has one.
-pub(super) fn has_unchecked_bond(node: &NodeDescription) -> bool {
-    let Some(network) = node.network() else { return false };
-    node.links.as_ref().is_some_and(|links| links.ports.is_none())
-        && network.interfaces.values().any(|interface| interface.kind == InterfaceKind::Bond)
-}
-
 fn working_interfaces(network: &NodeNetwork) -> impl Iterator<Item = (&String, &NetworkInterface)> {
     network.interfaces.iter().filter(move |(name, _)| network.is_working(name) && !is_guest_device(name))
 }

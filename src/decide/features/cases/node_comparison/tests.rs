@@ -5,7 +5,7 @@ use pitlane_model::wait::NodeDifference;
 use serde_json::json;
 
 use super::differences::{compare_with_baseline, compare_with_peers};
-use super::network::{find_lost_links, has_unchecked_bond};
+use super::network::find_lost_links;
 use super::unused_ports::drop_unused_ports;
 
 fn node_with_bond(ports: [&str; 2]) -> NodeDescription {
@@ -185,14 +185,6 @@ fn only_a_port_in_use_needs_its_link() {
         drop_unused_ports(&mut found, Some(&before), &after);
         assert_eq!(joined_names(&found), expected);
     }
-}
-
-#[test]
-fn an_old_script_leaves_a_bond_unchecked() {
-    let mut node = node_with_bond(["eno1", "eno2"]);
-    assert!(!has_unchecked_bond(&node));
-    node.links = Some(NodeLinks::default());
-    assert!(has_unchecked_bond(&node));
 }
 
 #[test]
