@@ -195,8 +195,8 @@ pub struct Diagnosis {
     /// What `customers.url` serves, with the notes about it.
     pub customer_list: Option<(pitlane_config::TableReport, Vec<pitlane_config::Mistake>)>,
     pub names: pitlane_config::ReportedNames,
-    /// Whether `pitlane-restore` is current on each node; empty without `hand.restore_key`.
-    pub restore_scripts: Vec<(NodeName, Result<bool, PortError>)>,
+    /// Whether `pitlane-restore` can serve a recovery on each node; empty without `hand.restore_key`.
+    pub restore_scripts: Vec<(NodeName, Result<(), PortError>)>,
     /// Empty without `hand.work_key`.
     pub update_scripts: Vec<UpdateScriptAnswer>,
 }

@@ -317,9 +317,6 @@ pub struct ReadPlan {
     /// Nodes whose jobs of `pitlane-restore` are to be read.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub restore_jobs: BTreeSet<NodeName>,
-    /// Those of `restore_jobs` whose script is also asked whether it has guards.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub restore_features: BTreeSet<NodeName>,
     /// Set while the whole cluster is stopped, or its stop is planned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub whole_cluster: Option<WholeClusterReads>,

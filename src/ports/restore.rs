@@ -11,9 +11,6 @@ use pitlane_model::seen::PortError;
 pub trait RestorePort: Send + Sync {
     async fn read_restore_jobs(&self, node: &NodeName) -> Result<NodeRestoreJobs, PortError>;
 
-    /// Whether the node's script runs the guards of a job's steps.
-    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError>;
-
     /// Reads the guest configuration in a backup. This takes seconds, so never call it within a turn.
     async fn describe_backup(
         &self,

@@ -43,7 +43,6 @@ mod recovery;
 mod restore_jobs;
 mod reused_guests;
 mod rounds;
-mod script_versions;
 mod silences;
 mod sleep;
 mod stagger;

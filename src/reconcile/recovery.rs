@@ -18,7 +18,6 @@ use pitlane_model::status_page::StatusPost;
 use pitlane_model::time::{Time, age_at, is_within_last};
 
 use super::backup_descriptions::add_backup_descriptions;
-use super::script_versions::add_script_versions;
 use super::stored_catalog::reload_catalog;
 use super::{Ports, Reconciler, TurnInputs, observe};
 
@@ -124,17 +123,7 @@ impl Reconciler {
                 recovery::retry_failed_descriptions(&mut merged);
             }
             let interruption = self.wait_until_outage_needs_lists(request);
-            let mut described =
-                add_backup_descriptions(merged, ports, &snapshot, &rules, is_urgent, interruption).await?;
-            // An outage's plan does not wait for this, because it asks the scripts of its targets itself.
-            if !is_urgent && request.is_none() {
-                let is_poll_due = described.catalog.cluster.read_at != catalog.cluster.read_at;
-                tokio::select! {
-                    biased;
-                    () = add_script_versions(&mut described.catalog, is_poll_due, ports) => {}
-                    () = self.wait_until_outage_needs_lists(None) => {}
-                }
-            }
+            let described = add_backup_descriptions(merged, ports, &snapshot, &rules, is_urgent, interruption).await?;
             if request.is_some() && described.next_due_in == Some(Duration::ZERO) {
                 // This makes the next renewal urgent, if the plan still rests on a guess.
                 last.guessed_backups.clear();

@@ -16,22 +16,14 @@ use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
 use super::{Ports, act};
 
 pub(super) async fn read_restore_jobs(ports: &Ports, plan: &ReadPlan) -> BTreeMap<NodeName, Seen<NodeRestoreJobs>> {
-    let readings =
-        plan.restore_jobs.iter().map(|node| async move { (node.clone(), read_jobs_of(node, plan, ports).await) });
+    let readings = plan.restore_jobs.iter().map(|node| async move { (node.clone(), read_jobs_of(node, ports).await) });
     join_all(readings).await.into_iter().collect()
 }
 
-async fn read_jobs_of(node: &NodeName, plan: &ReadPlan, ports: &Ports) -> Seen<NodeRestoreJobs> {
+async fn read_jobs_of(node: &NodeName, ports: &Ports) -> Seen<NodeRestoreJobs> {
     let Some(script) = &ports.restore else { return missing_key().into() };
     let at = ports.clock.now();
-    let reading = async {
-        let mut jobs = script.read_restore_jobs(node).await?;
-        if plan.restore_features.contains(node) {
-            jobs.has_guards = Some(script.accepts_guard_settings(node).await?);
-        }
-        Ok::<_, PortError>(jobs)
-    };
-    match tokio::time::timeout(SOURCE_TIMEOUT, reading).await {
+    match tokio::time::timeout(SOURCE_TIMEOUT, script.read_restore_jobs(node)).await {
         Ok(answer) => answer.map_or_else(Seen::from, |jobs| Seen::known(jobs, at)),
         Err(_) => timed_out_reading(node.as_str()),
     }

@@ -2,7 +2,6 @@
 //! gives pitlane its key. The others work in the setup, after the guests, and as events:
 //!
 //! - `restore script missing on pve1`; also `unreachable` and `works`. `restore job-killed on pve1`, `restore tests-only`.
-//! - `restore script outdated`: all nodes have the script of 0.2.0, until `restore script updated`.
 //! - `restore jobs-forgotten on pve1`, `restore copies-forgotten`: the script loses these records.
 //! - `restore answer-lost [N]`, `restore call-lost [N]`: the next calls get no answer, or never arrive.
 //! - `restore rate pbs 100`: MiB/s for all restores from that storage together; the default is 200.
@@ -59,8 +58,6 @@ pub(crate) fn apply_restore_command(world: &mut SimCluster, words: &[&str]) -> R
             script.installed.extend((*state != "missing").then(|| node.clone()));
             script.unreachable.extend((*state == "unreachable").then_some(node));
         }
-        ["script", "outdated"] => script.is_outdated = true,
-        ["script", "updated"] => script.is_outdated = false,
         ["tests-only"] => script.tests_only = true,
         ["jobs-forgotten", "on", node] => world.forget_restore_jobs(&(*node).into()),
         ["copies-forgotten"] => script.copies.clear(),
@@ -184,10 +181,6 @@ impl StoryRunner {
 impl RestorePort for CrashingPorts {
     async fn read_restore_jobs(&self, node: &NodeName) -> Result<NodeRestoreJobs, PortError> {
         self.ports.read_restore_jobs(node).await
-    }
-
-    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
-        self.ports.accepts_guard_settings(node).await
     }
 
     async fn describe_backup(

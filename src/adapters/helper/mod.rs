@@ -10,7 +10,6 @@
 mod backups;
 mod drbd;
 mod links;
-mod released_reports;
 mod restore;
 mod rounds;
 

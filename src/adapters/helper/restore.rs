@@ -5,12 +5,10 @@ use async_trait::async_trait;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
-use pitlane_model::recovery::{BackupDescription, NodeRestoreJobs, RestoreJob, RestoreStep};
+use pitlane_model::recovery::{BackupDescription, NodeRestoreJobs, RestoreJob};
 use pitlane_model::seen::PortError;
 use pitlane_ports::RestorePort;
-use serde::Deserialize;
 
-use super::released_reports::complete_status;
 use super::{HelperConfig, HelperError, validate_name_as_argument};
 
 const LOOK_VERB: &str = "restore-look";
@@ -26,13 +24,6 @@ type DescriptionParser = fn(GuestKind, &str) -> Result<BackupDescription, PortEr
 pub struct SshRestoreScript {
     config: HelperConfig,
     parse_description: DescriptionParser,
-}
-
-/// The answer to `restore-features`: which optional fields a job may have.
-#[derive(Deserialize)]
-struct KnownJobFields {
-    #[serde(default)]
-    guards: bool,
 }
 
 impl SshRestoreScript {
@@ -57,14 +48,15 @@ impl SshRestoreScript {
         requests.map(describe).into()
     }
 
-    /// Whether the node's script knows all of this version's requests. Guard settings and `restore-describe` came
-    /// together.
+    /// Checks that the node's script can serve a recovery. One that does not know `restore-features` reports its jobs,
+    /// but refuses every job with guards, which would otherwise show only in an outage.
     ///
     /// # Errors
-    /// The script does not answer, or does so under another node's name.
-    pub async fn is_script_current(&self, node: &NodeName) -> Result<bool, PortError> {
+    /// The script does not answer, does so under another node's name, or does not know the request.
+    pub async fn check_script(&self, node: &NodeName) -> Result<(), PortError> {
         self.read_restore_jobs(node).await?;
-        self.accepts_guard_settings(node).await
+        self.send_request(node, &[FEATURES_VERB], "").await?;
+        Ok(())
     }
 
     /// Sends one request to the node, and returns the script's output.
@@ -84,7 +76,8 @@ impl SshRestoreScript {
         Err(match HelperError::from_output(node, &request.join(" "), &output) {
             HelperError::NotInstalled { .. } => not_configured(format!("pitlane-restore is not installed on {node}")),
             HelperError::Usage { .. } => not_configured(format!(
-                "on {node} the forced command of hand.restore_key is not this version's pitlane-restore"
+                "on {node} the forced command of hand.restore_key is not this version's pitlane-restore; \
+                 run pitlane init again"
             )),
             other => other.into(),
         })
@@ -96,24 +89,11 @@ impl RestorePort for SshRestoreScript {
     async fn read_restore_jobs(&self, node: &NodeName) -> Result<NodeRestoreJobs, PortError> {
         let garbled = |why: String| HelperError::BadResponse { member: node.clone(), why };
         let printed = self.send_request(node, &[LOOK_VERB], "").await?;
-        let mut answer: NodeRestoreJobs = serde_json::from_str(&printed).map_err(|why| garbled(why.to_string()))?;
+        let answer: NodeRestoreJobs = serde_json::from_str(&printed).map_err(|why| garbled(why.to_string()))?;
         if answer.node != node.as_str() {
             return Err(garbled(format!("it calls itself {}; are the addresses mixed up?", answer.node)).into());
         }
-        answer.jobs.values_mut().for_each(complete_status);
         Ok(answer)
-    }
-
-    /// A script refuses a job with a field that it does not know, and that uses up the job's ID.
-    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
-        let printed = match self.send_request(node, &[FEATURES_VERB], "").await {
-            // An older script does not know the request.
-            Err(PortError::NotConfigured(_)) => return Ok(false),
-            answer => answer?,
-        };
-        let known: KnownJobFields = serde_json::from_str(&printed)
-            .map_err(|why| HelperError::BadResponse { member: node.clone(), why: why.to_string() })?;
-        Ok(known.guards)
     }
 
     async fn describe_backup(
@@ -128,16 +108,7 @@ impl RestorePort for SshRestoreScript {
 
     async fn begin_restore_job(&self, job: &RestoreJob) -> Result<(), PortError> {
         validate_name_as_argument(&job.id)?;
-        let mut job = job.clone();
-        if job.guards.is_some() && !self.accepts_guard_settings(&job.node).await? {
-            job.guards = None;
-            for step in &mut job.steps {
-                if let RestoreStep::FindBackup(search) = step {
-                    search.avoided.clear();
-                }
-            }
-        }
-        let input = serde_json::to_string(&job).map_err(|why| PortError::Refused(format!("job {}: {why}", job.id)))?;
+        let input = serde_json::to_string(job).map_err(|why| PortError::Refused(format!("job {}: {why}", job.id)))?;
         self.send_request(&job.node, &[BEGIN_VERB], &input).await.map(drop)
     }
 

@@ -42,8 +42,6 @@ pub enum FindingKind {
     NeedsAnotherMachine,
     CopiesUnknown,
     MayNotStart,
-    /// The restore needs a correction that the script of a possible target is not known to make.
-    ScriptTooOld,
     DiskNotBackedUp,
     FirmwareStateLocal,
     JobBoundToNode,

@@ -137,7 +137,7 @@ impl RestoreJobStatus {
         output.any(|line| errors.iter().any(|error| line.contains(*error)))
     }
 
-    /// A script without guards only passes Proxmox's error on. Its last line is often just an exit code.
+    /// Where no guard has refused, the script only passes Proxmox's error on. Its last line is often just an exit code.
     fn parse_outside_cause(&self, failed_step: &RestoreStep) -> Option<OutsideCause> {
         let is_search = matches!(failed_step, RestoreStep::FindBackup(_));
         let is_restore = failed_step.restore_storage().is_some();

@@ -89,9 +89,6 @@ pub struct ClusterSetup {
     /// By the backup's volume ID, or by the storage's name if the cause is not in one backup.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub description_failures: BTreeMap<String, DescriptionFailure>,
-    /// Whether each node's `pitlane-restore` has guards. It is asked only while a guest's restore would need them.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub script_has_guards: BTreeMap<NodeName, bool>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub destroyed_guests: BTreeMap<GuestId, KnownGuest>,
     /// Guests that were listed at the first reading and have no recovery info yet.

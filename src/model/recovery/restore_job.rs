@@ -27,7 +27,6 @@ pub struct RestoreJob {
     /// if it made it.
     pub copy: Option<GuestId>,
     pub steps: Vec<RestoreStep>,
-    /// The adapter leaves this out for a script that does not know it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guards: Option<GuardSettings>,
 }
@@ -81,9 +80,6 @@ pub struct NodeRestoreJobs {
     /// The key is limited to restore tests, so the node would refuse every other job.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub tests_only: bool,
-    /// The answer to `restore-features`, if the read plan asks for it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub has_guards: Option<bool>,
     /// The running jobs and the newest ended ones, by ID.
     pub jobs: BTreeMap<String, RestoreJobStatus>,
     /// The test copies that the script has made on this node and not yet removed, with the ID of the job that made each.
@@ -118,9 +114,6 @@ pub struct RestoreJobStatus {
     /// The dataset for which `AssertReplicaConsistent` found no replica.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing_replica: Option<String>,
-    /// The disks that the parked file has and the restored one lacks. The adapter takes them from the log.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub dropped_disks: Vec<DiskEntry>,
 }
 
 impl RestoreJobStatus {
@@ -139,7 +132,6 @@ impl RestoreJobStatus {
             found_disks: Vec::new(),
             backup_of_other_guest: None,
             missing_replica: None,
-            dropped_disks: Vec::new(),
         }
     }
 }

@@ -149,12 +149,7 @@ pub struct DiskEntry {
 }
 
 impl DiskEntry {
-    /// `value` is what follows the key: `volume,options`.
-    pub fn from_config_value(key: &str, value: &str) -> Self {
-        let (volume, options) = value.split_once(',').map_or((value, None), |(volume, rest)| (volume, Some(rest)));
-        Self { key: key.to_owned(), volume: volume.to_owned(), options: options.map(str::to_owned) }
-    }
-
+    /// What follows the key in the file: `volume,options`.
     pub fn to_config_value(&self) -> String {
         format!("{},{}", self.volume, self.options.as_deref().unwrap_or_default())
     }

@@ -7,11 +7,11 @@ use pitlane_model::seen::PortError;
 
 use crate::service::wiring;
 
-/// Returns whether each script is current, and nothing without `hand.restore_key`.
-pub(super) async fn probe_restore_scripts(config: &ClusterConfig) -> Vec<(NodeName, Result<bool, PortError>)> {
+/// Returns nothing without `hand.restore_key`.
+pub(super) async fn probe_restore_scripts(config: &ClusterConfig) -> Vec<(NodeName, Result<(), PortError>)> {
     let (Some(script), Some(helper)) = (&wiring::build_restore_script(config), &config.helper) else {
         return Vec::new();
     };
     let nodes = helper.members.iter().map(|member| &member.node);
-    join_all(nodes.map(|node| async move { (node.clone(), script.is_script_current(node).await) })).await
+    join_all(nodes.map(|node| async move { (node.clone(), script.check_script(node).await) })).await
 }

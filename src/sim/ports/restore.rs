@@ -16,13 +16,6 @@ impl RestorePort for SimulatedPorts {
         self.run_query(PortCall::RestoreLook, |world| world.read_restore_jobs(node))
     }
 
-    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
-        self.run_query(PortCall::RestoreLook, |world| {
-            world.require_restore_script_on(node)?;
-            Ok(!world.restore_script.is_outdated)
-        })
-    }
-
     async fn describe_backup(
         &self,
         node: &NodeName,
@@ -31,9 +24,6 @@ impl RestorePort for SimulatedPorts {
     ) -> Result<BackupDescription, PortError> {
         self.run_query(PortCall::BackupDescription, |world| {
             world.require_restore_script_on(node)?;
-            if world.restore_script.is_outdated {
-                return Err(PortError::NotConfigured(format!("pitlane-restore on {node} does not know the request")));
-            }
             world.read_backup_description(node, volume)
         })
     }

@@ -183,14 +183,28 @@ fn the_scripts_rules_are_those_of_the_printed_commands() {
 
 #[tokio::test]
 #[ignore = "needs root or other programs: tests/run real_modules"]
-async fn only_a_script_that_knows_guard_settings_gets_them() {
-    for (answer, is_sent) in [("exit 2", false), (r#"echo '{"guards":true}'"#, true)] {
-        let dir = tempfile::tempdir().expect("a directory");
-        let received = dir.path().join("job");
-        let ssh = format!("case \"$*\" in *restore-features) {answer};; *) cat >{};; esac", received.display());
-        adapter_with_ssh(dir.path(), &ssh).begin_restore_job(&guarded_recovery_job()).await.expect("received");
-        assert_eq!(fs::read_to_string(received).expect("a job").contains("guards"), is_sent, "{answer}");
-    }
+async fn a_job_is_sent_with_its_guard_settings() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let received = dir.path().join("job");
+    let ssh = format!("case \"$*\" in *restore-begin) cat >{};; *) exit 2;; esac", received.display());
+
+    adapter_with_ssh(dir.path(), &ssh).begin_restore_job(&guarded_recovery_job()).await.expect("received");
+
+    assert!(fs::read_to_string(received).expect("a job").contains("guards"));
+}
+
+#[tokio::test]
+#[ignore = "needs root or other programs: tests/run real_modules"]
+async fn only_a_script_that_knows_guard_settings_passes_the_check() {
+    let node = NodeName::from("pve1");
+    let dir = tempfile::tempdir().expect("a directory");
+    assert_eq!(adapter_with_real_script(dir.path()).check_script(&node).await, Ok(()));
+
+    let dir = tempfile::tempdir().expect("a directory");
+    let report = r#"{"restore":1,"node":"pve1","jobs":{},"copies":{}}"#;
+    let ssh = format!("case \"$*\" in *restore-look) echo '{report}';; *) exit 2;; esac");
+    let why = adapter_with_ssh(dir.path(), &ssh).check_script(&node).await.expect_err("it lacks the request");
+    assert!(matches!(&why, PortError::NotConfigured(text) if text.ends_with("run pitlane init again")), "{why}");
 }
 
 #[tokio::test]

@@ -43,7 +43,6 @@ sub find_backup($job, $search) {
             log_line("Backup: $backup->{volid}");
             return $job->update_status(backup => $backup->{volid}, backup_bytes => $backup->{size});
         }
-        # Released versions of pitlane recognise the words "is the backup of another guest".
         $problem = defined $text ? "$backup->{volid} is the backup of another guest that had the ID $job->{guest}"
             : "the configuration in $backup->{volid} cannot be read: " . describe_error($@);
         log_line($problem);

@@ -51,7 +51,6 @@ sub assert_guest_stopped($job, $step) {
 }
 
 # Replication sends the disks one after another, so a failure in between leaves them with data from different times.
-# Released versions of pitlane recognise the words "cannot be read" and "has no snapshot".
 sub assert_replica_consistent($job, $step) {
     my @newest;
     for my $dataset (@{ $step->{datasets} }) {

@@ -38,7 +38,7 @@ pub use plan::{
 pub use power::plan_power_reads;
 pub(super) use readiness::guest_cards_for_verdict;
 pub use readiness::has_current_backup_lists;
-pub use readiness::{CardCache, CardWork, CatalogReadPlan, CatalogReadings, plan_script_version_reads};
+pub use readiness::{CardCache, CardWork, CatalogReadPlan, CatalogReadings};
 use readiness::{alert_on_red_cards, guest_cards, record_card_counts, updated_catalog};
 pub(crate) use restore_tests::{advance_restore_tests, plan_test_reads};
 use restore_tests::{describe_schedule, next_restore_test, remind_of_restore_test};

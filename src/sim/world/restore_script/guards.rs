@@ -15,7 +15,7 @@ impl SimCluster {
                 StepGuard::BackupFits => self.require_room_for_backup(job, &settings)?,
                 StepGuard::MemoryFits => self.require_memory_for_start(job, &settings)?,
                 StepGuard::HostSettingsCurrent => self.remove_devices_that_parked_file_lacks(job.request.guest),
-                // Every version of the script has these, so they are part of the simulated steps.
+                // These are part of the simulated steps.
                 StepGuard::NotManagedByHa | StepGuard::ReplicationDisabled | StepGuard::CopyIdUnused => {}
             }
         }
@@ -37,20 +37,6 @@ impl SimCluster {
         for disk in self.disks_of_guest(job.request.guest) {
             let options = disk_config_value(&disk.config).split_once(',').map(|(_, options)| options.to_owned());
             job.status.found_disks.push(DiskEntry { key: disk.config.key, volume: disk.config.volume, options });
-        }
-    }
-
-    /// The part of the output of `ShowChanges` that pitlane reads.
-    pub(super) fn log_dropped_disks(&self, job: &mut RunningJob) {
-        let id = job.request.guest;
-        let Some(parked) = self.parked.get(&id) else { return };
-        let restored = self.disks_of_guest(id);
-        for disk in self.guest_setup(id, parked).disks {
-            if restored.iter().all(|new| new.config.key != disk.key) {
-                let value = disk_config_value(&disk);
-                job.log_change(format!("< {}: {value}", disk.key));
-                job.status.dropped_disks.push(DiskEntry::from_config_value(&disk.key, &value));
-            }
         }
     }
 

@@ -23,7 +23,7 @@ impl SimCluster {
             RestoreStep::AssertDiskUnchanged { node, key, volume } => {
                 let disks = self.guest_setup(id, self.config_in_directory(id, node)?).disks;
                 let is_changed = !disks.iter().any(|disk| &disk.key == key && &disk.volume == volume);
-                if is_changed && !self.restore_script.is_outdated {
+                if is_changed {
                     self.report_found_disks(job);
                 }
                 self.refuse_if(is_changed, RestoreRefusal::GuestChanged, || format!("{key} is not {volume}"))?;
@@ -49,7 +49,6 @@ impl SimCluster {
                 })?;
             }
             RestoreStep::Restore { storage } => return self.restore_under_own_id(job, storage),
-            RestoreStep::ShowChanges { .. } if self.restore_script.is_outdated => self.log_dropped_disks(job),
             RestoreStep::ShowChanges { .. } => {}
             RestoreStep::Start => self.start_recovered_guest(job)?,
             RestoreStep::Migrate { to, how, storages } => return self.migrate_back(job, to, *how, storages),

@@ -38,8 +38,6 @@ pub struct SimRestoreScript {
     pub installed: BTreeSet<NodeName>,
     /// The script reports that its key is limited to restore tests.
     pub tests_only: bool,
-    /// The script is that of 0.2.0: it describes no backup, has no guard settings, and frees no old cloud-init drive.
-    pub is_outdated: bool,
     /// Nodes that run, but do not answer over SSH.
     pub unreachable: BTreeSet<NodeName>,
     /// The bytes per second that each backup storage delivers to all restores together.
@@ -134,7 +132,6 @@ impl SimCluster {
             restore: SCRIPT_VERSION,
             node: node.to_string(),
             tests_only: script.tests_only,
-            has_guards: None,
             jobs: running
                 .map(|job| (job.request.id.clone(), job.status.clone()))
                 .chain(ended.map(|job| (job.id.clone(), job.status.clone())))
@@ -170,11 +167,8 @@ impl SimCluster {
             transfer: None,
             migration: None,
         };
-        let has_unknown_step = self.restore_script.is_outdated
-            && request.steps.iter().any(|step| matches!(step, RestoreStep::FreeOldCloudinit { .. }));
-        let checked = self.refuse_if(has_unknown_step || !is_well_formed(request), RestoreRefusal::NotAllowed, || {
-            "the job is invalid".to_owned()
-        });
+        let checked =
+            self.refuse_if(!is_well_formed(request), RestoreRefusal::NotAllowed, || "the job is invalid".to_owned());
         match checked
             .and(self.refuse_if(is_busy, RestoreRefusal::Busy, || format!("another job for {} runs", request.guest)))
         {
@@ -278,7 +272,7 @@ impl SimCluster {
             return fail_command("unable to write the configuration: Permission denied");
         }
         self.refuse_if(!self.has_quorum(&node), RestoreRefusal::NoQuorum, || format!("{node} has no quorum"))?;
-        if job.transfer.is_none() && !self.restore_script.is_outdated {
+        if job.transfer.is_none() {
             self.run_step_guards(job, step)?;
         }
         match (step, job.request.copy) {

@@ -57,12 +57,11 @@ impl SimCluster {
         if self.backups.stores.get(storage).is_none_or(|store| store.hangs) {
             return refuse(RestoreRefusal::BackupStorageAway, format!("could not activate storage '{storage}'"));
         }
-        let is_outdated = self.restore_script.is_outdated;
         let is_wanted = |backup: &GuestBackup| match &search.volume {
             Some(volume) => &backup.volume == volume,
             None => {
                 backup.bytes != UNFINISHED_BYTES
-                    && (is_outdated || backup.verified != Some(false))
+                    && backup.verified != Some(false)
                     && search.not_before.is_none_or(|earliest| backup.at >= earliest)
             }
         };
@@ -76,7 +75,7 @@ impl SimCluster {
         let found = listed
             .into_iter()
             .filter(|backup| self.has_identifier(backup, search))
-            .max_by_key(|backup| (is_outdated || !search.avoided.contains(&backup.volume), backup.at));
+            .max_by_key(|backup| (!search.avoided.contains(&backup.volume), backup.at));
         let Some(found) = found else {
             job.status.backup_of_other_guest = other;
             return Err(StepFailure { refusal: Some(RestoreRefusal::BackupUnusable), reason });

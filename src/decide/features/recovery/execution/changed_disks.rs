@@ -93,26 +93,6 @@ pub(crate) fn record_further_lost_disks(restore: &mut GuestRestore, facts: &Reco
     }
 }
 
-/// Records a disk that a finished restore has left out, unless the plan knows it.
-pub(super) fn record_unplanned_disk(
-    restore: &mut GuestRestore,
-    key: &str,
-    drive: &DriveSetting<'_>,
-    facts: &RecoveryFacts,
-) {
-    let mut setup = restore.recovery_info.setup.clone();
-    if setup.disks.iter().any(|disk| disk.key == key || disk.volume == drive.volume) {
-        return;
-    }
-    setup.add_disk(key, drive);
-    setup.unused.remove(drive.volume);
-    adopt_setup(restore, setup, facts);
-    restore.restore_plan.unrecovered_disks.push(key.to_owned());
-    if drive.storage_name().is_some_and(|storage| facts.cluster.is_storage_shared(storage)) {
-        restore.restore_plan.unattached_disks.push(key.to_owned());
-    }
-}
-
 /// Gives the catalog the disks that a job has found, so that the card agrees with the plan. The API cannot read a guest
 /// of a dead node.
 pub(crate) fn save_found_disks(catalog: &mut RecoveryCatalog, outage: &Outage) {

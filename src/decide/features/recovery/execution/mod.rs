@@ -8,7 +8,6 @@ mod changed_disks;
 mod jobs;
 mod notices;
 mod offer;
-mod older_script;
 mod put_back;
 mod queue;
 mod requests;
@@ -19,7 +18,6 @@ mod view;
 pub(super) use changed_disks::{
     adopt_moved_file, record_further_lost_disks, replan_from_reported_disks, save_found_disks,
 };
-pub(super) use older_script::find_setting_to_correct;
 use pitlane_model::observation::ReadPlan;
 use pitlane_model::recovery::{
     AutomaticRecoveryStage, ExecutionEvent, GuestRestore, JobPurpose, Outage, RestoreMethod,
@@ -50,8 +48,6 @@ pub(super) fn plan_script_reads(state: &StoredState, read_plan: &mut ReadPlan) {
             }
             if restore.progress.is_open() && outage.affects_guest(&restore.recovery_info) {
                 read_plan.restore_jobs.extend(jobs::nodes_for_recovery(restore, outage).cloned());
-                let correction = older_script::NeededCorrection::find_for_restore(restore);
-                read_plan.restore_features.extend(correction.map(|needed| needed.target.clone()));
             }
         }
     }

@@ -8,7 +8,6 @@ use pitlane_model::state::TurnDecision;
 
 use super::jobs::{is_file_of_failed_attempt, nodes_for_recovery};
 use super::notices::record_execution_event;
-use super::older_script::why_script_is_too_old;
 use super::put_back::{is_half_restored, is_kept_from_its_file};
 use super::scripts::is_script_missing;
 use crate::features::recovery::plan::{
@@ -163,10 +162,6 @@ fn ensure_scripts_are_usable(restore: &GuestRestore, outage: &Outage, facts: &Re
     });
     if has_limited_key {
         return Err("the key of pitlane-restore is limited to restore tests".to_owned());
-    }
-
-    if let Some(why) = why_script_is_too_old(restore, facts.view) {
-        return Err(why);
     }
     Ok(())
 }

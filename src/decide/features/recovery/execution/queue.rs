@@ -8,7 +8,6 @@ use pitlane_model::recovery::{GuestRestore, JobPurpose, Outage, RestoreMethod, R
 use pitlane_model::time::age_at;
 
 use super::jobs::nodes_for_recovery;
-use super::older_script::NeededCorrection;
 use super::put_back::{is_half_restored, needs_put_back};
 use super::scripts::has_been_silent_for_long;
 use crate::features::recovery::plan::{
@@ -111,14 +110,10 @@ impl RecoveryQueue<'_> {
         let view = self.facts.view;
         let mut nodes = nodes_for_recovery(restore, outage);
         let mut servers = guests_ahead(restore, outage).filter(|other| serves_guest(other, restore, facts));
-        let unconfirmed =
-            NeededCorrection::find_for_restore(restore).filter(|needed| needed.is_supported(view) != Some(true));
         if needs_put_back(restore, outage) {
             Some("its configuration file to be put back".to_owned())
         } else if let Some(node) = nodes.find(|node| read_jobs_of(node, view).is_err()) {
             Some(format!("pitlane-restore on {node} to answer"))
-        } else if let Some(needed) = unconfirmed {
-            Some(format!("the version of pitlane-restore on {}", needed.target))
         } else if view.cluster().is_ok() && view.ha_status().is_err() {
             Some("HA's status, which says whether its target is in maintenance".to_owned())
         } else if let Some(server) = servers.next() {

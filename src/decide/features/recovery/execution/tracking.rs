@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{ClusterSnapshot, DriveSetting};
+use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::recovery::{
     BackupStorageWait, ExecutionEvent, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, OutsideCause,
     RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep,
@@ -13,7 +13,7 @@ use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::Wait;
 
-use super::changed_disks::{record_unplanned_disk, replan_from_real_file};
+use super::changed_disks::replan_from_real_file;
 use super::notices::record_execution_event;
 use super::offer::{why_arrived_guest_may_not_start, why_start_needs_new_approval};
 use super::put_back::{end_put_back, is_half_restored};
@@ -52,11 +52,6 @@ pub(super) fn track_guest(
         Some(status) => apply_status(restore, status, now),
         None => fail_if_started_guest_stopped(restore, now),
     };
-    if let Some(status) = status.as_ref().filter(|status| status.state == RestoreJobState::Succeeded) {
-        for disk in &status.dropped_disks {
-            record_unplanned_disk(restore, &disk.key, &DriveSetting::parse(&disk.to_config_value()), facts);
-        }
-    }
 
     event = replan_from_real_file(restore, status.as_ref(), facts).or(event);
     if let Some(ExecutionEvent::CalledOff { why, .. }) = &mut event

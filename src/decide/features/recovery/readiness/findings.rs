@@ -12,7 +12,6 @@ use pitlane_model::time::Period;
 
 use super::data_loss::data_loss_finding;
 use super::node_loss_texts::node_loss_findings;
-use super::script_versions::old_script_finding;
 use crate::features::recovery::plan::{
     BackupChoice, BackupFlaw, GuestBackupSchedule, OverdueBackup, RestorePlanner, backup_job_finding,
     firmware_state_finding, guessed_content_finding, jobs_selecting_guest, test_rules_if_enabled, why_storages_hidden,
@@ -73,7 +72,6 @@ impl CardInputs<'_> {
                 self.unreplicated_disk_finding(),
                 self.ha_local_disk_finding(),
                 self.recovery_time_finding(),
-                old_script_finding(self.planner, self.restore_plan),
                 data_loss_finding(self.data_loss, self.restore_plan),
             ]);
             all.extend(self.restore_plan.doubts.iter().map(|doubt| {

@@ -12,7 +12,6 @@ mod data_loss;
 mod findings;
 mod node_loss_texts;
 mod red_cards;
-mod script_versions;
 mod verdict;
 
 pub use card_cache::{CardCache, CardWork};
@@ -22,5 +21,4 @@ pub use catalog::{CatalogReadPlan, CatalogReadings};
 pub use catalog_lists::has_current_backup_lists;
 pub(super) use node_loss_texts::node_loss_advice;
 pub(super) use red_cards::{alert_on_red_cards, record_card_counts};
-pub use script_versions::plan_script_version_reads;
 pub(crate) use verdict::guest_cards_for_verdict;

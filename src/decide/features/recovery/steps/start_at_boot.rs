@@ -1,5 +1,5 @@
 //! Advice on "Start at boot" (`onboot`) during a recovery. The script switches it off from its restore until its start.
-//! The printed commands and older scripts do not, and neither does the move of a configuration file.
+//! The printed commands do not, and neither does the move of a configuration file.
 
 use pitlane_model::recovery::{GuestRestore, RestoreResult};
 

@@ -1,7 +1,7 @@
 //! The inputs that affect the recovery cards of every node. They exclude each node's own guests and the free memory and
 //! storage.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use pitlane_model::ids::{GuestId, NodeName};
@@ -24,7 +24,6 @@ pub(super) struct SharedInputs {
     listed_storages: usize,
     /// The backups that could not be read, and whether each was denied to the nodes.
     unread_backups: Vec<(String, bool)>,
-    script_has_guards: BTreeMap<NodeName, bool>,
     rules: Rules,
     /// HA's rules, if the last turn read them. Otherwise those of the catalog apply.
     observed_ha_rules: Option<HaRules>,
@@ -73,7 +72,6 @@ impl SharedInputs {
                 .iter()
                 .map(|(volume, it)| (volume.clone(), it.is_denied))
                 .collect(),
-            script_has_guards: facts.cluster.script_has_guards.clone(),
             rules: view.rules.clone(),
             observed_ha_rules: view.ha_rules().if_known("it only tells whether the cache is outdated").cloned(),
             restore_tests: view.state.trials.clone(),
