@@ -46,4 +46,11 @@ mod real {
     fn a_recovery_from_a_chosen_backup_goes_on() {
         check_service_on("chosen-backup");
     }
+
+    #[test]
+    #[ignore = "needs root or other programs: tests/run real_modules"]
+    fn a_node_returns_after_an_upgrade_in_the_middle_of_its_drain_with_helper_5() {
+        // This state has no dump.
+        check_service_with_store("old-approval", "sqlite");
+    }
 }
