@@ -7,8 +7,8 @@
 //!   `keeps-back PACKAGE dependency` (or `phasing`), `repository LINE`, `only-repository LINE` and `reboot due since 9d`.
 //! - `system all check storage TEXT`: installs a check; `lacks check storage` removes it. `checks pass`, `checks fail`,
 //!   `checks fail for 5m`, `checks fail after boot for 5m` and `checks hang` say what it answers.
-//! - `system pve2 stays-down`: makes the node misbehave, as do `repository-fails` and `released-script`; `mended` clears
-//!   all such quirks. `forgets jobs` ends its job and loses the records of all jobs.
+//! - `system pve2 stays-down`: makes the node misbehave, as does `repository-fails`; `mended` clears all such
+//!   quirks. `forgets jobs` ends its job and loses the records of all jobs.
 //! - `at 10s round start "soak: 2m"`: the arguments are keys of the round file. `begin` also approves the plan, and
 //!   `plan` only shows it. `start at 2026-12-08T22:00:00Z KEYS` or `start in 2d KEYS` gives it a date.
 //! - `at 1m round approve`; also `pause REASON`, `resume`, `stop`, `skip NODE`, `again NODE`, `show`, `report`, `replan`, and

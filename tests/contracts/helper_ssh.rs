@@ -361,13 +361,10 @@ async fn read_recorded_software(name: &str, node: &str) -> Result<NodeSoftware, 
     scripted_helper(dir.path(), &body).read_software(&node.into()).await
 }
 
-/// These three recordings are of the script of version 0.1, which nodes may still have. Do not record them again.
 #[tokio::test]
 async fn what_the_real_pitlane_work_printed_is_understood() {
     let read = read_recorded_software;
     let before = read("before", "pve1").await.expect("it is read");
-    assert!(before.supports_job(&HelperJob::Reboot) && !before.supports_job(&HelperJob::Refresh));
-    assert!(before.channels.is_none() && before.upgrade.as_ref().is_some_and(|upgrade| upgrade.needs_drain.is_none()));
     assert!(before.upgrade.is_some_and(|upgrade| !upgrade.is_empty() && upgrade.refusal.is_none()));
     let running = read("running", "pve1").await.expect("it is read");
     assert!(running.hypervisor_versions().is_none() && running.jobs.values().any(|job| job.state == JobState::Running));
@@ -385,16 +382,26 @@ async fn what_the_real_pitlane_work_printed_beside_a_running_guest_is_understood
     let harmless = read("in-place").await;
     let upgrade = harmless.upgrade.as_ref().expect("no job runs");
     assert!(!upgrade.is_empty() && upgrade.needs_drain.as_ref().is_some_and(|reasons| reasons.is_empty()));
-    assert_eq!(upgrade.security, Some(["editor".to_owned()].into()));
-    let check = HelperJob::Check { name: "storage".into(), hash: harmless.checks["storage"].clone() };
-    for job in [HelperJob::Refresh, HelperJob::InPlace { hash: upgrade.hash.clone() }, check] {
-        assert!(harmless.supports_job(&job), "{job:?}");
-    }
+    assert_eq!(upgrade.security, ["editor".to_owned()].into());
+    assert!(harmless.checks.contains_key("storage"));
     let refused = read("needs-drain").await.upgrade.and_then(|upgrade| upgrade.needs_drain).expect("it is known");
     assert_eq!(refused["editor"], "triggers pve-manager");
     let jobs = read("checks").await.jobs;
     let codes = ["refresh", "no-server", "in-place", "adds-5", "fails-first", "hangs"].map(|id| jobs[id].code);
     assert_eq!(codes, [0, 100, 0, 3, 2, 124].map(Some));
+}
+
+#[tokio::test]
+async fn an_answer_of_pitlane_work_that_lacks_a_field_cannot_be_read() {
+    for field in ["checks", "channels", "security", "kept_back"] {
+        let dir = temp_dir();
+        let body =
+            format!("sed 's/\"{field}\"/\"other\"/' {}/tests/data/work/in-place.json", env!("CARGO_MANIFEST_DIR"));
+
+        let why = scripted_helper(dir.path(), &body).read_software(&"pve1".into()).await.expect_err(field);
+
+        assert!(why.message().ends_with(&format!("missing field `{field}`; run pitlane init again")), "{why}");
+    }
 }
 
 #[tokio::test]

@@ -5,18 +5,41 @@ use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::seen::PortError;
+use serde::de::Error as _;
+use serde_json::Value;
 
 use super::{HelperConfig, HelperError, HelperVerb, validate_name_as_argument};
+
+/// The model has defaults for these fields, with which an incomplete answer would say that there is nothing.
+const REQUIRED_FIELDS: [&str; 2] = ["checks", "channels"];
+const REQUIRED_FIELDS_OF_UPGRADE: [&str; 2] = ["security", "kept_back"];
 
 pub(super) async fn read_node_software(config: &HelperConfig, node: &NodeName) -> Result<NodeSoftware, PortError> {
     let garbled = |why: String| HelperError::BadResponse { member: node.clone(), why };
     let printed = run_work_verb_capturing_stdout(config, node, HelperVerb::ReadSoftware).await?;
-    let software: NodeSoftware = serde_json::from_str(&printed).map_err(|why| garbled(why.to_string()))?;
+    let software = parse_software(&printed).map_err(|why| garbled(format!("{why}; run pitlane init again")))?;
     match software.node.as_deref() {
         Some(name) if name == node.as_str() => Ok(software),
         other => {
             Err(garbled(format!("it calls itself {}; are the addresses mixed up?", other.unwrap_or("nothing"))).into())
         }
+    }
+}
+
+fn parse_software(printed: &str) -> serde_json::Result<NodeSoftware> {
+    let answer: Value = serde_json::from_str(printed)?;
+    require_fields(&answer, &REQUIRED_FIELDS)?;
+    if !answer["upgrade"].is_null() {
+        require_fields(&answer["upgrade"], &REQUIRED_FIELDS_OF_UPGRADE)?;
+    }
+
+    serde_json::from_str(printed)
+}
+
+fn require_fields(object: &Value, names: &[&'static str]) -> serde_json::Result<()> {
+    match names.iter().find(|name| object.get(name).is_none()) {
+        Some(name) => Err(serde_json::Error::missing_field(name)),
+        None => Ok(()),
     }
 }
 
@@ -70,9 +93,9 @@ async fn run_work_verb_capturing_stdout(
     }
     Err(match HelperError::from_output(node, &verb.to_args().join(" "), &output) {
         HelperError::NotInstalled { .. } => not_configured(format!("pitlane-work is not installed on {node}")),
-        HelperError::Usage { .. } => {
-            not_configured(format!("on {node} the forced command of hand.work_key is not this version's pitlane-work"))
-        }
+        HelperError::Usage { .. } => not_configured(format!(
+            "on {node} the forced command of hand.work_key is not this version's pitlane-work; run pitlane init again"
+        )),
         other => other.into(),
     })
 }

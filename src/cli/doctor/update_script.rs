@@ -1,8 +1,6 @@
 //! The findings about the script `pitlane-work` on the nodes: whether it answers, and has what the schedules and the
 //! unfinished rolling updates need.
 
-use std::collections::BTreeSet;
-
 use pitlane_config::ClusterConfig;
 use pitlane_model::api::doctor::DoctorFindings;
 use pitlane_model::api::rounds::{RoundView, ScheduleSource, ScheduleView};
@@ -17,16 +15,12 @@ use crate::{GlobalArgs, UpdateScriptAnswer};
 
 const MANUAL: &str = "docs/reference/permissions.md#the-keys-for-updates-and-restores";
 
-fn suggest_new_script() -> Message {
-    message!("install this version's package pitlane-helper there, or run [pitlane init root@NODE] again")
-}
-
 pub(super) fn add_update_script_findings(
     answers: &[UpdateScriptAnswer],
     config: &ClusterConfig,
     findings: &mut DoctorFindings,
 ) {
-    let answering = find_nodes(answers, |_, _| true);
+    let answering = find_nodes(answers, |_| true);
     if !answering.is_empty() {
         findings.works.push(message!("pitlane-work answers on {}", format_list(answering)));
     }
@@ -35,30 +29,12 @@ pub(super) fn add_update_script_findings(
             findings.missing.push(message!("pitlane-work on {node}: {why} ({MANUAL})"));
         }
     }
-    let outdated = find_nodes(answers, |_, software| software.job_kinds.is_empty());
-    if !outdated.is_empty() {
-        findings.could_be_added.push(message!(
-            "pitlane-work on {} is of an earlier version, which cannot refresh the package lists, update in place, run \
-             checks or name security updates; {}",
-            format_list(outdated),
-            suggest_new_script()
-        ));
-    }
-    let unpinned = find_nodes(answers, |_, software| !software.names_pinned);
+    let unpinned = find_nodes(answers, |software| !software.names_pinned);
     if !unpinned.is_empty() {
         findings.could_be_added.push(message!(
             "names of network cards are not pinned on {}, and may change with a kernel; pin them with \
              pve-network-interface-pinning, then drain and reboot the node, without applying or reverting the changes",
             format_list(unpinned)
-        ));
-    }
-    let without_kept_back =
-        find_nodes(answers, |_, software| software.upgrade.as_ref().is_some_and(|upgrade| upgrade.kept_back.is_none()));
-    if !without_kept_back.is_empty() {
-        findings.could_be_added.push(message!(
-            "pitlane-work on {} does not report the packages that apt keeps back; {}",
-            format_list(without_kept_back),
-            suggest_new_script()
         ));
     }
     for schedule in &config.rules.rounds.schedules {
@@ -88,48 +64,25 @@ pub(super) async fn add_findings_for_stored_updates(
 fn describe_unmet_needs(answers: &[UpdateScriptAnswer], noun: &str, file: &RoundFile) -> Vec<Message> {
     let subject = message!("the {noun} {}", file.round);
     let mut lines = Vec::new();
-    let settings = [
-        ("refresh", "refresh", file.refresh),
-        ("in_place", "in-place", file.in_place),
-        ("check", "check", file.check.is_some()),
-    ];
-    let mut too_old = BTreeSet::new();
-    let mut keys = Vec::new();
-    for (key, job_kind, _) in settings.into_iter().filter(|(_, _, is_set)| *is_set) {
-        let nodes =
-            find_nodes(answers, |node, software| file.includes_node(node) && !software.job_kinds.contains(job_kind));
-        keys.extend((!nodes.is_empty()).then_some(key));
-        too_old.extend(nodes);
-    }
-    if !too_old.is_empty() {
-        let keys = format_list(keys);
-        let nodes = format_list(too_old);
-        lines.push(message!(
-            "{subject} uses {keys}, for which pitlane-work on {nodes} is too old; {}",
-            suggest_new_script()
-        ));
-    }
     if let Some(name) = &file.check {
-        let hashes = list_hashes(answers, file, |software| {
-            software.job_kinds.contains("check").then(|| software.checks.get(name))
-        });
+        let hashes = list_hashes(answers, file, |software| software.checks.get(name));
         lines.extend(describe_file_problem(&subject, "check", name, &hashes));
     }
     if let Some(name) = &file.script {
-        let hashes = list_hashes(answers, file, |software| Some(software.scripts.get(name)));
+        let hashes = list_hashes(answers, file, |software| software.scripts.get(name));
         lines.extend(describe_file_problem(&subject, "script", name, &hashes));
     }
     lines
 }
 
-/// The hash of one file on each node of the update. `read_hash` returns `None` for a node that cannot tell.
+/// The hash of one file on each node of the update that has answered.
 fn list_hashes<'a>(
     answers: &'a [UpdateScriptAnswer],
     file: &RoundFile,
-    read_hash: impl Fn(&'a NodeSoftware) -> Option<Option<&'a String>>,
+    read_hash: impl Fn(&'a NodeSoftware) -> Option<&'a String>,
 ) -> Vec<(&'a NodeName, Option<&'a String>)> {
     let included = answers.iter().filter(|(node, _)| file.includes_node(node));
-    included.filter_map(|(node, answer)| Some((node, read_hash(answer.as_ref().ok()?)?))).collect()
+    included.filter_map(|(node, answer)| Some((node, read_hash(answer.as_ref().ok()?)))).collect()
 }
 
 fn describe_file_problem(
@@ -158,8 +111,8 @@ fn describe_file_problem(
 }
 
 /// The nodes that answered and fulfil the condition.
-fn find_nodes(answers: &[UpdateScriptAnswer], condition: impl Fn(&NodeName, &NodeSoftware) -> bool) -> Vec<&NodeName> {
-    let found = answers.iter().filter(|(node, answer)| answer.as_ref().is_ok_and(|software| condition(node, software)));
+fn find_nodes(answers: &[UpdateScriptAnswer], condition: impl Fn(&NodeSoftware) -> bool) -> Vec<&NodeName> {
+    let found = answers.iter().filter(|(_, answer)| answer.as_ref().is_ok_and(&condition));
     found.map(|(node, _)| node).collect()
 }
 
@@ -171,7 +124,6 @@ mod tests {
 
     fn answer_with_check(node: &str, hash: Option<&str>) -> UpdateScriptAnswer {
         let software = NodeSoftware {
-            job_kinds: ["refresh", "in-place", "check"].map(str::to_owned).into(),
             checks: hash.map(|hash| ("storage".to_owned(), hash.to_owned())).into_iter().collect(),
             ..Default::default()
         };
@@ -184,15 +136,12 @@ mod tests {
             answer_with_check("pve1", Some("a")),
             answer_with_check("pve2", Some("b")),
             answer_with_check("pve3", None),
-            ("pve4".into(), Ok(NodeSoftware::default())),
         ];
         let mut file = RoundFile::new("monthly", RoundWork::Upgrade);
         assert!(describe_unmet_needs(&answers, "schedule", &file).is_empty());
-        file.refresh = true;
         file.check = Some("storage".to_owned());
         for (expected, node) in [
-            ("the schedule monthly uses refresh and check, for which pitlane-work on pve4 is too old", "pve4"),
-            ("uses the check storage, which is missing on pve3,", "pve3"),
+            ("the schedule monthly uses the check storage, which is missing on pve3,", "pve3"),
             ("which differs between the nodes", "pve2"),
         ] {
             let lines = describe_unmet_needs(&answers, "schedule", &file);

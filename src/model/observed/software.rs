@@ -1,4 +1,6 @@
 //! A node's kernel, packages and scripts, as `pitlane-work work-look` prints them.
+//!
+//! The defaults are for saved demos and bug reports, which may lack those fields. The adapter requires them of a node.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +8,6 @@ use serde::{Deserialize, Serialize};
 
 use super::kept_back::{KeptBackPackages, KeptBackReason};
 use crate::debian_version::compare_debian_versions;
-use crate::helper_job::HelperJob;
 use crate::ids::GuestId;
 
 /// Package versions by name.
@@ -52,16 +53,12 @@ pub struct NodeSoftware {
     /// The newest jobs, by id.
     #[serde(rename = "works")]
     pub jobs: BTreeMap<String, JobReport>,
-    // The script of version 0.1 prints none of the fields below.
-    /// The words that `work-begin` accepts after the ID.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub job_kinds: BTreeSet<String>,
     /// The SHA-256 of each of the operator's checks, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub checks: BTreeMap<String, String>,
     /// The product and channel of each repository of Proxmox, such as `pve enterprise`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub channels: Option<BTreeSet<String>>,
+    #[serde(default)]
+    pub channels: BTreeSet<String>,
     /// Seconds since the kernel or microcode that awaits a reboot was installed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reboot_due_age: Option<u64>,
@@ -75,16 +72,15 @@ pub struct PendingUpgrade {
     pub removals: BTreeSet<String>,
     /// Why the node would refuse this upgrade.
     pub refusal: Option<String>,
-    /// The packages that come from a security repository; `None` if the script is too old to tell.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub security: Option<BTreeSet<String>>,
-    /// The packages that must not be installed while guests run, each with the reason; `None` if the script is too old
-    /// to tell.
+    /// The packages that come from a security repository.
+    #[serde(default)]
+    pub security: BTreeSet<String>,
+    /// The packages that must not be installed while guests run, each with the reason; `None` if apt's simulation failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub needs_drain: Option<BTreeMap<String, String>>,
-    /// The newer versions that apt does not install; `None` if the script is too old to tell.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub kept_back: Option<KeptBackPackages>,
+    /// The newer versions that apt does not install.
+    #[serde(default)]
+    pub kept_back: KeptBackPackages,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,16 +102,6 @@ pub enum JobState {
 }
 
 impl NodeSoftware {
-    /// Whether the node's script knows this kind of job.
-    pub fn supports_job(&self, job: &HelperJob) -> bool {
-        match job {
-            HelperJob::Upgrade { .. } | HelperJob::Script { .. } | HelperJob::Reboot => true,
-            HelperJob::Refresh => self.job_kinds.contains("refresh"),
-            HelperJob::InPlace { .. } => self.job_kinds.contains("in-place"),
-            HelperJob::Check { .. } => self.job_kinds.contains("check"),
-        }
-    }
-
     /// The version that `package` will have after the upgrade.
     pub fn version_after_upgrade(&self, package: &str) -> Option<&String> {
         let pending = self.upgrade.as_ref().and_then(|upgrade| upgrade.installs.get(package));
@@ -160,7 +146,7 @@ impl NodeSoftware {
 
 impl PendingUpgrade {
     pub fn kept_back_reason(&self, package: &str) -> Option<KeptBackReason> {
-        Some(self.kept_back.as_ref()?.0.get(package)?.reason)
+        Some(self.kept_back.0.get(package)?.reason)
     }
 
     pub fn is_empty(&self) -> bool {

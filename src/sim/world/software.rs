@@ -27,7 +27,6 @@ use super::{SimActor, SimCluster, SimNodeState};
 pub(crate) const DEFAULT_KERNEL: &str = "6.17.2-1-pve";
 /// The QEMU machine version that a node supports once its `qemu-server` package is upgraded.
 const NEW_REVISION: &str = "pc-q35-11.0+pve2";
-const JOB_KINDS: [&str; 6] = ["check", "in-place", "reboot", "refresh", "script", "upgrade"];
 /// How many refreshes, and how many checks, a node remembers.
 const FREQUENT_JOBS_KEPT: usize = 8;
 const REFRESH_SECS: u64 = 5;
@@ -70,8 +69,6 @@ pub enum UpdateFault {
     BootsOldKernel,
     LosesBridges,
     RepositoryFails,
-    /// `pitlane-work` is that of version 0.1, which knows neither refreshes, in-place updates nor checks.
-    ReleasedScript,
 }
 
 impl Default for SimOperatingSystem {
@@ -148,12 +145,11 @@ impl SimOperatingSystem {
             "Upgrade {{ hash: {hash:?}, installs: {installs:?}, removals: {removals:?}, refusal: {refusal:?} }}"
         );
         upgrade.hash = hex::encode(Sha256::digest(content));
-        if !self.quirks.contains(&UpdateFault::ReleasedScript) {
-            let is_security_update = |name: &&String| self.repositories.security.contains(*name);
-            upgrade.security = Some(upgrade.installs.keys().filter(is_security_update).cloned().collect());
-            upgrade.needs_drain = Some(self.repositories.find_drain_reasons(&upgrade));
-            upgrade.kept_back = Some(kept_back);
-        }
+
+        let is_security_update = |name: &&String| self.repositories.security.contains(*name);
+        upgrade.security = upgrade.installs.keys().filter(is_security_update).cloned().collect();
+        upgrade.needs_drain = Some(self.repositories.find_drain_reasons(&upgrade));
+        upgrade.kept_back = kept_back;
         upgrade
     }
 
@@ -170,13 +166,9 @@ impl SimOperatingSystem {
     fn describe_software(&self, now: Time) -> NodeSoftware {
         let software =
             NodeSoftware { upgrade: self.running.is_none().then(|| self.pending_upgrade()), ..self.software.clone() };
-        if self.quirks.contains(&UpdateFault::ReleasedScript) {
-            return NodeSoftware { checks: Default::default(), ..software };
-        }
         let due_since = self.reboot_due_since.filter(|_| software.reboot_reason().is_some());
         NodeSoftware {
-            job_kinds: JOB_KINDS.map(str::to_owned).into(),
-            channels: Some(software.repositories.iter().filter_map(|line| find_channel(line)).collect()),
+            channels: software.repositories.iter().filter_map(|line| find_channel(line)).collect(),
             reboot_due_age: due_since.map(|since| age_at(now, since).as_secs()),
             ..software
         }
@@ -284,11 +276,6 @@ impl SimCluster {
         job: &HelperJob,
     ) -> Result<(), PortError> {
         let software = self.read_software(node)?;
-        if !software.supports_job(job) {
-            return Err(PortError::NotConfigured(format!(
-                "on {node} the forced command of hand.work_key is not this version's pitlane-work"
-            )));
-        }
         if software.jobs.contains_key(job_id) {
             return Ok(());
         }

@@ -1,6 +1,5 @@
 //! Reduces a reading of a node's software to its summary and its pending packages.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::debian_version::compare_debian_versions;
@@ -33,9 +32,9 @@ pub(super) fn summarize_helper_reading(
     SoftwareSummary {
         source: PatchSource::Helper,
         pending: upgrade.installs.len() + upgrade.removals.len(),
-        security: upgrade.security.as_ref().map(BTreeSet::len),
+        security: Some(upgrade.security.len()),
         held: software.held.clone(),
-        kept_back: upgrade.kept_back.clone(),
+        kept_back: Some(upgrade.kept_back.clone()),
         lists_fetched_at: time_of_last_fetch(software, previous, at),
         reboot_due: software.reboot_reason().map(|reason| RebootDue { reason, since }),
         boot_id: Some(software.boot_id.clone()),
@@ -78,7 +77,6 @@ fn list_problems(software: &NodeSoftware, upgrade: &PendingUpgrade) -> Vec<Strin
 }
 
 pub(super) fn list_pending_packages(software: &NodeSoftware, upgrade: &PendingUpgrade) -> Vec<PendingPackage> {
-    let security = upgrade.security.as_ref();
     let installs = upgrade.installs.iter().map(|(name, version)| (name, Some(version.clone())));
     let changes = installs.chain(upgrade.removals.iter().map(|name| (name, None)));
     changes
@@ -86,7 +84,7 @@ pub(super) fn list_pending_packages(software: &NodeSoftware, upgrade: &PendingUp
             name: name.clone(),
             installed: software.packages.get(name).cloned(),
             candidate,
-            security: security.map(|names| names.contains(name)),
+            security: Some(upgrade.security.contains(name)),
         })
         .collect()
 }

@@ -76,7 +76,7 @@ fn nothing_pending_is_up_to_date_only_without_a_doubt() {
 fn a_node_whose_packages_are_kept_back_is_not_up_to_date() {
     for reason in [KeptBackReason::Dependency, KeptBackReason::Hold, KeptBackReason::Phasing] {
         let package = KeptBackPackage { candidate: "3.5.4-1".to_owned(), reason, unmet: None };
-        let kept_back = Some(KeptBackPackages([("openssl".to_owned(), package)].into()));
+        let kept_back = KeptBackPackages([("openssl".to_owned(), package)].into());
         let upgrade = Some(PendingUpgrade { kept_back, ..PendingUpgrade::default() });
         let mut node = StoredNode::new();
         node.read_helper(&NodeSoftware { upgrade, ..current_node() }, 0);

@@ -10,7 +10,7 @@ use super::software_checks::pending_upgrade;
 
 /// What this round would leave behind on the node, if anything.
 pub(super) fn kept_back_packages<'s>(file: &RoundFile, software: &'s NodeSoftware) -> Option<&'s KeptBackPackages> {
-    pending_upgrade(file, software)?.kept_back.as_ref().filter(|packages| !packages.0.is_empty())
+    pending_upgrade(file, software).map(|upgrade| &upgrade.kept_back).filter(|packages| !packages.0.is_empty())
 }
 
 pub(super) fn describe_unmet_dependencies(file: &RoundFile, software: &NodeSoftware) -> Option<String> {

@@ -107,9 +107,6 @@ pub(super) fn plan_check_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 pub(super) fn reason_to_refuse_check(file: &RoundFile, plan: &RoundPlan, software: &NodeSoftware) -> Option<String> {
     let check = file.check.as_ref()?;
     match software.checks.get(check) {
-        _ if software.job_kinds.is_empty() => {
-            Some("its pitlane-work cannot run checks; install this version's pitlane-work".to_owned())
-        }
         None => Some(format!(
             "it has no executable /etc/pitlane-work/checks/{check} that only root can write (docs/how-to/rolling-updates.md#run-your-own-check)"
         )),

@@ -65,10 +65,7 @@ enum RefreshProgress {
 
 /// Reads the state of a node's job, and sends the job if the node does not list it.
 fn follow_refresh_job(context: &mut RoundContext, node: &NodeName, job_id: &str) -> RefreshProgress {
-    let software = context.view.node_software(node);
-    // If unknown, no job is sent.
-    let is_unsupported = matches!(software, Ok(software) if !software.supports_job(&HelperJob::Refresh));
-    let listed = software.map(|software| software.jobs.get(job_id));
+    let listed = context.view.node_software(node).map(|software| software.jobs.get(job_id));
 
     match follow_job(listed, context.view.now, JobHistory::Stored, &JobLimits::REFRESH) {
         JobProgress::Unread(wait) => RefreshProgress::Pending(wait.to_string()),
@@ -78,10 +75,6 @@ fn follow_refresh_job(context: &mut RoundContext, node: &NodeName, job_id: &str)
             "apt-get update failed{}",
             format_reason_as_suffix(&pick_error_line(lines))
         )),
-        JobProgress::Unlisted(_) if is_unsupported => RefreshProgress::Failed(
-            "its pitlane-work is too old for that; install this version's (docs/reference/permissions.md#the-keys-for-updates-and-restores)"
-                .to_owned(),
-        ),
         JobProgress::Unlisted(next) => {
             if next == UnlistedJob::Send {
                 context.send_job(node, job_id, HelperJob::Refresh);

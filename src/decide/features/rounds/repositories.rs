@@ -16,10 +16,8 @@ type ChannelsByProduct = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns a refusal for each node that gets a product from other channels than most nodes do.
 pub(super) fn channel_refusals(nodes: &[(NodeName, &NodeSoftware)]) -> Vec<(NodeName, String)> {
-    // An older script reports no channels. All nodes are judged from the same source, so that they are comparable.
-    let are_reported = nodes.iter().all(|(_, software)| software.channels.is_some());
     let channels: Vec<(&NodeName, ChannelsByProduct)> =
-        nodes.iter().map(|(node, software)| (node, channels_by_product(software, are_reported))).collect();
+        nodes.iter().map(|(node, software)| (node, channels_by_product(software))).collect();
     let products: BTreeSet<&String> = channels.iter().flat_map(|(_, own)| own.keys()).collect();
 
     let mut refusals = Vec::new();
@@ -61,78 +59,45 @@ fn find_most_common<'a, T: Copy + PartialEq>(values: &[(&'a NodeName, T)]) -> Op
     values.iter().rev().max_by_key(|(_, value)| values.iter().filter(|(_, other)| other == value).count()).copied()
 }
 
-fn channels_by_product(software: &NodeSoftware, are_reported: bool) -> ChannelsByProduct {
-    let channels: Vec<String> = if are_reported {
-        software.channels.iter().flatten().cloned().collect()
-    } else {
-        software.repositories.iter().filter_map(|line| channel_of_repository(line)).collect()
-    };
+fn channels_by_product(software: &NodeSoftware) -> ChannelsByProduct {
     let mut by_product = ChannelsByProduct::new();
-    for channel in channels {
+    for channel in &software.channels {
         let product = if channel.starts_with(CEPH) { CEPH } else { channel.split(' ').next().unwrap_or_default() };
-        by_product.entry(product.to_owned()).or_default().insert(channel);
+        by_product.entry(product.to_owned()).or_default().insert(channel.clone());
     }
     by_product
-}
-
-/// The channel of a repository, given as `URI SUITE COMPONENT`, if it is one of Proxmox's. A mirror keeps the names of
-/// the components, and of Ceph's directory.
-fn channel_of_repository(line: &str) -> Option<String> {
-    let [uri, _, component] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
-    let (product, channel) = match component.strip_prefix(PROXMOX_VE) {
-        Some(channel) => (PROXMOX_VE, channel.trim_start_matches('-')),
-        None => (uri.split('/').rfind(|directory| directory.starts_with("ceph-"))?, component),
-    };
-    // Ceph's `main` is the old name of `no-subscription`.
-    let channel = if channel == "main" { "no-subscription" } else { channel };
-    ["enterprise", "no-subscription", "test"].contains(&channel).then(|| format!("{product} {channel}"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const PVE: &str = "https://enterprise.proxmox.com/debian/pve trixie pve-enterprise";
-    const SQUID: &str = "https://enterprise.proxmox.com/debian/ceph-squid trixie enterprise";
+    const PVE: &str = "pve enterprise";
+    const SQUID: &str = "ceph-squid enterprise";
 
     fn list_refused_nodes(all: [NodeSoftware; 3]) -> Vec<String> {
         let nodes: Vec<_> = ["pve1", "pve2", "pve3"].map(NodeName::from).into_iter().zip(&all).collect();
         channel_refusals(&nodes).into_iter().map(|(node, _)| node.to_string()).collect()
     }
 
-    fn software_with(repositories: &[&str], channels: &[&str]) -> NodeSoftware {
-        NodeSoftware {
-            repositories: repositories.iter().map(ToString::to_string).collect(),
-            channels: (!channels.is_empty()).then(|| channels.iter().map(ToString::to_string).collect()),
-            ..NodeSoftware::default()
-        }
+    fn software_with(channels: &[&str]) -> NodeSoftware {
+        NodeSoftware { channels: channels.iter().map(ToString::to_string).collect(), ..NodeSoftware::default() }
     }
 
     #[test]
     fn only_another_channel_of_proxmox_or_ceph_refuses() {
-        let usual = || software_with(&[PVE, SQUID], &[]);
-        for (repositories, is_refused) in [
-            (vec!["http://mirror.example.org/pve trixie pve-enterprise", SQUID], false),
-            (vec![PVE, "http://mirror.example.org/ceph-squid/latest trixie enterprise"], false),
-            (vec![PVE, SQUID, "https://drivers.example.org/debian13 /"], false),
-            (vec![PVE, SQUID, "https://agent.example.org/debian trixie test"], false),
+        let usual = || software_with(&[PVE, SQUID]);
+        for (channels, is_refused) in [
+            (vec![PVE, SQUID], false),
             (vec![PVE], false),
             (vec![SQUID], true),
-            (vec![PVE, SQUID, "http://download.proxmox.com/debian/pve trixie pvetest"], true),
-            (vec![PVE, "http://download.proxmox.com/debian/ceph-squid trixie no-subscription"], true),
-            (vec![PVE, "https://enterprise.proxmox.com/debian/ceph-reef trixie enterprise"], true),
+            (vec!["pve test", SQUID], true),
+            (vec![PVE, SQUID, "pve test"], true),
+            (vec![PVE, "ceph-squid no-subscription"], true),
+            (vec![PVE, "ceph-reef enterprise"], true),
         ] {
-            let refused = list_refused_nodes([software_with(&repositories, &[]), usual(), usual()]);
-            assert_eq!(refused, Vec::from_iter(is_refused.then_some("pve1")), "{repositories:?}");
+            let refused = list_refused_nodes([software_with(&channels), usual(), usual()]);
+            assert_eq!(refused, Vec::from_iter(is_refused.then_some("pve1")), "{channels:?}");
         }
-    }
-
-    #[test]
-    fn reported_channels_count_only_if_every_script_reports_them() {
-        let with = |channels: &[&str]| software_with(&[PVE], channels);
-        let enterprise = || with(&["pve enterprise"]);
-        let test = || with(&["pve test"]);
-        assert_eq!(list_refused_nodes([enterprise(), test(), enterprise()]), ["pve2"]);
-        assert_eq!(list_refused_nodes([enterprise(), with(&[]), enterprise()]), [""; 0]);
     }
 }

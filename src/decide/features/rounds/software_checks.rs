@@ -113,13 +113,10 @@ pub(super) fn software_warnings(file: &RoundFile, software: &NodeSoftware, will_
     if let Some(kernel) = &software.pinned_kernel {
         warn(UpdateWarning::PinnedKernel, format!("kernel {kernel} is pinned, so no other one boots"));
     }
-    if let Some(kept_back) = pending_upgrade(file, software).and_then(|upgrade| upgrade.kept_back.as_ref()) {
-        for text in kept_back.describe_by_reason() {
+    if let Some(upgrade) = pending_upgrade(file, software) {
+        for text in upgrade.kept_back.describe_by_reason() {
             warn(UpdateWarning::PackagesStayBehind, text);
         }
-    } else if file.work == RoundWork::Upgrade && !software.held.is_empty() {
-        let held = abbreviated_list(software.held.iter().cloned());
-        warn(UpdateWarning::PackagesStayBehind, format!("held packages stay behind: {held}"));
     }
 
     if will_reboot && software.next_kernel.is_none() {

@@ -3,7 +3,6 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rounds::{InPlaceUpdateEvent, Round, RoundNodePlan, RoundNodeState, RoundPlan};
@@ -50,13 +49,9 @@ pub(crate) fn needs_drain(file: &RoundFile, software: &NodeSoftware, view: &Deci
 /// packages are harmless, and a script that does not say counts as a no.
 fn why_drain_is_needed(file: &RoundFile, software: &NodeSoftware, view: &DecisionView) -> Option<String> {
     let upgrade = pending_upgrade(file, software).filter(|upgrade| !upgrade.is_empty());
-    let knows_job = software.supports_job(&HelperJob::InPlace { hash: String::new() });
     // The outer `None` means that there is nothing to install, the inner one that the script gives no judgement.
-    match upgrade.map(|upgrade| upgrade.needs_drain.as_ref().filter(|_| knows_job)) {
-        Some(None) => Some(
-            "because its pitlane-work cannot tell which packages are harmless; install this version's pitlane-work"
-                .to_owned(),
-        ),
+    match upgrade.map(|upgrade| upgrade.needs_drain.as_ref()) {
+        Some(None) => Some("because its pitlane-work cannot tell which packages are harmless".to_owned()),
         Some(Some(packages)) if !packages.is_empty() => {
             let named = packages.iter().take(PACKAGES_NAMED_MAX).map(|(name, why)| format!("{name} ({why})"));
             let more =

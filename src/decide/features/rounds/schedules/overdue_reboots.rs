@@ -13,8 +13,8 @@ const RETRY_AFTER_MIN: Period = Period::hours(7 * 24);
 /// A reboot that did not help will hardly help the next time. It is still tried again some day, since the node may have
 /// been fixed meanwhile.
 const RETRY_USELESS_REBOOT_AFTER: Period = Period::hours(90 * 24);
-/// A reboot that is first seen to be due this soon after an attempt is the same one. Older scripts do not report its age,
-/// and the nodes are read only once an hour.
+/// A reboot that is first seen to be due this soon after an attempt is the same one. Its age may be unknown, and the
+/// nodes are read only once an hour.
 const SAME_REBOOT_WITHIN: Period = Period::hours(2);
 
 impl ScheduleTurn<'_> {
