@@ -27,7 +27,6 @@ use lettre::transport::smtp::commands::{Auth, Data, Mail, Rcpt};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::seen::PortError;
 use pitlane_model::settings::mail::{MailLogin, MailTls};
-use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use pitlane_net::format_error_chain;
 use pitlane_net::tls::TlsTrust;

@@ -5,7 +5,6 @@
 use std::ops::Range;
 
 use pitlane_model::api::access::KnownToken;
-use pitlane_model::text::hex;
 use serde_json::json;
 
 use super::mistakes::Mistakes;

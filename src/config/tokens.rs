@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use hex::FromHex as _;
 use pitlane_model::api::access::KnownToken;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::roles::Role;
@@ -51,7 +52,7 @@ pub fn parse_tokens_file(text: &str, mistakes: &mut Mistakes) -> Vec<KnownToken>
     let mut known: Vec<KnownToken> = Vec::new();
     let mut seen = BTreeSet::new();
     for (i, token) in all.into_iter().enumerate() {
-        let Some(sha256) = decode_sha256_hex(&token.sha256) else { continue };
+        let Ok(sha256) = <[u8; 32]>::from_hex(&token.sha256) else { continue };
         let key = format!("tokens.{i}.sha256");
         if nothing.contains(&sha256) {
             let text = "this is the SHA-256 of an empty token, with which everybody would be this person; make a token, see that \
@@ -66,14 +67,6 @@ pub fn parse_tokens_file(text: &str, mistakes: &mut Mistakes) -> Vec<KnownToken>
         known.push(KnownToken { name: token.name, role: token.role, sha256, clusters });
     }
     known
-}
-
-fn decode_sha256_hex(digits: &str) -> Option<[u8; 32]> {
-    let mut bytes = [0; 32];
-    for (i, byte) in bytes.iter_mut().enumerate() {
-        *byte = u8::from_str_radix(digits.get(2 * i..2 * i + 2)?, 16).ok()?;
-    }
-    Some(bytes)
 }
 
 #[cfg(test)]

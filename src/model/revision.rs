@@ -8,7 +8,6 @@ use sha2::{Digest, Sha256};
 
 use crate::ids::{GuestId, NodeName, Person};
 use crate::message::{JoinMessages, Message, message};
-use crate::text::hex;
 use crate::time::Time;
 
 /// The HTTP header in which a program sends a revision. A form sends it in the field [`REVISION_FIELD`].

@@ -1,7 +1,5 @@
 //! Randomness from the operating system.
 
-use pitlane_model::text::hex;
-
 /// Returns `BYTES` random bytes as hexadecimal digits, for unique IDs and unguessable tokens.
 pub fn random_hex<const BYTES: usize>() -> String {
     let mut bytes = [0; BYTES];

@@ -12,7 +12,6 @@ use pitlane_model::api::access::{KnownClient, KnownToken};
 use pitlane_model::ids::{ClusterName, Person};
 use pitlane_model::revision::Revision;
 use pitlane_model::roles::{AccessRight, Role};
-use pitlane_model::text::hex;
 use sha2::{Digest, Sha256};
 use subtle::{ConditionallySelectable, ConstantTimeEq};
 

@@ -16,7 +16,6 @@ use pitlane_model::roles::AccessRight;
 use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rules::rounds::schedule::validate_schedule_name;
 use pitlane_model::rules::rounds::validate_round_name;
-use pitlane_model::text::hex;
 use pitlane_ports::{ConfigPort, random_hex};
 use pitlane_readers::FromJson;
 use serde_json::json;

@@ -12,7 +12,6 @@ use std::time::{Duration, Instant};
 
 use pitlane::model::ids::GuestId;
 use pitlane::model::observed::GuestKind;
-use pitlane::model::text::hex;
 use pitlane::model::time::Time;
 use pitlane::sim::SimCluster;
 use pitlane::sim::http::{SimApiOptions, SimApiServer, SimApiToken, serve_sim_api};

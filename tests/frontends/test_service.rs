@@ -7,7 +7,6 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use pitlane::model::text::hex;
 use sha2::{Digest, Sha256};
 
 use super::run_pitlane_with_env;

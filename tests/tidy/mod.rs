@@ -41,8 +41,19 @@ const LAYERS: [(&str, &[&str]); 15] = [
 const PURE_LAYERS: [&str; 3] = ["model", "planner", "decide"];
 
 /// The libraries that the pure layers may depend on.
-const PURE_CRATES: [&str; 10] =
-    ["serde", "serde_json", "serde_variant", "jiff", "regex", "strsim", "thiserror", "sha2", "schemars", "smol_str"];
+const PURE_CRATES: [&str; 11] = [
+    "hex",
+    "serde",
+    "serde_json",
+    "serde_variant",
+    "jiff",
+    "regex",
+    "strsim",
+    "thiserror",
+    "sha2",
+    "schemars",
+    "smol_str",
+];
 
 fn repo_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))

@@ -9,7 +9,6 @@ use async_trait::async_trait;
 use pitlane_model::customers::{LetterMessage, RouteOutcome};
 use pitlane_model::notice::Notice;
 use pitlane_model::seen::PortError;
-use pitlane_model::text::hex;
 use pitlane_net::http::{HttpAuth, HttpCallError, HttpClient, HttpClientSettings, HttpProxy, HttpSetupError};
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use pitlane_ports::{CustomerChannel, Notifier};

@@ -7,7 +7,6 @@
 //! Cases, steps, requests, alerts, records and the `meta` table have checksums. Notices, work orders and measurements
 //! do not.
 
-use pitlane_model::text::hex;
 use sha2::{Digest, Sha256};
 
 /// The SHA-256 hash that is stored with a row.
@@ -42,8 +41,4 @@ pub(super) fn episode_checksum(
     labels: &str,
 ) -> RowChecksum {
     checksum_columns(&[Some(fingerprint), Some(starts_at), ends_at, Some(received_at), Some(labels)])
-}
-
-pub(super) fn to_hex(bytes: &[u8]) -> String {
-    hex::encode(bytes)
 }

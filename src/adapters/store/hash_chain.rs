@@ -14,7 +14,6 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::checksum::to_hex;
 use super::documents::{format_timestamp, to_json};
 use super::error::StoreError;
 
@@ -39,7 +38,7 @@ fn is_zero(count: &u64) -> bool {
 
 impl JournalHead {
     pub(super) fn for_empty_journal() -> Self {
-        Self::new(0, to_hex(&[0; 32]))
+        Self::new(0, hex::encode([0; 32]))
     }
 
     pub(super) fn new(seq: u64, hash: String) -> Self {
@@ -61,7 +60,7 @@ pub(super) fn next_row_hash_and_head(
     let case = entry.case.map(|id| id.0);
     let row = JournalRow { seq, case, at: format_timestamp(entry.at), doc: to_json("a note", entry)? };
     let hash = row.compute_hash(&head.hash);
-    Ok((row, hash, JournalHead::new(seq, to_hex(&hash))))
+    Ok((row, hash, JournalHead::new(seq, hex::encode(hash))))
 }
 
 /// Verifies the hash chain one entry at a time.
@@ -92,7 +91,7 @@ impl ChainVerifier {
             let why = "its contents do not match its hash".into();
             return Err(StoreError::Journal { seq, why });
         }
-        self.last = JournalHead::new(seq, to_hex(hash));
+        self.last = JournalHead::new(seq, hex::encode(hash));
         Ok(())
     }
 

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::CaseId;
 use pitlane_model::journal::JournalEntry;
 
-use super::checksum::to_hex;
 use super::documents::{from_json, to_json};
 use super::error::StoreError;
 use super::hash_chain::{ChainVerifier, JournalHead, JournalRow, next_row_hash_and_head};
@@ -104,11 +103,11 @@ pub(crate) fn export_numbered_json_lines(
     let line = |row: &SqlRow| {
         let (entry, hash) = parse_journal_row(row)?;
         let before = match row.get_optional_bytes(5)? {
-            Some(before) => to_hex(before),
+            Some(before) => hex::encode(before),
             None if entry.seq == begin.seq + 1 => begin.hash.clone(),
             None => String::new(),
         };
-        Ok((entry.seq, entry.to_json_line(&before, &to_hex(&hash))))
+        Ok((entry.seq, entry.to_json_line(&before, &hex::encode(hash))))
     };
     tx.query_rows(entries)?.iter().map(line).collect()
 }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use super::checksum::{checksum_columns, to_hex};
+use super::checksum::checksum_columns;
 use super::error::StoreError;
 use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
@@ -83,7 +83,7 @@ impl MetaTable {
     fn compute_checksum(&self) -> String {
         let parts: Vec<Option<&str>> =
             self.entries.iter().flat_map(|(key, value)| [Some(key.as_str()), Some(value.as_str())]).collect();
-        to_hex(&checksum_columns(&parts))
+        hex::encode(checksum_columns(&parts))
     }
 }
 

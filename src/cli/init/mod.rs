@@ -41,7 +41,6 @@ use pitlane_config::shipped;
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
-use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 pub(crate) use repairs::RepairSetup;
 use sha2::{Digest as _, Sha256};

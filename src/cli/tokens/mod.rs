@@ -12,7 +12,6 @@ use pitlane_model::ids::ClusterName;
 use pitlane_model::message::{Message, message};
 use pitlane_model::people::{AccountProvider, normalize_login};
 use pitlane_model::roles::Role;
-use pitlane_model::text::hex;
 use pitlane_model::text::sanitize::is_deceptive_char;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_ports::random_hex;

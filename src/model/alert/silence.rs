@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::ids::{CaseId, NodeName};
-use crate::text::hex;
 use crate::time::{Period, Time};
 
 /// The creator's name that Alertmanager shows for pitlane's silences.

@@ -7,7 +7,6 @@ use sha2::{Digest, Sha256};
 use crate::case::{Case, SheetLink};
 use crate::ids::CaseId;
 use crate::machines::MachineDirectory;
-use crate::text::hex;
 
 /// The length of a link's secret part in hexadecimal digits (128 bits).
 const CODE_LEN: usize = 32;

@@ -6,7 +6,6 @@ use sha2::{Digest, Sha256};
 use super::letter::CustomerLetter;
 use crate::ids::{CaseId, CustomerId, Person};
 use crate::record::Record;
-use crate::text::hex;
 use crate::text::sanitize::join_into_one_line;
 use crate::time::Time;
 

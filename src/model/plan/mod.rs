@@ -18,7 +18,6 @@ pub use timing_changes::TimingChanges;
 use super::ids::{GuestId, HostName, NodeName, OsdId, Person, PlanHash};
 use super::observed::GuestKind;
 use super::rates::DrainForecast;
-use super::text::hex;
 use super::time::Time;
 use super::wait::Wait;
 

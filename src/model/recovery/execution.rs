@@ -12,7 +12,6 @@ use super::{
 use crate::fault::FaultKey;
 use crate::ids::{NodeName, Person, PlanHash};
 use crate::observed::GuestKind;
-use crate::text::hex;
 use crate::time::Time;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -13,7 +13,6 @@ use crate::observed::ClusterSnapshot;
 use crate::observed::software::PackageVersions;
 use crate::plan::{GuestFate, MoveMethod, Plan, PlanEffect, TimingChanges};
 use crate::rules::rounds::RoundFile;
-use crate::text::hex;
 use crate::text::words::{format_count, format_guest_ids, format_list};
 use crate::time::Period;
 use crate::wait::{TargetWait, Wait};

@@ -3,7 +3,6 @@
 pub mod address;
 pub(crate) mod borrowed_text;
 pub mod encoding;
-pub mod hex;
 pub mod sanitize;
 pub mod spelling;
 pub mod translations;

@@ -15,7 +15,7 @@ use crate::message::message;
 use crate::monitor::labels::{AlertOrigin, ORIGIN_LABEL};
 use crate::record::Record;
 use crate::revision::{FactTopic, SubjectFacts};
-use crate::text::{address, hex};
+use crate::text::address;
 use crate::time::{Time, age_at, time_after};
 
 mod sequence;

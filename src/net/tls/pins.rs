@@ -4,6 +4,7 @@
 
 use std::{fmt, str::FromStr, sync::Arc};
 
+use hex::FromHex as _;
 use pitlane_model::certificate_pin::strip_fingerprint_label;
 use rustls::{CertificateError, OtherError, pki_types::CertificateDer};
 use sha2::{Digest, Sha256};
@@ -41,21 +42,8 @@ impl FromStr for CertificateFingerprint {
     type Err = BadFingerprint;
 
     fn from_str(text: &str) -> Result<CertificateFingerprint, BadFingerprint> {
-        let bad = || BadFingerprint { given: text.to_owned() };
-        let digits: Vec<u32> = strip_fingerprint_label(text)
-            .chars()
-            .filter(|c| *c != ':')
-            .map(|c| c.to_digit(16))
-            .collect::<Option<_>>()
-            .ok_or_else(bad)?;
-        if digits.len() != 64 {
-            return Err(bad());
-        }
-        let mut bytes = [0u8; 32];
-        for (byte, pair) in bytes.iter_mut().zip(digits.chunks(2)) {
-            *byte = (pair[0] * 16 + pair[1]) as u8;
-        }
-        Ok(CertificateFingerprint(bytes))
+        let digits = strip_fingerprint_label(text).replace(':', "");
+        <[u8; 32]>::from_hex(digits).map(CertificateFingerprint).map_err(|_| BadFingerprint { given: text.to_owned() })
     }
 }
 

@@ -3,7 +3,6 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::JobState;
 use pitlane_model::seen::PortError;
-use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

@@ -13,7 +13,6 @@ use pitlane_model::observed::software::{
     upstream_version,
 };
 use pitlane_model::seen::PortError;
-use pitlane_model::text::hex;
 use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

@@ -5,7 +5,6 @@ use std::time::Duration;
 use pitlane_model::impl_to_json;
 use pitlane_model::people::AccountProvider;
 use pitlane_model::record::Record;
-use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use pitlane_ports::SignedInUser;
 use pitlane_readers::impl_from_json;

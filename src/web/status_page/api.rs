@@ -11,7 +11,6 @@ use pitlane_model::status_page::{
     ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageData, StatusPageSettings, StatusPost, StatusWithdrawal,
     WithdrawalDraft, find_names_in_text,
 };
-use pitlane_model::text::hex;
 use pitlane_model::text::words::format_list;
 use pitlane_ports::random_hex;
 use pitlane_readers::FromJson;

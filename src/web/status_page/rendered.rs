@@ -9,7 +9,6 @@ use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use flate2::{Compression, write::GzEncoder};
 use pitlane_model::status_page::{StaticCopyStatus, StatusPageData, StatusPageSettings};
-use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use sha2::{Digest, Sha256};
 use tokio::sync::{Notify, watch};

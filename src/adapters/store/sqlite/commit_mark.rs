@@ -15,7 +15,7 @@ use super::error::StoreError;
 use super::open::private_file_options;
 use super::swap::chown_to_dir_owner;
 use super::transaction::SqliteTransaction;
-use crate::store::checksum::{checksum_columns, to_hex};
+use crate::store::checksum::checksum_columns;
 use crate::store::meta::MetaTable;
 
 pub(super) const MARK_FILE: &str = "pitlane.mark";
@@ -114,7 +114,7 @@ impl CommitMark {
 
 fn format_commit_count_with_checksum(commits: u64) -> String {
     let digits = format!("{commits:020}");
-    format!("{digits} {}\n", &to_hex(&checksum_columns(&[Some(&digits)]))[..16])
+    format!("{digits} {}\n", &hex::encode(checksum_columns(&[Some(&digits)]))[..16])
 }
 
 fn parse_checksummed_commit_count(text: &str) -> Option<u64> {

@@ -13,7 +13,6 @@ use pitlane_model::monitor::labels::{
 use pitlane_model::monitor::reading::{MonitorSource, PartClass};
 use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedAlert};
 use pitlane_model::seen::PortError;
-use pitlane_model::text::hex;
 use pitlane_model::time::{Time, age_at, time_after};
 use sha2::{Digest as _, Sha256};
 

@@ -2,7 +2,6 @@
 
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::need::NoticeKind;
-use pitlane_model::text::hex;
 use pitlane_model::text::sanitize::join_into_one_line;
 use sha2::{Digest as _, Sha256};
 

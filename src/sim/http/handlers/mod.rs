@@ -20,7 +20,6 @@ mod task;
 
 pub use accounts::{SimAccount, SimSecondFactor};
 pub(super) use ha::render_manager_status;
-use pitlane_model::text::hex;
 use serde_json::Value;
 
 /// Builds a JSON object without the absent values, because Proxmox omits unknown fields instead of writing `null`.

@@ -4,7 +4,6 @@
 use pitlane_model::harm::GuestHarm;
 use pitlane_model::status_page::maintenance::{MaintenanceStage, PublicMaintenance};
 use pitlane_model::status_page::{Impact, Level, Progress, StatusIncident};
-use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 
 use pitlane_model::monitor::event_log::{LogEvent, LogPage, LogPosition};
 use pitlane_model::monitor::reading::{PartClass, PartHealth};
-use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 

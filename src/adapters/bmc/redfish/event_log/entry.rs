@@ -4,7 +4,6 @@
 //! the words of the vendor's message are all there is.
 
 use pitlane_model::monitor::reading::{PartClass, PartHealth};
-use pitlane_model::text::hex;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::Time;
 use serde_json::Value;

@@ -17,7 +17,6 @@ use pitlane_model::rules::customers::NoAnswerRule;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::status_page::maintenance::{EtaStatus, MaintenanceChange, MaintenanceStage, MaintenanceUpdate};
 use pitlane_model::status_page::{ID_BYTES, Impact, Progress, Sentence, StatusPost};
-use pitlane_model::text::hex;
 use pitlane_model::time::{Time, time_after};
 use sha2::{Digest as _, Sha256};
 
