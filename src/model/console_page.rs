@@ -1,5 +1,6 @@
 //! The pages of the console to which a notice can link.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{CaseId, NodeName};
@@ -42,14 +43,8 @@ impl ConsolePage {
 
 /// Percent-encodes a name. Templates put links into Markdown, where a bracket would end the link.
 fn encode_path_segment(name: &str) -> String {
-    let encode = |byte: u8| {
-        if byte.is_ascii_alphanumeric() || b"-._".contains(&byte) {
-            char::from(byte).to_string()
-        } else {
-            format!("%{byte:02X}")
-        }
-    };
-    name.bytes().map(encode).collect()
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
+    utf8_percent_encode(name, ENCODED).to_string()
 }
 
 #[cfg(test)]

@@ -175,13 +175,5 @@ impl RecordedExchange {
 }
 
 fn percent_decode(text: &str) -> String {
-    let mut bytes = Vec::new();
-    let mut rest = text.as_bytes();
-    while let [first, tail @ ..] = rest {
-        let encoded = (*first == b'%').then(|| tail.get(..2)).flatten();
-        let byte = encoded.and_then(|hex| u8::from_str_radix(std::str::from_utf8(hex).ok()?, 16).ok());
-        bytes.push(byte.unwrap_or(*first));
-        rest = if byte.is_some() { &tail[2..] } else { tail };
-    }
-    String::from_utf8(bytes).expect("recorded paths are UTF-8")
+    percent_encoding::percent_decode_str(text).decode_utf8().expect("recorded paths are UTF-8").into_owned()
 }

@@ -41,8 +41,9 @@ const LAYERS: [(&str, &[&str]); 15] = [
 const PURE_LAYERS: [&str; 3] = ["model", "planner", "decide"];
 
 /// The libraries that the pure layers may depend on.
-const PURE_CRATES: [&str; 11] = [
+const PURE_CRATES: [&str; 12] = [
     "hex",
+    "percent-encoding",
     "serde",
     "serde_json",
     "serde_variant",

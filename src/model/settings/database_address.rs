@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use percent_encoding::percent_decode_str;
+
 /// The value of the `sslmode` parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SslMode {
@@ -78,7 +80,7 @@ impl DatabaseAddress {
         let mut key = None;
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            let value = percent_decode(value);
+            let value = percent_decode_str(value).decode_utf8_lossy().into_owned();
             let mut file = || {
                 if value.starts_with('/') {
                     Some(PathBuf::from(&value))
@@ -130,26 +132,6 @@ impl DatabaseAddress {
         let own = self.client_identity.iter().flat_map(|(cert, key)| [("sslcert", cert), ("sslkey", key)]);
         root.into_iter().chain(own)
     }
-}
-
-/// Decodes `%XX` escapes. Returns the text unchanged if the decoded bytes are not UTF-8.
-fn percent_decode(text: &str) -> String {
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text.as_bytes();
-    while let Some((first, after)) = rest.split_first() {
-        let coded = after.get(..2).filter(|_| *first == b'%').and_then(|two| std::str::from_utf8(two).ok());
-        match coded.and_then(|two| u8::from_str_radix(two, 16).ok()) {
-            Some(byte) => {
-                bytes.push(byte);
-                rest = &after[2..];
-            }
-            None => {
-                bytes.push(*first);
-                rest = after;
-            }
-        }
-    }
-    String::from_utf8(bytes).unwrap_or_else(|_| text.to_owned())
 }
 
 #[cfg(test)]
