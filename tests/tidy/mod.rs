@@ -41,7 +41,8 @@ const LAYERS: [(&str, &[&str]); 15] = [
 const PURE_LAYERS: [&str; 3] = ["model", "planner", "decide"];
 
 /// The libraries that the pure layers may depend on.
-const PURE_CRATES: [&str; 12] = [
+const PURE_CRATES: [&str; 13] = [
+    "deb-version",
     "hex",
     "percent-encoding",
     "serde",
