@@ -38,7 +38,6 @@ mod sign_in;
 pub mod status_page;
 mod system;
 mod verdicts;
-mod write_timeout;
 
 use std::sync::Arc;
 use std::time::Duration;

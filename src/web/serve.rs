@@ -19,6 +19,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio_io_timeout::TimeoutWriter;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -26,7 +27,6 @@ use tower::ServiceExt;
 
 use super::client_certificates::CertificateClients;
 use super::rate_limit::PeerAddress;
-use super::write_timeout::WriteTimeout;
 
 #[derive(Clone, Copy, Debug)]
 pub struct ConnectionLimits {
@@ -288,15 +288,17 @@ async fn serve_connection<S>(
         }
         request
     });
+
+    // Without a timeout, the response to a client that never reads would stay in memory indefinitely.
+    let mut stream = TimeoutWriter::new(stream);
+    stream.set_timeout(Some(limits.write_timeout));
+
     let connection = hyper::server::conn::http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(limits.headers_within)
         .max_headers(HEADERS_MAX)
         .max_buf_size(HEADERS_MAX_BYTES)
-        .serve_connection(
-            TokioIo::new(WriteTimeout::new(stream, limits.write_timeout)),
-            TowerToHyperService::new(service),
-        );
+        .serve_connection(TokioIo::new(Box::pin(stream)), TowerToHyperService::new(service));
     let mut connection = pin!(connection);
     tokio::select! {
         _ = connection.as_mut() => return,
