@@ -105,23 +105,13 @@ impl HelpLayout {
 
 /// Breaks `text` between words. The first line begins with `prefix`, and the others are indented as far.
 pub(super) fn wrap_text(prefix: &str, text: &str, width: usize) -> String {
-    let indent = prefix.chars().count();
-    let mut wrapped = prefix.to_owned();
-    let mut column = indent;
-    for word in text.split_whitespace() {
-        let length = word.chars().count();
-        if column > indent && column + 1 + length > width {
-            wrapped.push('\n');
-            wrapped.push_str(&" ".repeat(indent));
-            column = indent;
-        } else if column > indent {
-            wrapped.push(' ');
-            column += 1;
-        }
-        wrapped.push_str(word);
-        column += length;
-    }
-    wrapped + "\n"
+    let indent = " ".repeat(prefix.chars().count());
+    let options = textwrap::Options::new(width.saturating_sub(indent.len()))
+        .break_words(false)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let lines = textwrap::wrap(&words.join(" "), options).join(&format!("\n{indent}"));
+    format!("{prefix}{lines}\n")
 }
 
 pub(super) fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> {

@@ -189,19 +189,6 @@ fn find_node_operand(operands: &[String]) -> Option<&str> {
 fn is_misspelling_of(word: &str, command: &Command) -> bool {
     std::iter::once(command.get_name()).chain(command.get_visible_aliases()).any(|name| {
         // Among short words, one other letter makes another word: `map` is no slip for `man`.
-        word == name || (word.len() >= 4 && (name.starts_with(word) || differs_by_one_slip(word, name)))
+        word == name || (word.len() >= 4 && (name.starts_with(word) || strsim::osa_distance(word, name) == 1))
     })
-}
-
-/// Whether one letter is missing, added or wrong, or two neighbours are swapped.
-fn differs_by_one_slip(word: &str, name: &str) -> bool {
-    let common = word.bytes().zip(name.bytes()).take_while(|(typed, meant)| typed == meant).count();
-    match (&word.as_bytes()[common..], &name.as_bytes()[common..]) {
-        ([_, rest @ ..], other) | (other, [_, rest @ ..]) if rest == other => true,
-        ([_, typed @ ..], [_, meant @ ..]) if typed == meant => true,
-        ([first, second, typed @ ..], [third, fourth, meant @ ..]) => {
-            (first, second) == (fourth, third) && typed == meant
-        }
-        _ => false,
-    }
 }
