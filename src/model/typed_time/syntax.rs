@@ -3,7 +3,6 @@
 use jiff::civil;
 
 use super::TypedTimeError;
-use super::duration::split_while;
 use super::zone::parse_offset;
 use crate::calendar::CalendarDate;
 use crate::time::Period;
@@ -174,4 +173,9 @@ fn parse_window_end(suffix: &str) -> Option<(&str, civil::Time)> {
     let (digits, _) = split_while(rest.trim_start(), is_clock_char);
     let end = if matches!(digits, "24:00" | "24") { civil::Time::midnight() } else { parse_clock(digits)? };
     Some((digits, end))
+}
+
+/// Splits `text` before the first character that does not match.
+fn split_while(text: &str, matches: impl Fn(char) -> bool) -> (&str, &str) {
+    text.split_at(text.find(|c: char| !matches(c)).unwrap_or(text.len()))
 }

@@ -175,13 +175,29 @@ fn times_that_summer_time_skips_or_repeats_are_not_guessed() {
 
 #[test]
 fn the_usual_ways_to_write_a_duration_are_read() {
-    for text in ["90m", "90min", "1h30m", "1h 30m", " +1h30m ", "1 hour 30 minutes", "1H 30MIN", "1.5h", "1,5 h"] {
+    for text in ["90m", "90min", "1h30m", "1h 30m", " +1h30m ", "1 hour 30 minutes", "1.5h", "1,5 h"] {
         assert_eq!(read_duration(text), Ok(Period::mins(90)), "{text}");
     }
-    for (text, secs) in [("0", 0), ("2W", 1_209_600), ("14 days", 1_209_600), ("0m2.202s", 3), ("75m0.000s", 4500)] {
+    for (text, secs) in [
+        ("0", 0),
+        ("2 weeks", 1_209_600),
+        ("1y", 31_536_000),
+        ("14 days", 1_209_600),
+        ("0m2.202s", 3),
+        ("75m0.000s", 4500),
+    ] {
         assert_eq!(read_duration(text), Ok(Period::secs(secs)), "{text}");
     }
     for text in ["", "+", "90", "1h30", "1:30", "1M", "30m 1h", "1h 1h", "-5m", ".5h", "1.h", "1.5h 3m", "99999999999y"]
+    {
+        assert!(read_duration(text).expect_err(text).contains("such as 30d"), "{text}");
+    }
+}
+
+#[test]
+fn a_time_of_day_a_negative_span_and_an_unclear_unit_are_no_durations() {
+    for text in
+        ["22:00:00", "1d 22:00:00", "5m ago", "-0.5s", "1mo", "1 month", "1 year", "1H 30MIN", "2W", "1.5d", "PT1H"]
     {
         assert!(read_duration(text).expect_err(text).contains("such as 30d"), "{text}");
     }

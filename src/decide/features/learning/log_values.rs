@@ -2,6 +2,7 @@
 //! `None`.
 
 use jiff::civil::DateTime;
+use jiff::{Span, SpanRelativeTo};
 
 use crate::view::ConversionResult;
 
@@ -30,24 +31,12 @@ pub(crate) fn parse_size_bytes_and_rest(text: &str) -> Option<(u64, &str)> {
     (value < 9e18).then_some((value as u64, rest.strip_prefix("/s").unwrap_or(rest)))
 }
 
-/// Parses a duration like `1h 2m 3s` or `5s` into seconds.
+/// Parses a duration like `1h 2m 3s` or `5s` into seconds. A remark may follow it after a comma.
 pub(crate) fn parse_duration_secs(text: &str) -> Option<u64> {
-    let mut secs: u64 = 0;
-    let mut any = false;
-    for word in text.split([' ', ',']).take_while(|word| word.starts_with(|c: char| c.is_ascii_digit())) {
-        let (number, unit) = word.split_at(word.find(|c: char| !c.is_ascii_digit())?);
-        let size = match unit {
-            "w" => 604_800,
-            "d" => 86_400,
-            "h" => 3_600,
-            "m" => 60,
-            "s" => 1,
-            _ => return None,
-        };
-        secs = secs.checked_add(number.parse::<u64>().into_option()?.checked_mul(size)?)?;
-        any = true;
-    }
-    any.then_some(secs)
+    let duration = text.split(',').next()?;
+    let span: Span = duration.parse().into_option()?;
+    let secs = span.to_duration(SpanRelativeTo::days_are_24_hours()).into_option()?.as_secs();
+    u64::try_from(secs).into_option()
 }
 
 #[cfg(test)]
