@@ -12,8 +12,8 @@ use pitlane_model::impl_to_json;
 use serde::Serialize;
 use serde_json::json;
 
+use super::Printer;
 use super::exit::{CliError, CliExit, CliResult};
-use super::{Printer, atomic_file};
 
 #[derive(Clone, Debug, Args)]
 pub struct FilesArgs {
@@ -124,7 +124,7 @@ fn write_bundled_file(file: &BundledFile, path: &Path, force: bool) -> io::Resul
         Err(error) => return Err(error),
     }
     let mode = if file.program { 0o755 } else { 0o644 };
-    atomic_file::write_atomically(path, &file.text, mode, None).map(|()| FileWriteOutcome::Written)
+    pitlane_files::write_atomically(path, file.text.as_bytes(), mode, None).map(|()| FileWriteOutcome::Written)
 }
 
 /// Describes the error, with a remedy.

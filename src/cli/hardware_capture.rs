@@ -5,7 +5,6 @@ use std::path::Path;
 use pitlane_model::api::hardware::{HardwareReport, describe_part_health};
 
 use super::args::GlobalArgs;
-use super::atomic_file::write_atomically;
 use super::check::describe_config_mistakes;
 use super::exit::{CliError, CliExit, CliResult};
 use super::hardware::print_hardware_report;
@@ -36,7 +35,7 @@ pub(crate) async fn save_capture(
     let config = service.find_cluster(global.cluster.as_deref()).map_err(usage)?;
     printer.print_hint(format!("Reading the hardware of {node}. A slow BMC takes several minutes."));
     let captured = backend.capture_hardware(config, &node).await?;
-    write_atomically(file, &captured.text, 0o644, None)
+    pitlane_files::write_atomically(file, &captured.text, 0o644, None)
         .map_err(|why| CliError::new(CliExit::Failed, format!("{name} cannot be written: {why}")))?;
     printer
         .print_hint(format!("Saved {name}. Look through it before you share it. The report below is not anonymized."));

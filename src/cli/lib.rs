@@ -5,7 +5,6 @@
 
 mod args;
 mod assessment;
-mod atomic_file;
 mod backend;
 mod calendar_status;
 mod calendar_test;

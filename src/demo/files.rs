@@ -1,8 +1,7 @@
 //! The files in the demo's directory: its configuration, tokens, policies and rolling update.
 
-use std::io::Write as _;
 use std::net::SocketAddr;
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
 use anyhow::Context;
@@ -108,16 +107,7 @@ recovery:
 
 /// Writes a private file through a temporary one, so that a kill leaves the previous version intact.
 pub(super) fn replace_file(path: &Path, content: &[u8]) -> anyhow::Result<()> {
-    let temporary = path.with_added_extension("new");
-    std::fs::OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(&temporary)
-        .and_then(|mut file| file.write_all(content))
-        .and_then(|()| std::fs::rename(&temporary, path))
-        .with_context(|| format!("writing {}", path.display()))
+    pitlane_files::write_atomically(path, content, 0o600, None).with_context(|| format!("writing {}", path.display()))
 }
 
 pub(super) fn create_private_dir(dir: &Path) -> anyhow::Result<()> {

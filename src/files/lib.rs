@@ -1,10 +1,14 @@
-//! The one reader of files that people supply. Such a file may have been saved on Windows, and a mistyped path may name
-//! a disk image or a device. Errors do not name the file, because each caller also says what it is for.
+//! The one reader of files that people supply, and atomic writes. Such a file may have been saved on Windows, and a
+//! mistyped path may name a disk image or a device. Errors do not name the file, because each caller also says what it
+//! is for.
+
+mod atomic_file;
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 
+pub use atomic_file::{replace_text_atomically, write_atomically};
 use pitlane_model::text::encoding::{decode_text, strip_byte_order_mark};
 
 /// The size limit of a configuration, secret or certificate file.

@@ -13,7 +13,6 @@ mod in_band;
 mod ipmi;
 mod monitor;
 mod power;
-mod private_file;
 mod redfish;
 mod serial_file;
 mod serial_survey;

@@ -8,7 +8,6 @@ use pitlane_model::ids::NodeName;
 use serde::{Deserialize, Serialize};
 
 use super::BmcConfig;
-use super::private_file::write_private_file;
 
 pub(super) struct SerialFile {
     directory: PathBuf,
@@ -45,7 +44,7 @@ impl SerialFile {
         let saved = SavedSerials { address: self.address.clone(), own: own.clone() };
         let text = serde_json::to_string(&saved).expect("text is always serializable");
         let created = std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
-        if let Err(why) = created.and_then(|()| write_private_file(&self.path, &text)) {
+        if let Err(why) = created.and_then(|()| pitlane_files::write_atomically(&self.path, &text, 0o600, None)) {
             tracing::warn!("the serial numbers of a BMC cannot be saved in {}: {why}", self.path.display());
         }
     }

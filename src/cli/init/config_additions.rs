@@ -11,7 +11,6 @@ use serde_json::Value;
 use super::config_diff::value_at_dotted_key;
 use super::questions::WRITE_CHANGES;
 use super::terminal::Questions;
-use crate::atomic_file;
 use crate::exit::{CliError, CliExit};
 
 /// What the options and the cluster call for. `init` adds nothing else, because the operator may have removed it.
@@ -75,7 +74,7 @@ impl FileChange {
         if self.is_empty() {
             return Ok(());
         }
-        atomic_file::replace_text_atomically(&self.file, &self.new).map_err(|why| {
+        pitlane_files::replace_text_atomically(&self.file, &self.new).map_err(|why| {
             CliError::new(CliExit::Failed, format!("{shown} cannot be written, and is unchanged: {why}"))
         })
     }

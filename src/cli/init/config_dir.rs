@@ -4,7 +4,6 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 
-use crate::atomic_file;
 use crate::exit::{CliError, CliExit};
 
 /// The system user that the package or `host.sh` creates.
@@ -69,7 +68,8 @@ impl ConfigDir {
         }
 
         let mode = if is_secret { 0o600 } else { 0o644 };
-        atomic_file::write_atomically(&path, text, mode, self.owner).map_err(|why| self.cannot_write_error(&path, &why))
+        pitlane_files::write_atomically(&path, text, mode, self.owner)
+            .map_err(|why| self.cannot_write_error(&path, &why))
     }
 
     /// # Errors

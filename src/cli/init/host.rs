@@ -14,7 +14,7 @@ use crate::exit::{CliError, CliExit, CliResult};
 use crate::files::SYSTEMD_UNIT;
 use crate::question::ask_with_default_yes;
 use crate::systemd_unit::{LOCAL_UNIT_PATH, has_unit};
-use crate::{GlobalArgs, Printer, atomic_file};
+use crate::{GlobalArgs, Printer};
 
 const SCRIPT: &str = include_str!("host.sh");
 /// Where the unit finds the program without the package. It may not read home directories.
@@ -74,7 +74,7 @@ async fn create_user_and_unit(printer: Printer) -> Result<(), CliError> {
     }
 
     // systemd finds a new unit without a reload.
-    let written = atomic_file::write_atomically(Path::new(LOCAL_UNIT_PATH), SYSTEMD_UNIT, 0o644, None);
+    let written = pitlane_files::write_atomically(Path::new(LOCAL_UNIT_PATH), SYSTEMD_UNIT, 0o644, None);
     written.map_err(|why| failed(format!("{LOCAL_UNIT_PATH} cannot be written: {why}")))?;
 
     printer.print_hint("The user pitlane, its directories and its unit are in place.");

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use pitlane_config::TokensText;
 
-use crate::atomic_file::write_atomically;
 use crate::exit::{CliError, CliExit};
 use crate::init::service_uid_gid;
 
@@ -45,7 +44,7 @@ impl LockedTokensFile {
     pub(super) fn replace_content(self, content: &TokensText) -> Result<(), CliError> {
         let previous = fs::metadata(&self.path).ok();
         let owner = previous.as_ref().map(|file| (file.uid(), file.gid())).or_else(service_uid_gid);
-        write_atomically(&self.path, content.as_str(), 0o600, owner)
+        pitlane_files::write_atomically(&self.path, content.as_str(), 0o600, owner)
             .and_then(|()| previous.map_or(Ok(()), |file| fs::set_permissions(&self.path, file.permissions())))
             // Without this, a power failure could bring a removed token back.
             .and_then(|()| self.directory.sync_all())

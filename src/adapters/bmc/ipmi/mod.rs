@@ -39,7 +39,6 @@ pub use through_helper::InBandAccess;
 
 use super::error::BmcError;
 use super::exclusive::{self, BmcLock};
-use super::private_file::write_private_file;
 use super::{INVENTORY_TIMEOUT, STATUS_TIMEOUT};
 use crate::child::{self, ChildInvocation, ChildOutput, last_error_line};
 
@@ -187,7 +186,8 @@ impl IpmiClient {
             |source| BmcError::File { path, source }
         };
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&cache_dir).map_err(failed(&cache_dir))?;
-        write_private_file(&account_file, &format_account_file(&config)?).map_err(failed(&account_file))?;
+        pitlane_files::write_atomically(&account_file, format_account_file(&config)?, 0o600, None)
+            .map_err(failed(&account_file))?;
         let bmc_lock = exclusive::lock_for_address(&config.address);
         Ok(Self {
             config,
