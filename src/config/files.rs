@@ -6,7 +6,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 pub(crate) use pitlane_files::MAX_FILE_BYTES;
-use pitlane_model::text::encoding::{self, EncodingError};
+use pitlane_files::{EncodingError, decode_text, has_byte_order_mark};
 use pitlane_model::text::sanitize::is_deceptive_char;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -141,7 +141,7 @@ pub(crate) fn resolve_file_or_env_reference(
         "key-path" => pem::validate_private_key(&read_pem(&path)?, &path).map(|()| None)?,
         "ssh-key-path" | "known-hosts-path" => {
             let bytes = read_bytes(&path, MAX_FILE_BYTES).map_err(|why| why.to_string())?;
-            if encoding::strip_byte_order_mark(bytes.clone()) != bytes {
+            if has_byte_order_mark(&bytes) {
                 let text = "begins with a byte-order mark, which ssh does not understand; save it without one";
                 Some(format!("{shown} {text}"))
             } else if format == "ssh-key-path" {
@@ -270,7 +270,7 @@ pub(crate) fn read_text(path: &Path) -> Result<String, ReadTextError> {
 /// The file cannot be read, is too large, or is not text.
 pub fn read_text_limited(path: &Path, max_bytes: u64) -> Result<String, ReadTextError> {
     let name = path.display().to_string();
-    encoding::decode_text(read_bytes(path, max_bytes)?).map_err(|why| ReadTextError::Encoding(name, why))
+    decode_text(&read_bytes(path, max_bytes)?).map_err(|why| ReadTextError::Encoding(name, why))
 }
 
 /// Reads at most `max_bytes` bytes of text from standard input.
@@ -281,7 +281,7 @@ pub fn read_piped_text(input: impl Read, max_bytes: u64) -> Result<String, ReadT
     const NAME: &str = "standard input";
     let bytes = pitlane_files::read_stream(input, max_bytes)
         .map_err(|why| ReadTextError::File(NAME.to_owned(), why.to_string()))?;
-    encoding::decode_text(bytes).map_err(|why| ReadTextError::Encoding(NAME.to_owned(), why))
+    decode_text(&bytes).map_err(|why| ReadTextError::Encoding(NAME.to_owned(), why))
 }
 
 /// Reads a file that another file refers to. A read error is reported at `reference_position` in the referring file. An

@@ -29,7 +29,7 @@ impl TokensText {
     /// The mistakes in the text, located in `file_name`.
     pub fn parse(file_name: &str, text: String) -> Result<Self, Mistakes> {
         let mut mistakes = Mistakes::for_file(file_name);
-        let tokens = parse_tokens_file(text.trim_start_matches('\u{feff}'), &mut mistakes);
+        let tokens = parse_tokens_file(&text, &mut mistakes);
         mistakes.into_result(Some(Self { text, tokens }))
     }
 
@@ -144,7 +144,7 @@ fn indentation(line: &str) -> usize {
 
 /// Whether the line is empty or only a comment.
 fn is_blank(line: &str) -> bool {
-    let line = line.trim_start_matches('\u{feff}').trim_start();
+    let line = line.trim_start();
     line.is_empty() || line.starts_with('#')
 }
 
@@ -171,7 +171,7 @@ mod tests {
             "# who [is] here: all\ntokens: [] # nobody yet\n",
             "tokens:\n  - {name: a, role: read, sha256: AAA} # laptop\n\n# the end\n",
             "tokens:\r\n- name: a\r\n  role: read\r\n  sha256: AAA\r\n  clusters:\r\n    - berlin\r\n",
-            "\u{feff}# from Notepad\ntokens:\n    -\n      name: a\n      role: read\n      sha256: AAA\n",
+            "# dashes on lines of their own\ntokens:\n    -\n      name: a\n      role: read\n      sha256: AAA\n",
             "tokens: [{name: a, role: read, sha256: AAA}]\n",
             "{\"tokens\": [\n  {\"name\": \"a\", \"role\": \"read\", \"sha256\": \"AAA\"}\n]}\n",
             "{\"tokens\": []}",

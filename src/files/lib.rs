@@ -3,13 +3,14 @@
 //! is for.
 
 mod atomic_file;
+mod encoding;
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 
 pub use atomic_file::{replace_text_atomically, write_atomically};
-use pitlane_model::text::encoding::{decode_text, strip_byte_order_mark};
+pub use encoding::{EncodingError, decode_text, decode_text_lossy, has_byte_order_mark};
 
 /// The size limit of a configuration, secret or certificate file.
 pub const MAX_FILE_BYTES: u64 = 4 << 20;
@@ -19,7 +20,7 @@ pub const MAX_FILE_BYTES: u64 = 4 << 20;
 /// # Errors
 /// The file cannot be read, is larger than [`MAX_FILE_BYTES`], or is not text.
 pub fn read_text(path: &Path) -> io::Result<String> {
-    decode_text(read_bytes(path, MAX_FILE_BYTES)?).map_err(|why| io::Error::new(ErrorKind::InvalidData, why))
+    decode_text(&read_bytes(path, MAX_FILE_BYTES)?).map_err(|why| io::Error::new(ErrorKind::InvalidData, why))
 }
 
 /// Reads certificates or keys. Invalid UTF-8 is tolerated, because comments in the file may have any encoding.
@@ -27,7 +28,7 @@ pub fn read_text(path: &Path) -> io::Result<String> {
 /// # Errors
 /// The file cannot be read, or is larger than [`MAX_FILE_BYTES`].
 pub fn read_pem(path: &Path) -> io::Result<Vec<u8>> {
-    read_bytes(path, MAX_FILE_BYTES).map(strip_byte_order_mark)
+    Ok(decode_text_lossy(&read_bytes(path, MAX_FILE_BYTES)?).as_bytes().to_vec())
 }
 
 /// # Errors

@@ -28,7 +28,7 @@ const LAYERS: [(&str, &[&str]); 15] = [
     ("readers", &["model"]),
     ("ports", &["model", "readers"]),
     ("reconcile", &["model", "readers", "decide", "ports"]),
-    ("files", &["model"]),
+    ("files", &[]),
     ("net", &["model", "files"]),
     ("adapters", &["model", "files", "readers", "ports", "net"]),
     ("sim", &["model", "ports"]),

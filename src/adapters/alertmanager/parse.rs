@@ -9,7 +9,6 @@ use std::fmt;
 
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::ids::Fingerprint;
-use pitlane_model::text::encoding;
 use pitlane_model::time::Time;
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;
@@ -57,8 +56,8 @@ pub fn parse_delivery(body: &[u8], received_at: Time) -> Result<ParsedDelivery, 
         DeliveryBuilder { received_at, keep_raw_text, parsed, known }
     };
     // Strip a byte order mark. An editor may add one to a file, which a script then posts unchanged.
-    let unmarked = encoding::has_byte_order_mark(body).then(|| encoding::strip_byte_order_mark(body.to_vec()));
-    let body = unmarked.as_deref().unwrap_or(body);
+    let unmarked = pitlane_files::has_byte_order_mark(body).then(|| pitlane_files::decode_text_lossy(body));
+    let body = unmarked.as_deref().map_or(body, str::as_bytes);
     // Validating the whole body as UTF-8 once is faster than validating each of its strings.
     let quick = std::str::from_utf8(body).ok().and_then(|text| {
         let json = serde_json::Deserializer::from_str(text);

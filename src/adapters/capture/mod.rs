@@ -16,7 +16,6 @@ use http::{Response, StatusCode};
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::monitor::rules::DiskThresholds;
-use pitlane_model::text::encoding::decode_text;
 use pitlane_model::text::sanitize::sanitize_name;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -83,7 +82,7 @@ impl HardwareCapture {
     /// Why the file cannot be used, without its name.
     pub fn read_from_file(path: &Path) -> Result<Self, String> {
         let bytes = pitlane_files::read_bytes(path, FILE_BYTES_MAX).map_err(|why| why.to_string())?;
-        let text = decode_text(bytes).map_err(|why| format!("it is not a capture: {why}"))?;
+        let text = pitlane_files::decode_text(&bytes).map_err(|why| format!("it is not a capture: {why}"))?;
         let header: CaptureHeader = match serde_json::from_str(&text) {
             Ok(header) => header,
             Err(why) if why.is_data() => CaptureHeader::default(),

@@ -1,7 +1,6 @@
 //! Reads the body of a report, and names all of its mistakes at once.
 
 use pitlane_model::monitor::reading::PartClass;
-use pitlane_model::text::encoding::strip_byte_order_mark;
 use pitlane_model::text::sanitize::{is_deceptive_char, join_into_one_line};
 use pitlane_model::webhook::{ReportSequence, ReportedProblem, ReportedSeverity, ReportedState, WebhookReport};
 use serde_json::{Map, Value};
@@ -53,9 +52,8 @@ fn normalize_kind(written: &str) -> String {
 /// # Errors
 /// The mistakes, each on one line.
 pub fn parse_report(body: &[u8]) -> Result<ParsedReport, Vec<String>> {
-    let body = strip_byte_order_mark(body.to_vec());
     // A check's output in another encoding must not cost the alert.
-    let fields = match serde_json::from_str(&String::from_utf8_lossy(&body)) {
+    let fields = match serde_json::from_str(&pitlane_files::decode_text_lossy(body)) {
         Ok(Value::Object(fields)) => fields,
         Ok(_) => return Err(vec!["the body is not a JSON object; send one object for each alert".to_owned()]),
         Err(error) => return Err(vec![format!("the body is not JSON: {error}")]),

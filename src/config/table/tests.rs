@@ -20,7 +20,9 @@ fn read_table(bytes: &[u8]) -> Result<Vec<String>, String> {
 #[test]
 fn a_table_reads_the_same_however_it_is_saved() {
     let plain = "id,name,mail\n007,\"Ä, \"\"B\"\"\",a@x\nb,,b@x\n";
-    let utf16 = |text: &str, unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<u8>>();
+    let utf16 = |text: &str, unit: fn(u16) -> [u8; 2]| {
+        format!("\u{feff}{text}").encode_utf16().flat_map(unit).collect::<Vec<u8>>()
+    };
     let texts = [
         plain,
         "\u{feff}ID;Name;E-Mail\r\n=\"007\";\"Ä, \"\"B\"\"\";a@x\r\n;;\r\nb;NULL;b@x\r\n\u{1a}",
@@ -38,9 +40,26 @@ fn a_table_reads_the_same_however_it_is_saved() {
 
 #[test]
 fn a_windows_code_page_is_read_and_the_guess_is_shown() {
-    let read = read_table(b"id;name;mail\na;B\xe4ckerei;a@x\nb;Caf\xc3\xa9;b@x\n").expect("a table");
+    let read = read_table(b"id;name;mail\na;B\xe4ckerei;a@x\nb;Caf\xe9;b@x\n").expect("a table");
     assert_eq!(read[..2], ["a|Bäckerei|a@x", "b|Café|b@x"]);
-    assert!(read[2].starts_with("t:2:1: this is not UTF-8 and is read as Windows-1252, which gives \"Bäckerei\""));
+    assert!(read[2].starts_with("t:2:1: this is not UTF-8 and is read as windows-1252, which gives \"Bäckerei\""));
+
+    let read = read_table(b"id;name;mail\na;H\xe9l\xe8ne;a@x\n").expect("a table");
+    assert_eq!(read[0], "a|Hélène|a@x");
+}
+
+#[test]
+fn a_file_with_two_encodings_gets_a_note_on_every_line_that_depends_on_the_guess() {
+    let read = read_table(b"id;name;mail\na;Caf\xc3\xa9;a@x\nb;B\xe4ckerei;b@x\n").expect("a table");
+    assert!(read[2].starts_with("t:2:1: this is not UTF-8"), "{read:?}");
+    assert!(read[2].ends_with("(likewise in 1 other line: 3)"), "{read:?}");
+}
+
+#[test]
+fn utf16_without_a_mark_and_bad_bytes_after_a_mark_are_refused() {
+    for (bytes, line) in [(b"i\0d\0".as_slice(), 1), (b"\0i\0d", 1), (b"\xef\xbb\xbfid,name,mail\na,\xe4,a@x\n", 2)] {
+        assert_eq!(read_table(bytes), Err(format!("line {line}: this is not text in UTF-8; save the file as UTF-8")));
+    }
 }
 
 #[test]

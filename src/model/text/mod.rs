@@ -1,8 +1,7 @@
-//! Decoding, sanitizing, formatting and translating text.
+//! Sanitizing, formatting and translating text.
 
 pub mod address;
 pub(crate) mod borrowed_text;
-pub mod encoding;
 pub mod sanitize;
 pub mod spelling;
 pub mod translations;
