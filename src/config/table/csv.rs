@@ -1,30 +1,34 @@
 //! Reads CSV with any common delimiter, finds its header below a title, and detects damage.
-//!
-//! The rows are split here because CSV libraries accept a quote that is never closed, and return the rest of the file
-//! as one cell.
 
 use std::cmp::Reverse;
+use std::io::Read as _;
 
+use csv::{ReaderBuilder, StringRecord};
 use pitlane_model::text::sanitize::is_deceptive_char;
 
 use super::columns::normalize_header;
 use super::{ColumnMap, GroupedNotes, Row, Table, TableLayout, TableSummary};
 
-const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
+const DELIMITERS: [u8; 4] = *b",;\t|";
 /// The header must be among this many lines at the top.
 const HEADER_LINES_MAX: usize = 30;
 const COLUMNS_MAX: usize = 1000;
 
-struct RowSplitter<'a> {
-    rest: &'a str,
-    line: usize,
-    delimiter: char,
-    /// Whether text followed a closing quote in the last row.
+/// The part of the file that begins with the header.
+struct CsvText<'a> {
+    text: &'a str,
+    first_line: usize,
+    delimiter: u8,
+}
+
+struct CsvRow {
+    row: Row,
+    /// Whether text follows a closing quote.
     has_stray_quote: bool,
 }
 
 pub(super) fn parse_csv(text: &str, layout: &TableLayout, notes: &mut GroupedNotes) -> Result<Table, String> {
-    let (header, columns, mut splitter) = find_header(text, layout)
+    let (header, columns, body) = find_header(text, layout)
         .ok_or_else(|| format!("its first line must name the columns; write {}", layout.example))?;
     let summary = TableSummary { title_lines: header.line - 1, ..TableSummary::default() };
     let mut table = Table {
@@ -35,12 +39,12 @@ pub(super) fn parse_csv(text: &str, layout: &TableLayout, notes: &mut GroupedNot
         unread_keys_with_at_sign: Default::default(),
     };
     let width = table.headers.len();
-    while !splitter.rest.is_empty() {
-        let row = splitter.take_row()?;
+    for read in body.read_rows().skip(1) {
+        let CsvRow { row, has_stray_quote } = read?;
         if row.cells.iter().all(String::is_empty) || is_repeated_header(&row, &table, layout)? {
             continue;
         }
-        check_quotes(&row, &splitter, &table, notes)?;
+        check_quotes(&row, has_stray_quote, char::from(body.delimiter), &table, notes)?;
         if row.cells.iter().skip(width).any(|cell| !cell.is_empty()) {
             let text = "this row has more cells than the header, and is left out; put a cell with a comma in quotes";
             notes.add(("row", "too long"), row.line, text);
@@ -67,15 +71,15 @@ pub(super) fn parse_csv(text: &str, layout: &TableLayout, notes: &mut GroupedNot
 }
 
 /// Finds the first line that names the needed columns, and the delimiter with which it names the most.
-fn find_header<'a>(text: &'a str, layout: &TableLayout) -> Option<(Row, ColumnMap, RowSplitter<'a>)> {
+fn find_header<'a>(text: &'a str, layout: &TableLayout) -> Option<(Row, ColumnMap, CsvText<'a>)> {
     let starts = [0].into_iter().chain(text.match_indices('\n').map(|(at, _)| at + 1));
     let mut lines = starts.zip(1_usize..).filter(|(at, _)| !text[*at..].starts_with('\n')).take(HEADER_LINES_MAX);
     lines.find_map(|(at, line)| {
         let candidates = DELIMITERS.into_iter().filter_map(|delimiter| {
-            let mut splitter = RowSplitter { rest: &text[at..], line, delimiter, has_stray_quote: false };
-            let header = splitter.take_row().ok()?;
+            let body = CsvText { text: &text[at..], first_line: line, delimiter };
+            let header = body.read_rows().next()?.ok()?.row;
             let columns = ColumnMap::from_headers(&header.cells, layout, false);
-            (layout.is_usable)(&columns).then_some((header, columns, splitter))
+            (layout.is_usable)(&columns).then_some((header, columns, body))
         });
         candidates.min_by_key(|(_, columns, _)| Reverse(columns.count_read()))
     })
@@ -119,19 +123,22 @@ fn is_total_row(row: &Row) -> bool {
 }
 
 /// Detects a quote that was left open and is closed by an unrelated one, further on in the row or in a later row.
-fn check_quotes(row: &Row, splitter: &RowSplitter, table: &Table, notes: &mut GroupedNotes) -> Result<(), String> {
+fn check_quotes(
+    row: &Row,
+    has_stray_quote: bool,
+    delimiter: char,
+    table: &Table,
+    notes: &mut GroupedNotes,
+) -> Result<(), String> {
     let width = table.headers.len();
-    if splitter.has_stray_quote {
+    if has_stray_quote {
         if row.cells.len() < width {
             return Err(unclosed_quote_error(row.line));
         }
         notes.add(("row", "stray quote"), row.line, "text follows a closing quote; inside quotes, write a quote twice");
     }
-    let is_whole_row = |line: &str| {
-        width > 2
-            && line.matches(splitter.delimiter).count() + 1 >= width
-            && !is_list_of_one_kind(line, splitter.delimiter)
-    };
+    let is_whole_row =
+        |line: &str| width > 2 && line.matches(delimiter).count() + 1 >= width && !is_list_of_one_kind(line, delimiter);
     for (at, _) in row.cells.iter().enumerate().filter(|(_, cell)| cell.split('\n').skip(1).any(is_whole_row)) {
         if table.columns.is_read(at) {
             return Err(unclosed_quote_error(row.line));
@@ -173,53 +180,55 @@ fn unclosed_quote_error(line: usize) -> String {
     format!("line {line}: a quote is not closed; close it, or remove it")
 }
 
-impl<'a> RowSplitter<'a> {
-    fn take_row(&mut self) -> Result<Row, String> {
-        let mut row = Row { line: self.line, cells: Vec::new() };
-        self.has_stray_quote = false;
-        while row.cells.len() < COLUMNS_MAX {
-            row.cells.push(clean_cell(&self.take_cell()?).to_owned());
-            let mut chars = self.rest.chars();
-            let separator = chars.next();
-            self.rest = chars.as_str();
-            if separator != Some(self.delimiter) {
-                self.line += 1;
-                return Ok(row);
+impl<'a> CsvText<'a> {
+    fn read_rows(&self) -> impl Iterator<Item = Result<CsvRow, String>> + use<'a> {
+        let Self { text, first_line, delimiter } = *self;
+        // The library accepts a quote that is never closed. Only such a row reaches the second of these line breaks.
+        let input = text.as_bytes().chain(b"\n\n".as_slice());
+        let mut reader = ReaderBuilder::new().delimiter(delimiter).has_headers(false).flexible(true).from_reader(input);
+        let mut record = StringRecord::new();
+
+        std::iter::from_fn(move || {
+            let start = reader.position().clone();
+            match reader.read_record(&mut record) {
+                Ok(true) => {}
+                Ok(false) => return None,
+                Err(why) => return Some(Err(why.to_string())),
             }
-        }
-        Err(format!("line {}: this row has more than {COLUMNS_MAX} cells; export fewer columns", row.line))
+
+            let end = reader.position().byte() as usize;
+            let source = &text[start.byte() as usize..end.min(text.len())];
+            let empty_lines = source.len() - source.trim_start_matches('\n').len();
+            let line = first_line + start.line() as usize - 1 + empty_lines;
+            if end > text.len() + 1 {
+                return Some(Err(unclosed_quote_error(line)));
+            }
+            Some(to_row(&record, source, line))
+        })
+    }
+}
+
+/// `source` is the row as it stands in the file.
+fn to_row(record: &StringRecord, source: &str, line: usize) -> Result<CsvRow, String> {
+    if record.len() > COLUMNS_MAX {
+        return Err(format!("line {line}: this row has more than {COLUMNS_MAX} cells; export fewer columns"));
+    }
+    // The library takes such a quote for text, and would split the cell at a delimiter inside it.
+    let has_space_before_quote =
+        |cell: &str| cell.starts_with(' ') && cell.trim_start().starts_with('"') && source.contains(cell);
+    if record.iter().any(has_space_before_quote) {
+        return Err(format!("line {line}: a space stands before an opening quote; remove the space"));
     }
 
-    fn take_cell(&mut self) -> Result<String, String> {
-        let Some(mut inside) = self.rest.trim_start_matches([' ', '\u{feff}']).strip_prefix('"') else {
-            return Ok(self.take_until_separator().to_owned());
-        };
-        let mut text = String::new();
-        loop {
-            let (part, after) = inside.split_once('"').ok_or_else(|| unclosed_quote_error(self.line))?;
-            text.push_str(part);
-            self.rest = after;
-            let Some(more) = after.strip_prefix('"') else { break };
-            text.push('"');
-            inside = more;
-        }
-        let tail = self.take_until_separator();
-        let line_breaks = text.matches('\n').count();
-        if !tail.trim().is_empty() {
-            if line_breaks > 0 {
-                return Err(unclosed_quote_error(self.line));
-            }
-            self.has_stray_quote = true;
-        }
-        self.line += line_breaks;
-        Ok(text + tail)
+    // The library joins the text on both sides of a closing quote, which gives a cell that the file does not have.
+    let is_joined = |cell: &str| !source.contains(cell) && !source.contains(&cell.trim_end().replace('"', "\"\""));
+    let has_stray_quote = source.contains('"') && record.iter().any(is_joined);
+    if has_stray_quote && record.iter().any(|cell| cell.contains('\n') && is_joined(cell)) {
+        return Err(unclosed_quote_error(line));
     }
 
-    fn take_until_separator(&mut self) -> &'a str {
-        let (text, rest) = self.rest.split_at(self.rest.find([self.delimiter, '\n']).unwrap_or(self.rest.len()));
-        self.rest = rest;
-        text
-    }
+    let cells = record.iter().map(|cell| clean_cell(cell).to_owned()).collect();
+    Ok(CsvRow { row: Row { line, cells }, has_stray_quote })
 }
 
 /// Removes padding, and the marks that make a spreadsheet treat a cell as text: `="007"` and `'007`.

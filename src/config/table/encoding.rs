@@ -48,6 +48,6 @@ fn decode_code_page(bytes: &[u8], notes: &mut GroupedNotes) -> String {
 }
 
 fn normalize_line_endings(text: &str) -> String {
-    // DOS programs end a file with Ctrl-Z.
-    text.trim_end_matches('\u{1a}').replace("\r\n", "\n").replace('\r', "\n")
+    // DOS programs end a file with Ctrl-Z, and exports that were joined keep their byte-order marks.
+    text.trim_end_matches('\u{1a}').replace("\r\n", "\n").replace('\r', "\n").replace("\n\u{feff}", "\n")
 }

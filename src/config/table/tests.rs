@@ -27,7 +27,8 @@ fn a_table_reads_the_same_however_it_is_saved() {
         plain,
         "\u{feff}ID;Name;E-Mail\r\n=\"007\";\"Ä, \"\"B\"\"\";a@x\r\n;;\r\nb;NULL;b@x\r\n\u{1a}",
         "Customers, \"all\r\rsep=;\r# id\tNAME\tE_Mail\t\r'007\tÄ, \"B\"\ta@x\t\rb\t\tb@x\t",
-        "[Export]\nmail, id, name\na@x, 007, \"Ä, \"\"B\"\"\" \n\nMail,ID,Name\nb@x,b\n",
+        "[Export]\nmail, id, name\na@x, 007,\"Ä, \"\"B\"\"\" \n\nMail,ID,Name\nb@x,b\n",
+        "id,name,mail\n\u{feff}\"007\",\"Ä, \"\"B\"\"\",a@x\n\u{feff}\"id\",name,mail\nb,,b@x\n",
         "id|name|mail|mail 2\n007|Ä, \"B\"||a@x|\nb|-|b@x||\n",
         r#"[{"id": "007", "name": "Ä, \"B\"", "mail": "a@x"}, {"ID": "b", "e-mail": ["b@x"], "name": null}]"#,
     ];
@@ -74,6 +75,9 @@ fn a_damaged_table_is_refused_as_a_whole() {
         ("id,name,mail\nb,\"B,b@x\nc,\"C\",c@x\n", "line 2: a quote is not closed"),
         ("id,mail,name\nb,b@x,\"B\nc,c@x,C\"\n", "line 2: a quote is not closed"),
         ("id,name,mail\n\"b\",\"B,\"b@x\"\n", "line 2: a quote is not closed"),
+        ("id,mail\n\n\nb,\"b@x\nc,c@x", "line 4: a quote is not closed"),
+        ("id,mail,name\nb,b@x,\"B", "line 2: a quote is not closed"),
+        ("id, name, mail\nb, \"B, Ltd\", b@x\n", "line 2: a space stands before an opening quote"),
         ("id,name,mail\na,A,a@x\nname,id,mail\nB,b,b@x\n", "line 3: a second table"),
     ] {
         let error = read_table(text.as_bytes()).expect_err(text);
