@@ -4,8 +4,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use der::asn1::{AnyRef, GeneralizedTime, UtcTime};
+use der::{Decode as _, Tag, Tagged as _};
 use pitlane_model::certificate_pin::PinState;
-use pitlane_model::time::Time;
 use rustls::CertificateError;
 use rustls::pki_types::ServerName;
 use tokio::io::AsyncWriteExt as _;
@@ -15,10 +16,6 @@ use tokio_rustls::TlsConnector;
 use super::{NotPinned, TlsTrust};
 
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
-
-/// DER tags: the certificate's explicit version field, and `UTCTime`.
-const EXPLICIT_VERSION: u8 = 0xA0;
-const UTC_TIME: u8 = 0x17;
 
 /// Connects and reports whether the server's certificate still matches its pinned fingerprint, and when it expires.
 /// Returns `None` if nothing is pinned or the server does not answer.
@@ -65,44 +62,50 @@ fn pin_mismatch_from_error(error: &std::io::Error) -> Option<PinState> {
 }
 
 /// Reads the expiry and issuer from a DER certificate. The fields are those of `TBSCertificate` in RFC 5280, section
-/// 4.1.
-fn parse_pinned_certificate(mut certificate: &[u8]) -> Option<PinState> {
-    let (_, mut signed) = take_der_tag_and_contents(&mut certificate)?;
-    let (_, mut fields) = take_der_tag_and_contents(&mut signed)?;
-    if fields.first() == Some(&EXPLICIT_VERSION) {
-        take_der_tag_and_contents(&mut fields)?;
-    }
-    let [_serial, _algorithm, issuer, validity, subject] =
-        std::array::from_fn(|_| take_der_tag_and_contents(&mut fields));
-    let (_, mut validity) = validity?;
-    let _not_before = take_der_tag_and_contents(&mut validity)?;
-    let (tag, not_after) = take_der_tag_and_contents(&mut validity)?;
-    Some(PinState::Matches { expires_at: parse_der_date(tag, not_after)?, self_signed: issuer? == subject? })
+/// 4.1. The others stay unread, so that a flaw in a BMC's certificate does not hide its expiry.
+fn parse_pinned_certificate(certificate: &[u8]) -> Option<PinState> {
+    let parts = Vec::<AnyRef>::from_der(certificate).ok()?;
+    let mut fields: Vec<AnyRef> = parts.first()?.decode_as().ok()?;
+    // This removes the optional fields, of which the version comes first.
+    fields.retain(|field| !field.tag().is_context_specific());
+    let [_serial, _algorithm, issuer, validity, subject, ..] = fields[..] else { return None };
+
+    let [_not_before, not_after] = validity.decode_as::<Vec<AnyRef>>().ok()?[..] else { return None };
+    let end = match not_after.tag() {
+        Tag::UtcTime => not_after.decode_as::<UtcTime>().ok()?.to_date_time(),
+        _ => not_after.decode_as::<GeneralizedTime>().ok()?.to_date_time(),
+    };
+    let expires_at = format!("{}-{:02}-{:02}T00:00:00Z", end.year(), end.month(), end.day()).parse().ok()?;
+    Some(PinState::Matches { expires_at, self_signed: issuer == subject })
 }
 
-/// Consumes one DER element from the front, and returns its tag and contents.
-fn take_der_tag_and_contents<'a>(der: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
-    let (&[tag, first], rest) = der.split_first_chunk()?;
-    let (length, rest) = match first {
-        0..=0x7F => (usize::from(first), rest),
-        0x81..=0x83 => {
-            let (bytes, rest) = rest.split_at_checked(usize::from(first & 0x7F))?;
-            (bytes.iter().fold(0, |length, byte| (length << 8) | usize::from(*byte)), rest)
+#[cfg(test)]
+mod tests {
+    use rcgen::{CertificateParams, DnType, Issuer, KeyPair, date_time_ymd};
+
+    use super::*;
+
+    /// From 2050 on, a certificate writes its dates in another form.
+    #[test]
+    fn the_day_of_expiry_and_the_signer_are_read() {
+        let key = KeyPair::generate().expect("a key");
+        let mut authority = CertificateParams::default();
+        authority.distinguished_name.push(DnType::CommonName, "authority");
+        let authority = Issuer::new(authority, &key);
+
+        for year in [1999, 2049, 2050, 9999] {
+            let mut params = CertificateParams::default();
+            params.not_after = date_time_ymd(year, 3, 4) + Duration::from_secs(4000);
+            let own = params.self_signed(&key).expect("a certificate");
+            let issued = params.signed_by(&key, &authority).expect("a certificate");
+
+            let expires_at = format!("{year}-03-04T00:00:00Z").parse().expect("a time");
+            assert_eq!(parse_pinned_certificate(own.der()), Some(PinState::Matches { expires_at, self_signed: true }));
+            assert_eq!(
+                parse_pinned_certificate(issued.der()),
+                Some(PinState::Matches { expires_at, self_signed: false })
+            );
+            assert_eq!(parse_pinned_certificate(&own.der()[..100]), None);
         }
-        _ => return None,
-    };
-    let (contents, rest) = rest.split_at_checked(length)?;
-    *der = rest;
-    Some((tag, contents))
-}
-
-/// Parses `YYMMDDhhmmssZ` (until 2049) or `YYYYMMDDhhmmssZ`, ignoring the time of day.
-fn parse_der_date(tag: u8, text: &[u8]) -> Option<Time> {
-    let century = match (tag, text.first()?) {
-        (UTC_TIME, b'5'..=b'9') => "19",
-        (UTC_TIME, _) => "20",
-        _ => "",
-    };
-    let digits = format!("{century}{}", std::str::from_utf8(text).ok()?);
-    format!("{}-{}-{}T00:00:00Z", digits.get(..4)?, digits.get(4..6)?, digits.get(6..8)?).parse().ok()
+    }
 }
