@@ -36,6 +36,7 @@ pub(super) struct MailAccount {
     pub password: String,
 }
 
+/// The questions, in the order in which they are asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum MailQuestion {
     Relay,
@@ -43,6 +44,31 @@ pub(super) enum MailQuestion {
     Sender,
     Notified,
     Technicians,
+}
+
+impl MailQuestion {
+    /// The answers that must be there before this one is tested. If one of them changes, it is tested again.
+    fn prerequisites(self) -> &'static [Self] {
+        match self {
+            Self::Relay => &[],
+            Self::Login => &[Self::Relay],
+            Self::Sender => &[Self::Relay, Self::Login],
+            Self::Notified => &[Self::Relay, Self::Login, Self::Sender],
+            Self::Technicians => &[Self::Relay, Self::Login, Self::Sender, Self::Notified],
+        }
+    }
+
+    fn is_affected_by(self, other: Self) -> bool {
+        self == other || self.prerequisites().contains(&other)
+    }
+
+    fn is_about_connection(self) -> bool {
+        matches!(self, Self::Relay | Self::Login)
+    }
+
+    fn is_about_recipients(self) -> bool {
+        matches!(self, Self::Notified | Self::Technicians)
+    }
 }
 
 impl MailSetup {
@@ -198,7 +224,8 @@ impl MailDialogue<'_> {
         Ok(None)
     }
 
-    /// Tests all answers before the first open question. Returns the question whose answer is wrong, and why.
+    /// Tests the new answer and those that it affects, as far as they are complete. Returns the question whose answer
+    /// is wrong, and why.
     async fn test_answers(
         &self,
         answered: MailQuestion,
@@ -212,10 +239,10 @@ impl MailDialogue<'_> {
             (MailQuestion::Technicians, MailTest::Recipients, technicians),
         ];
 
-        let is_answered = |question| self.open.first().is_none_or(|&first| question < first);
         for (question, test, recipients) in tests {
-            let is_untested = question >= answered && (test != MailTest::Recipients || !recipients.is_empty());
-            if is_answered(question) && is_untested {
+            let waits_for_answer = self.open.iter().any(|&open| question.is_affected_by(open));
+            let lacks_recipients = question.is_about_recipients() && recipients.is_empty();
+            if question.is_affected_by(answered) && !waits_for_answer && !lacks_recipients {
                 let result = self.setup.test(test, recipients, tester).await;
                 result.map_err(|failure| self.blame_question(failure, question, answered))?;
             }
@@ -233,9 +260,9 @@ impl MailDialogue<'_> {
         let has_declined_login = answered == MailQuestion::Login && self.setup.login.is_none();
         let can_log_in = self.setup.relay.tls != MailTls::Unencrypted && !has_declined_login;
         // A refusal may not say whether the relay or the recipient is wrong, so the two are asked in turn.
-        let is_about_recipient = tested > MailQuestion::Sender;
+        let is_about_recipient = tested.is_about_recipients();
         match failure {
-            MailTestFailure::Server(why) if is_about_recipient && answered <= MailQuestion::Login => (tested, why),
+            MailTestFailure::Server(why) if is_about_recipient && answered.is_about_connection() => (tested, why),
             MailTestFailure::Login(why) if is_about_recipient && answered == MailQuestion::Relay => (tested, why),
             MailTestFailure::Login(why) if can_log_in => (MailQuestion::Login, why),
             MailTestFailure::Sender(why) => (MailQuestion::Sender, why),
