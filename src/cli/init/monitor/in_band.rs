@@ -65,6 +65,18 @@ struct AgreedChanges {
     watchdogs: BTreeSet<NodeName>,
 }
 
+/// What stands between the nodes and reading their BMCs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Situation {
+    AlreadyOn,
+    NotWanted,
+    NeedsConsent,
+    /// The options ask for the reads, and nobody is there to accept the risk for a watchdog.
+    WatchdogNotAccepted,
+    /// The options ask for the reads, and nothing needs a further answer.
+    Requested,
+}
+
 /// Returns the nodes, unless their BMCs are not to be read this way. `wanted` is what the options ask for, and `config` the
 /// configuration in force.
 pub(super) async fn set_up_in_band(
@@ -83,15 +95,30 @@ pub(super) async fn set_up_in_band(
         return None;
     }
 
-    let is_switched_on = config.is_some_and(|config| config.rules.monitor.bmc_in_band);
-    let login = args.member.as_deref().filter(|_| may_ask && args.answer.is_none());
+    let may_log_in = may_ask && args.answer.is_none();
+    let login = if may_log_in { args.member.as_deref() } else { None };
 
-    if !is_switched_on && !is_wanted(&nodes, wanted, config, may_ask, login.is_some(), printer).await {
-        return None;
+    let situation = classify_situation(&nodes, wanted.is_some(), config, may_ask);
+    match situation {
+        Situation::AlreadyOn | Situation::Requested => {}
+        Situation::NotWanted => return None,
+        Situation::NeedsConsent => {
+            if !ask_for_consent(&nodes, login.is_some()).await {
+                return None;
+            }
+        }
+        Situation::WatchdogNotAccepted => {
+            printer.print_hint(message!(
+                "{}\nSo no BMC is read through the helper. To accept the risk, run this on a node and repeat the setup: {}",
+                describe_watchdog(&nodes.with_watchdog),
+                command_to_accept(&nodes.with_watchdog)
+            ));
+            return None;
+        }
     }
 
     if let Some(login) = login {
-        let changes = if is_switched_on {
+        let changes = if situation == Situation::AlreadyOn {
             ask_to_complete_setup(&nodes).await
         } else {
             AgreedChanges { packages: nodes.without_package.clone(), watchdogs: nodes.with_watchdog.clone() }
@@ -114,30 +141,27 @@ pub(super) async fn set_up_in_band(
     Some(nodes)
 }
 
-/// Whether to switch the reads on.
-async fn is_wanted(
+fn classify_situation(
     nodes: &InBandNodes,
-    wanted: Option<&MonitorSetup>,
+    is_requested: bool,
     config: Option<&ClusterConfig>,
     may_ask: bool,
-    may_install: bool,
-    printer: Printer,
-) -> bool {
-    if may_ask {
-        // A site with Prometheus has its way to the sensors, and must not be asked at each upgrade.
-        let is_needed = wanted.is_some() || config.is_none_or(|config| config.file.prometheus.is_none());
-        return is_needed && ask_for_consent(nodes, may_install).await;
+) -> Situation {
+    if config.is_some_and(|config| config.rules.monitor.bmc_in_band) {
+        return Situation::AlreadyOn;
     }
 
-    if wanted.is_some() && !nodes.with_watchdog.is_empty() {
-        printer.print_hint(message!(
-            "{}\nSo no BMC is read through the helper. To accept the risk, run this on a node and repeat the setup: {}",
-            describe_watchdog(&nodes.with_watchdog),
-            command_to_accept(&nodes.with_watchdog)
-        ));
-        return false;
+    // A site with Prometheus has its way to the sensors, and must not be asked at each upgrade.
+    let has_prometheus = config.is_some_and(|config| config.file.prometheus.is_some());
+    if may_ask && (is_requested || !has_prometheus) {
+        Situation::NeedsConsent
+    } else if !is_requested {
+        Situation::NotWanted
+    } else if nodes.with_watchdog.is_empty() {
+        Situation::Requested
+    } else {
+        Situation::WatchdogNotAccepted
     }
-    wanted.is_some()
 }
 
 /// One setting covers all nodes, so a no for those with the watchdog is a no for all.
