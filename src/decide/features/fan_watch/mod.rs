@@ -54,17 +54,29 @@ pub fn judge_fan_watch(evidence: &WatchEvidence, rules: &Rules) -> ClusterWatch 
     ClusterWatch { nodes, has_prometheus_alerts, setup_problems }
 }
 
-/// Of two sources, the one that watches counts. Otherwise it is the one whose problem the operator can best act on.
-fn rank_watch(watch: &FanWatch) -> u8 {
+/// Of two sources, the one that watches counts. Otherwise it is the one whose problem the operator can best act on. A
+/// later variant takes precedence.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum WatchRank {
+    NoSource,
+    CertainGap,
+    PossibleGap,
+    Defect,
+    MayBeWatched,
+    Pending,
+    Watched,
+}
+
+fn rank_watch(watch: &FanWatch) -> WatchRank {
     use WatchProblem::{MonitorElsewhere, NoAlertSource, NoDelivery, NoFanSource, Pending, RulesUnknown};
     match watch.problem() {
-        None => 6,
-        Some(Pending) => 5,
-        Some(MonitorElsewhere | RulesUnknown(_)) => 4,
-        Some(problem) if problem.is_defect() => 3,
-        Some(NoAlertSource | NoFanSource | NoDelivery) => 0,
-        Some(problem) if problem.is_certain() => 1,
-        Some(_) => 2,
+        None => WatchRank::Watched,
+        Some(Pending) => WatchRank::Pending,
+        Some(MonitorElsewhere | RulesUnknown(_)) => WatchRank::MayBeWatched,
+        Some(problem) if problem.is_defect() => WatchRank::Defect,
+        Some(NoAlertSource | NoFanSource | NoDelivery) => WatchRank::NoSource,
+        Some(problem) if problem.is_certain() => WatchRank::CertainGap,
+        Some(_) => WatchRank::PossibleGap,
     }
 }
 

@@ -74,14 +74,15 @@ pub(super) fn judge_members(
         let traced = by_node.remove(node).unwrap_or_default();
         let mut watch = summarize_series(traced).unwrap_or_else(|| FanWatch::without_reading(no_series.clone()));
 
-        let unknown_rules = setup.why_incomplete.clone().filter(|_| watch.reading.is_some());
+        let has_reading = watch.reading.is_some();
+        let unknown_rules = if has_reading { setup.why_incomplete.clone() } else { None };
         let doubt = doubt.clone().or(unknown_rules.map(WatchProblem::RulesUnknown));
         let lacks_rule_or_series =
             matches!(watch.problem(), Some(WatchProblem::NoRule | WatchProblem::NoSeries { .. }));
-        if let Some(doubt) = doubt.filter(|_| lacks_rule_or_series) {
+        if lacks_rule_or_series && let Some(doubt) = doubt {
             watch.alert = Err(doubt);
         }
-        if let Some(problem) = setup_problems.first().filter(|_| watch.reading.is_some()) {
+        if has_reading && let Some(problem) = setup_problems.first() {
             watch.alert = Err(problem.clone());
         }
         (node.clone(), watch)
@@ -89,14 +90,23 @@ pub(super) fn judge_members(
     members.nodes.keys().map(judge_node).collect()
 }
 
+/// How far the alert of a series would get, from the shortest way to the longest.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum AlertProgress {
+    Misrouted,
+    NotRaised,
+    Raised,
+    BecomesFault,
+}
+
 /// A node may have several exporters, and a shared Prometheus the fans of another cluster's node of the same name. The
 /// series whose alerts get furthest count.
 fn summarize_series(traced: Vec<(&FanSeries, AlertOutcome)>) -> Option<FanWatch> {
     let rank = |outcome: &AlertOutcome| match outcome.as_ref().err() {
-        None => 3,
-        Some(WatchProblem::NoRule) => 1,
-        Some(WatchProblem::Misrouted(_)) => 0,
-        Some(_) => 2,
+        None => AlertProgress::BecomesFault,
+        Some(WatchProblem::NoRule) => AlertProgress::NotRaised,
+        Some(WatchProblem::Misrouted(_)) => AlertProgress::Misrouted,
+        Some(_) => AlertProgress::Raised,
     };
     let best = traced.iter().map(|(_, outcome)| rank(outcome)).max()?;
     let (series, mut outcomes): (Vec<_>, Vec<_>) = traced.into_iter().filter(|(_, one)| rank(one) == best).unzip();
