@@ -6,7 +6,7 @@ use pitlane_model::wait::Wait;
 
 use super::intent::{ActionKind, Intent};
 use super::{RuleScope, refuse_target};
-use crate::rules::cluster_needs::{obstacle_to_restart, storages_served_by_node_or_guests};
+use crate::rules::cluster_needs::{find_use_of_storages_served_by_guest, storages_served_by_node_or_guests};
 use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
@@ -30,7 +30,7 @@ fn ensure_no_storage_is_interrupted(intent: &Intent, view: &DecisionView) -> Res
         if !is_shut_down && !restarts_to_migrate(guest) {
             continue;
         }
-        obstacle_to_restart(*id, &guest.node, view)?.map_or(Ok(()), Err)?;
+        find_use_of_storages_served_by_guest(*id, &guest.node, view).ensure_unused()?;
         if intent.kind == ActionKind::Failback
             && let Some(served) =
                 storages_served_by_node_or_guests(&guest.node, view)?.iter().find(|served| served.guest == Some(*id))

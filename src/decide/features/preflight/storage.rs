@@ -12,7 +12,7 @@ use pitlane_model::wait::{GuestWait, StorageWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::rules::cluster_needs::{
-    ServedStorage, drbd_volumes, find_drbd_obstacle, may_store_data_on_members, storage_layout,
+    ServedStorage, StorageUse, drbd_volumes, find_drbd_obstacle, may_store_data_on_members, storage_layout,
     storages_served_by_node_or_guests,
 };
 use crate::view::{LastReading, Reading};
@@ -33,9 +33,10 @@ fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) ->
     let stopping =
         if served.iter().any(|one| one.guest.is_some()) { stopping_guests(context)? } else { BTreeSet::new() };
     for one in served.iter().filter(|one| one.is_interrupted(&stopping, cluster)) {
-        match one.obstacle_to_interruption(context.node, context.view)? {
-            Some(obstacle) => obstacles.push(obstacle),
-            None => warnings.push(Wait::Storage(StorageWait::StorageGoesOffline {
+        match one.find_use(context.node, cluster, context.view) {
+            StorageUse::InUse(obstacle) => obstacles.push(obstacle),
+            StorageUse::Unknown(wait) => return Err(wait),
+            StorageUse::Unused => warnings.push(Wait::Storage(StorageWait::StorageGoesOffline {
                 storage: one.name.to_owned(),
                 guest: one.guest,
             })),

@@ -34,8 +34,8 @@ pub(crate) use quorum_device::{QuorumServer, find_qdevice_problems};
 pub(crate) use replicated_storage::may_store_data_on_members;
 pub use served_storage::{READING_AGE_MAX, needs_member_addresses, running_guests, serves_storage_to_guests};
 pub(crate) use served_storage::{
-    ServedStorage, check_drain_keeps_storages, obstacle_to_restart, storage_layout, storage_names_served_by_node,
-    storages_served_by_node_or_guests,
+    ServedStorage, StorageUse, check_drain_keeps_storages, find_use_of_storages_served_by_guest, storage_layout,
+    storage_names_served_by_node, storages_served_by_node_or_guests,
 };
 pub(crate) use spare_nodes::is_off_on_purpose;
 pub(crate) use storage_servers::{ServerCandidate, ServerFinder, ServerHost, StorageServer};

@@ -27,6 +27,26 @@ pub(crate) struct ServedStorage<'a> {
     pub guest: Option<GuestId>,
 }
 
+/// Whether running guests use a served storage.
+pub(crate) enum StorageUse {
+    Unused,
+    /// The wait names the guests.
+    InUse(Wait),
+    /// No guest is known to use it. The wait says what could not be read.
+    Unknown(Wait),
+}
+
+impl StorageUse {
+    /// # Errors
+    /// The storage is in use, or may be.
+    pub(crate) fn ensure_unused(self) -> Result<(), Wait> {
+        match self {
+            Self::Unused => Ok(()),
+            Self::InUse(wait) | Self::Unknown(wait) => Err(wait),
+        }
+    }
+}
+
 impl ServedStorage<'_> {
     /// Whether the drain interrupts the storage. `stopping_guests` lists the virtual machines that cannot migrate live.
     /// A container always restarts when it moves, also under HA.
@@ -35,15 +55,11 @@ impl ServedStorage<'_> {
         self.guest.is_none_or(|id| stopping_guests.contains(&id) || is_container(id))
     }
 
-    /// The wait that names the running guests that use the storage; `None` if no running guest uses it.
-    ///
-    /// # Errors
-    /// No guest is known to use the storage, but at least one guest could not be read.
-    pub(crate) fn obstacle_to_interruption(&self, node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
+    pub(crate) fn find_use(&self, node: &NodeName, cluster: &ClusterSnapshot, view: &DecisionView) -> StorageUse {
         let mut disks = Vec::new();
         let mut cd_images = Vec::new();
         let mut unread = None;
-        let possible = running_guests(view.cluster()?).filter(|(id, guest)| {
+        let possible = running_guests(cluster).filter(|(id, guest)| {
             may_hold_open_files(self.store) && self.store.is_available_on(&guest.node) && Some(*id) != self.guest
         });
         for (id, _) in possible {
@@ -56,14 +72,14 @@ impl ServedStorage<'_> {
         }
 
         if disks.is_empty() && cd_images.is_empty() {
-            return unread.map_or(Ok(None), Err);
+            return unread.map_or(StorageUse::Unused, StorageUse::Unknown);
         }
 
         let storage = self.name.to_owned();
-        Ok(Some(match self.guest {
+        StorageUse::InUse(match self.guest {
             Some(guest) => StorageWait::GuestServesStorage { guest, storage, disks, cd_images }.into(),
             None => StorageWait::NodeServesStorage { node: node.clone(), storage, disks, cd_images }.into(),
-        }))
+        })
     }
 }
 
@@ -104,33 +120,44 @@ pub(crate) fn check_drain_keeps_storages(
     stopping_guests: &BTreeSet<GuestId>,
     view: &DecisionView,
 ) -> Result<(), Wait> {
-    first_storage_obstacle(node, view, |served, cluster| {
+    find_first_use(node, view, |served, cluster| {
         served.guest.is_some() && served.is_interrupted(stopping_guests, cluster)
-    })?
-    .map_or(Ok(()), Err)
+    })
+    .ensure_unused()
 }
 
-/// Why this guest must not be restarted.
-///
-/// # Errors
-/// It cannot be determined whether running guests use a storage that it serves.
-pub(crate) fn obstacle_to_restart(id: GuestId, node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
-    first_storage_obstacle(node, view, |served, _| served.guest == Some(id))
+/// Whether running guests use a storage that this guest serves. If so, it must not be restarted.
+pub(crate) fn find_use_of_storages_served_by_guest(id: GuestId, node: &NodeName, view: &DecisionView) -> StorageUse {
+    find_first_use(node, view, |served, _| served.guest == Some(id))
 }
 
+/// It has the signature that all needs of the cluster share.
 pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
-    first_storage_obstacle(node, view, |served, _| served.guest.is_none())
+    match find_first_use(node, view, |served, _| served.guest.is_none()) {
+        StorageUse::Unused => Ok(None),
+        StorageUse::InUse(obstacle) => Ok(Some(obstacle)),
+        StorageUse::Unknown(wait) => Err(wait),
+    }
 }
 
-fn first_storage_obstacle(
+/// The use of the first affected storage that is in use, or may be.
+fn find_first_use(
     node: &NodeName,
     view: &DecisionView,
     is_affected: impl Fn(&ServedStorage, &ClusterSnapshot) -> bool,
-) -> Result<Option<Wait>, Wait> {
-    let cluster = view.cluster()?;
-    let all = storages_served_by_node_or_guests(node, view)?;
-    let mut counted = all.iter().filter(|served| is_affected(served, cluster));
-    counted.find_map(|served| served.obstacle_to_interruption(node, view).transpose()).transpose()
+) -> StorageUse {
+    let cluster = match view.cluster() {
+        Ok(cluster) => cluster,
+        Err(wait) => return StorageUse::Unknown(wait),
+    };
+    let all = match storages_served_by_node_or_guests(node, view) {
+        Ok(all) => all,
+        Err(wait) => return StorageUse::Unknown(wait),
+    };
+
+    let affected = all.iter().filter(|served| is_affected(served, cluster));
+    let mut uses = affected.map(|served| served.find_use(node, cluster, view));
+    uses.find(|one| !matches!(one, StorageUse::Unused)).unwrap_or(StorageUse::Unused)
 }
 
 /// Whether the node serves a storage that guests may have open. If it does, the turn must read which storages the

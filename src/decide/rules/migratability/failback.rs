@@ -10,7 +10,7 @@ use super::choose_move_method;
 use super::node_bindings::{migration_obstacle_in_any_power_state, migration_obstacle_while_running};
 use super::replicas::wait_for_retry_before_return;
 use super::targets::MigrationTargets;
-use crate::rules::cluster_needs::served_storage::obstacle_to_restart;
+use crate::rules::cluster_needs::served_storage::{StorageUse, find_use_of_storages_served_by_guest};
 use crate::rules::own_guest::is_guest_running_pitlane;
 use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
@@ -51,8 +51,12 @@ pub(crate) fn failback_method(
         let why = "pitlane itself runs in it, and a container has to restart to move";
         return Ok(Err(MigrationObstacle::new(why, "move it yourself")));
     }
-    if needs_restart && let Some(in_use) = obstacle_to_restart(id, &guest.node, view)? {
-        return Ok(Err(MigrationObstacle::new(in_use.to_string(), in_use.remedy())));
+    if needs_restart {
+        match find_use_of_storages_served_by_guest(id, &guest.node, view) {
+            StorageUse::Unused => {}
+            StorageUse::InUse(wait) => return Ok(Err(MigrationObstacle::new(wait.to_string(), wait.remedy()))),
+            StorageUse::Unknown(wait) => return Err(wait),
+        }
     }
 
     Ok(Ok(if stopped { MoveMethod::Offline } else { choose_move_method(guest.kind, detail) }))
