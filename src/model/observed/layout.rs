@@ -13,6 +13,11 @@ use crate::seen::Seen;
 /// The type of the storages of LINSTOR's plugin.
 pub const DRBD_STORAGE_TYPE: &str = "drbd";
 
+/// Storage types that are not suspected of keeping copies on the members. Each either has one server named in the
+/// configuration, or is checked by pitlane in another way. Shared LVM is included because its data is on a SAN.
+pub const STORAGE_TYPES_WITHOUT_OWN_COPIES: [&str; 10] =
+    ["nfs", "cifs", "iscsi", "iscsidirect", "nvmeof", "zfs", "lvm", "lvmthin", "rbd", "cephfs"];
+
 /// IP addresses and host names, as they are configured.
 pub type AddressSet = BTreeSet<String>;
 

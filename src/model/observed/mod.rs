@@ -52,7 +52,10 @@ pub use inventory::{
     BmcView, HardwarePart, LocateTarget, NodeInventories, PartInventory, PartKey, PartKind, PartSource,
 };
 pub use job_schedule::{JobCalendarEvent, ReplicationRuns, ScheduledBackupJob};
-pub use layout::{AddressSet, CephStorage, ClusterLayout, DRBD_STORAGE_TYPE, GuestStorages, StorageReadings};
+pub use layout::{
+    AddressSet, CephStorage, ClusterLayout, DRBD_STORAGE_TYPE, GuestStorages, STORAGE_TYPES_WITHOUT_OWN_COPIES,
+    StorageReadings,
+};
 pub use memory_use::MemoryUse;
 pub use network::{DEFAULT_MTU, InterfaceKind, NetworkInterface, NodeNetwork, StagedSetting, VnetDetail, ZoneExits};
 pub use pve::{

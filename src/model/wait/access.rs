@@ -4,81 +4,49 @@ use serde::{Deserialize, Serialize};
 
 use super::reason::{CaseArgument, Reason};
 use super::shared_texts::HARM_OF_UNCHECKED_DRAIN;
-use super::{ReadingSource, ResolvedBy, Wait};
-use crate::message::{Message, ToMessage, display_as_message, message};
+use super::{ReadingSource, Wait};
+use crate::message::{Message, message};
 use crate::seen::{PortError, UnseenReason};
 
 /// A reason to wait that concerns what pitlane cannot or may not read.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Reason)]
 #[serde(rename_all = "kebab-case")]
 pub enum AccessWait {
+    #[says("the API token lacks {privilege} on {path}")]
+    #[remedy("give the token a role with {privilege} on {path}")]
+    #[prevents("guests that the API token cannot list would have been switched off with the node")]
+    // Without an optional privilege, storages or bridges are not compared, or a guest that is down stays so.
+    #[wait(by = Operator, obstacle = OfSetup, warning = NeedsPerson, key = "{privilege}@{path}")]
     MissingPrivilege { privilege: String, path: String },
+
+    #[says(describe_unread_source(*source, why))]
+    #[remedy(unread_source_remedy(*source, why, case))]
+    #[prevents(HARM_OF_UNCHECKED_DRAIN)]
+    #[wait(
+        by = if *why == UnseenReason::NotAsked || why.is_first_read_pending() { Time } else { Operator },
+        obstacle = Temporary,
+        warning = MustEndFirst,
+        key = source.name_in_key(),
+        journaled = !matches!(why, UnseenReason::Unknown(PortError::NotYet(_)))
+    )]
     CannotSee { source: ReadingSource, why: UnseenReason },
 }
 
-impl ToMessage for AccessWait {
-    fn to_message(&self) -> Message {
-        match self {
-            Self::MissingPrivilege { privilege, path } => message!("the API token lacks {privilege} on {path}"),
-            Self::CannotSee { source, .. } if self.needs_detailed_read() => message!("pitlane is reading {source}"),
-            Self::CannotSee { source, why: UnseenReason::Unknown(PortError::NotYet(why)) } => {
-                message!("pitlane is reading {source}: {why:stored}")
-            }
-            Self::CannotSee { source, why } => message!("cannot read {source}: {why}"),
-        }
+fn describe_unread_source(source: ReadingSource, why: &UnseenReason) -> Message {
+    match why {
+        UnseenReason::NotAsked => message!("pitlane is reading {source}"),
+        UnseenReason::Unknown(PortError::NotYet(why)) => message!("pitlane is reading {source}: {why:stored}"),
+        _ => message!("cannot read {source}: {why}"),
     }
 }
 
-display_as_message!(AccessWait);
-
-impl Reason for AccessWait {
-    fn remedy(&self, case: CaseArgument) -> Message {
-        match self {
-            Self::MissingPrivilege { privilege, path } => message!("give the token a role with {privilege} on {path}"),
-            Self::CannotSee { why, .. } if why.is_first_read_pending() => {
-                message!("wait; a slow controller takes minutes")
-            }
-            Self::CannotSee { source, why: UnseenReason::Unknown(PortError::TooSlow(_)) }
-                if source.is_proxmox_api() =>
-            {
-                message!("check that the nodes answer and are not overloaded")
-            }
-            Self::CannotSee { source, .. } => source.remedy(case),
+fn unread_source_remedy(source: ReadingSource, why: &UnseenReason, case: CaseArgument) -> Message {
+    match why {
+        _ if why.is_first_read_pending() => message!("wait; a slow controller takes minutes"),
+        UnseenReason::Unknown(PortError::TooSlow(_)) if source.is_proxmox_api() => {
+            message!("check that the nodes answer and are not overloaded")
         }
-    }
-
-    fn resolved_by(&self) -> ResolvedBy {
-        match self {
-            Self::CannotSee { why, .. } if *why == UnseenReason::NotAsked || why.is_first_read_pending() => {
-                ResolvedBy::Time
-            }
-            Self::CannotSee { .. } => ResolvedBy::Operator,
-            Self::MissingPrivilege { .. } => ResolvedBy::Operator,
-        }
-    }
-
-    fn key_suffix(&self) -> Option<String> {
-        match self {
-            Self::MissingPrivilege { privilege, path } => Some(format!("{privilege}@{path}")),
-            Self::CannotSee { source, .. } => Some(source.name_in_key()),
-        }
-    }
-
-    fn prevented_harm(&self) -> Option<&'static str> {
-        Some(match self {
-            Self::CannotSee { .. } => HARM_OF_UNCHECKED_DRAIN,
-            Self::MissingPrivilege { .. } => {
-                "guests that the API token cannot list would have been switched off with the node"
-            }
-        })
-    }
-
-    fn is_omitted_from_journal(&self) -> bool {
-        matches!(self, Self::CannotSee { why: UnseenReason::Unknown(PortError::NotYet(_)), .. })
-    }
-
-    fn needs_detailed_read(&self) -> bool {
-        matches!(self, Self::CannotSee { why: UnseenReason::NotAsked, .. })
+        _ => source.remedy(case),
     }
 }
 

@@ -4,29 +4,48 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::reason::{CaseArgument, Reason};
+use super::Wait;
+use super::reason::Reason;
 use super::shared_texts::NOTHING_TO_DO;
-use super::{ResolvedBy, Wait};
 use crate::fault::FaultKey;
 use crate::ids::NodeName;
-use crate::message::{Message, ToMessage, display_as_message, message};
+use crate::message::{Message, message};
 use crate::text::words::format_start_of_list;
 use crate::time::{Period, Time};
 
 /// A reason to wait that concerns alarms and their confirmation.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Reason)]
 #[serde(rename_all = "kebab-case")]
 pub enum AlarmWait {
-    AlarmNotListed {
-        fault: FaultKey,
-    },
+    #[says("Alertmanager does not list {fault}, so the delivered alert may be stale")]
+    #[remedy(
+        "see whether it still fires, and alertmanager.receiver; [pitlane drain {} --when-clear] does not need it",
+        fault.node
+    )]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{fault}")]
+    AlarmNotListed { fault: FaultKey },
+
     /// The monitor or the plain webhook has ended the alert, and it did not recur often enough to count as flapping.
-    FaultNotReported {
-        fault: FaultKey,
-    },
-    UnknownDomain {
-        domain: String,
-    },
+    #[says("the alert about {fault} is resolved")]
+    #[remedy(
+        "wait until the fault returns or counts as a false alarm; [pitlane drain {} --when-clear] does not need it",
+        fault.node
+    )]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{fault}")]
+    FaultNotReported { fault: FaultKey },
+
+    #[says(
+        "the alert comes from the domain {domain}, which is not known to belong to this cluster, so a drain needs \
+         approval"
+    )]
+    #[remedy("check that the alert is about this server; if the domain is yours, add it to mapping.domains")]
+    // The alert may be about another site's machine.
+    #[wait(by = Operator, obstacle = Temporary, warning = NeedsPerson, key = "{domain}")]
+    UnknownDomain { domain: String },
+
+    #[says(describe_unconfirmed(*episodes, *needed, *steady_for, *clears_at))]
+    #[remedy(NOTHING_TO_DO)]
+    #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, journaled = false)]
     Unconfirmed {
         episodes: u32,
         needed: u32,
@@ -35,29 +54,54 @@ pub enum AlarmWait {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         clears_at: Option<Time>,
     },
-    QuietButUnproved {
-        why: String,
-    },
+
+    #[says("the alert is resolved, but nothing confirms that the part is healthy: {why:stored}")]
+    #[remedy("check the part; [pitlane cancel {case}] if it is healthy")]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst)]
+    QuietButUnproved { why: String },
+
     #[serde(rename = "many-alarm")]
+    #[says(
+        "{} have alerts at once ({}, more than {max}): probably cooling, power or a faulty alert rule",
+        nodes.format_names(),
+        nodes.count()
+    )]
+    #[remedy("check cooling, power and the alert rule, or raise budgets.nodes_alarming_max")]
+    #[prevents(HARM_OF_COMMON_CAUSE)]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst)]
     TooManyAlarms {
         #[serde(flatten)]
         nodes: AlarmingNodes,
         max: u32,
     },
+
     /// Alarms of one class fire on many nodes at once, which points to the room or a power feed.
     #[serde(rename = "correlated")]
+    #[says("{class} on {} at once: probably cooling or power, so no node is drained", nodes.format_names())]
+    #[remedy(
+        "check cooling, power and the alert rule, or the policy's correlate; to drain all the same: \
+         [pitlane drain NODE --when-clear]"
+    )]
+    #[prevents(HARM_OF_COMMON_CAUSE)]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{class}")]
     CorrelatedAlarms {
         class: String,
         #[serde(flatten)]
         nodes: AlarmingNodes,
     },
+
     /// Something else fails while the node is out. The field `of` names the failed nodes, or is `None` if they cannot
     /// be identified.
-    SecondFailure {
-        what: String,
-        of: Option<FailedNodes>,
-    },
+    #[says("a second failure while the node is out: {what:stored}")]
+    #[remedy(
+        "look at the other node first; if it was switched off by mistake, switch it on again; [pitlane cancel {case}] \
+         undoes all changes"
+    )]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{what}")]
+    SecondFailure { what: String, of: Option<FailedNodes> },
 }
+
+const HARM_OF_COMMON_CAUSE: &str = "guests would have been moved between nodes that all have the same problem";
 
 /// The nodes that have alerts at once. Each of their cases stores them, so beyond the supported size of a cluster they
 /// are only counted.
@@ -86,114 +130,13 @@ impl AlarmingNodes {
     }
 }
 
-impl ToMessage for AlarmWait {
-    fn to_message(&self) -> Message {
-        match self {
-            Self::AlarmNotListed { fault } => {
-                message!("Alertmanager does not list {fault}, so the delivered alert may be stale")
-            }
-            Self::FaultNotReported { fault } => message!("the alert about {fault} is resolved"),
-            Self::UnknownDomain { domain } => message!(
-                "the alert comes from the domain {domain}, which is not known to belong to this cluster, so a drain \
-                 needs approval"
-            ),
-            Self::Unconfirmed { episodes, needed, clears_at: Some(clears_at), .. } => message!(
-                "the alert has ended ({episodes} of {needed} episodes seen); if it stays quiet and a sensor shows that \
-                 the part is good, the case closes at {}",
-                clears_at
-            ),
-            Self::Unconfirmed { episodes, needed, steady_for, clears_at: None } => {
-                message!("{episodes} of {needed} episodes seen, not yet steady for {steady_for}")
-            }
-            Self::QuietButUnproved { why } => {
-                message!("the alert is resolved, but nothing confirms that the part is healthy: {why:stored}")
-            }
-            Self::TooManyAlarms { nodes, max } => {
-                message!(
-                    "{} have alerts at once ({}, more than {max}): probably cooling, power or a faulty alert rule",
-                    nodes.format_names(),
-                    nodes.count()
-                )
-            }
-            Self::CorrelatedAlarms { class, nodes } => {
-                message!(
-                    "{class} on {} at once: probably cooling or power, so no node is drained",
-                    nodes.format_names()
-                )
-            }
-            Self::SecondFailure { what, .. } => message!("a second failure while the node is out: {what:stored}"),
-        }
-    }
-}
-
-display_as_message!(AlarmWait);
-
-impl Reason for AlarmWait {
-    fn remedy(&self, case: CaseArgument) -> Message {
-        match self {
-            Self::AlarmNotListed { fault } => message!(
-                "see whether it still fires, and alertmanager.receiver; [pitlane drain {} --when-clear] does not need it",
-                fault.node
-            ),
-            Self::FaultNotReported { fault } => message!(
-                "wait until the fault returns or counts as a false alarm; [pitlane drain {} --when-clear] does not need it",
-                fault.node
-            ),
-            Self::UnknownDomain { .. } => {
-                message!("check that the alert is about this server; if the domain is yours, add it to mapping.domains")
-            }
-            Self::QuietButUnproved { .. } => {
-                message!("check the part; [pitlane cancel {case}] if it is healthy")
-            }
-            Self::TooManyAlarms { .. } => {
-                message!("check cooling, power and the alert rule, or raise budgets.nodes_alarming_max")
-            }
-            Self::CorrelatedAlarms { .. } => {
-                message!(
-                    "check cooling, power and the alert rule, or the policy's correlate; to drain all the same: [pitlane drain NODE --when-clear]"
-                )
-            }
-            Self::SecondFailure { .. } => message!(
-                "look at the other node first; if it was switched off by mistake, switch it on again; [pitlane cancel {case}] undoes all changes"
-            ),
-            Self::Unconfirmed { .. } => NOTHING_TO_DO.into(),
-        }
-    }
-
-    fn resolved_by(&self) -> ResolvedBy {
-        match self {
-            Self::Unconfirmed { .. } => ResolvedBy::Itself,
-            Self::AlarmNotListed { .. }
-            | Self::FaultNotReported { .. }
-            | Self::UnknownDomain { .. }
-            | Self::QuietButUnproved { .. }
-            | Self::TooManyAlarms { .. }
-            | Self::CorrelatedAlarms { .. }
-            | Self::SecondFailure { .. } => ResolvedBy::Operator,
-        }
-    }
-
-    fn key_suffix(&self) -> Option<String> {
-        match self {
-            Self::AlarmNotListed { fault } | Self::FaultNotReported { fault } => Some(fault.to_string()),
-            Self::UnknownDomain { domain } => Some(domain.clone()),
-            Self::CorrelatedAlarms { class, .. } => Some(class.clone()),
-            Self::SecondFailure { what, .. } => Some(what.clone()),
-            Self::Unconfirmed { .. } | Self::QuietButUnproved { .. } | Self::TooManyAlarms { .. } => None,
-        }
-    }
-
-    fn prevented_harm(&self) -> Option<&'static str> {
-        Some(match self {
-            Self::TooManyAlarms { .. } | Self::CorrelatedAlarms { .. } => {
-                "guests would have been moved between nodes that all have the same problem"
-            }
-            _ => return None,
-        })
-    }
-
-    fn is_omitted_from_journal(&self) -> bool {
-        matches!(self, Self::Unconfirmed { .. })
+fn describe_unconfirmed(episodes: u32, needed: u32, steady_for: Period, clears_at: Option<Time>) -> Message {
+    match clears_at {
+        Some(clears_at) => message!(
+            "the alert has ended ({episodes} of {needed} episodes seen); if it stays quiet and a sensor shows that the \
+             part is good, the case closes at {clears_at}"
+        ),
+        None => message!("{episodes} of {needed} episodes seen, not yet steady for {steady_for}"),
     }
 }
 

@@ -4,119 +4,70 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::ResolvedBy;
-use super::reason::{CaseArgument, Reason};
+use super::reason::Reason;
 use crate::ids::{GuestId, NodeName};
-use crate::message::{Message, ToMessage, display_as_message, message, name_guests};
+use crate::message::{Message, message, name_guests};
 use crate::time::Time;
 
 /// A reason to wait that concerns backups and replication.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Reason)]
 #[serde(rename_all = "kebab-case")]
 pub enum BackupWait {
+    #[says("backups cannot be checked: {why:stored}")]
+    #[remedy(BackupProblem::unlisted_backups_remedy(*unanswered))]
+    // A migration gives up its source only after it has succeeded. `limits.require_backup` makes it a refusal.
+    #[wait(by = Operator, obstacle = GuestState, warning = Harmless)]
     BackupsUnseen {
         why: String,
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         unanswered: bool,
     },
-    NoGoodBackup {
-        guests: Vec<GuestId>,
-        lack: BackupProblem,
-    },
-    ReplicationUnseen {
-        why: String,
-    },
+
+    #[says("{} {lack}", name_guests(guests))]
+    #[remedy(lack.advice())]
+    // A migration gives up its source only after it has succeeded. `limits.require_backup` makes it a refusal.
+    #[wait(by = Operator, obstacle = GuestState, warning = Harmless, key = "{lack:?}/{guests:?}")]
+    NoGoodBackup { guests: Vec<GuestId>, lack: BackupProblem },
+
+    #[says("replication cannot be checked: {why:stored}")]
+    #[remedy("check pvesr status on the node")]
+    // A migration sends what the replica lacks, or fails. No guest goes to the target of a job that fails.
+    #[wait(by = Operator, obstacle = GuestState, warning = Harmless)]
+    ReplicationUnseen { why: String },
+
     #[serde(rename = "replication-ill")]
-    ReplicationUnhealthy {
-        guests: Vec<GuestId>,
-        ill: ReplicationProblem,
-    },
+    #[says("replication of {} {ill}", name_guests(guests))]
+    #[remedy("see pvesr status on the node; a job that a recovery disabled would overwrite the old disks if it ran")]
+    // A migration sends what the replica lacks, or fails. No guest goes to the target of a job that fails.
+    #[wait(by = Operator, obstacle = GuestState, warning = Harmless, key = "{ill:?}/{guests:?}")]
+    ReplicationUnhealthy { guests: Vec<GuestId>, ill: ReplicationProblem },
+
     /// A run failed while pitlane had `node` out of service, and Proxmox has not repeated it yet.
-    ReplicationInterrupted {
-        job: String,
-        node: NodeName,
-        is_node_back: bool,
-    },
+    #[says("the maintenance of {node} interrupted replication job {job}, which Proxmox will retry")]
+    #[remedy("wait; once {node} is back, pvesr schedule-now {job} on the guest's node retries at once")]
+    #[wait(
+        by = if *is_node_back { Time } else { OtherCase },
+        obstacle = GuestState,
+        warning = MustEndFirst,
+        key = "{node}"
+    )]
+    ReplicationInterrupted { job: String, node: NodeName, is_node_back: bool },
+
     /// A backup job that takes guests only on this node starts `at` a time when they would be away.
-    BoundJobDue {
-        job: String,
-        at: Time,
-    },
+    #[says("backup job {job} runs at {at}, and takes guests only while they are on this node")]
+    #[remedy("wait until it has run, or let the job run on all nodes in Datacenter, Backup")]
+    #[wait(by = Time, obstacle = Temporary, warning = MustEndFirst, key = "{job}")]
+    BoundJobDue { job: String, at: Time },
+
     /// The same, for work that cannot wait for the run.
-    BoundJobMissed {
-        job: String,
-        at: Time,
-        guests: Vec<GuestId>,
-    },
-}
-
-impl ToMessage for BackupWait {
-    fn to_message(&self) -> Message {
-        match self {
-            Self::BackupsUnseen { why, .. } => message!("backups cannot be checked: {why:stored}"),
-            Self::NoGoodBackup { guests, lack } => message!("{} {lack}", name_guests(guests)),
-            Self::ReplicationInterrupted { job, node, .. } => {
-                message!("the maintenance of {node} interrupted replication job {job}, which Proxmox will retry")
-            }
-            Self::BoundJobDue { job, at } => {
-                message!("backup job {job} runs at {at}, and takes guests only while they are on this node")
-            }
-            Self::BoundJobMissed { job, at, guests } => message!(
-                "backup job {job} runs at {at} only on this node, and leaves out {} if the work lasts until then",
-                name_guests(guests)
-            ),
-            Self::ReplicationUnseen { why } => message!("replication cannot be checked: {why:stored}"),
-            Self::ReplicationUnhealthy { guests, ill } => {
-                message!("replication of {} {ill}", name_guests(guests))
-            }
-        }
-    }
-}
-
-display_as_message!(BackupWait);
-
-impl Reason for BackupWait {
-    fn remedy(&self, _case: CaseArgument) -> Message {
-        match self {
-            Self::BackupsUnseen { unanswered, .. } => BackupProblem::unlisted_backups_remedy(*unanswered),
-            Self::NoGoodBackup { lack, .. } => lack.advice().into(),
-            Self::ReplicationInterrupted { job, node, .. } => {
-                message!("wait; once {node} is back, pvesr schedule-now {job} on the guest's node retries at once")
-            }
-            Self::BoundJobDue { .. } => {
-                message!("wait until it has run, or let the job run on all nodes in Datacenter, Backup")
-            }
-            Self::BoundJobMissed { .. } => message!("let the job run on all nodes in Datacenter, Backup"),
-            Self::ReplicationUnseen { .. } => message!("check pvesr status on the node"),
-            Self::ReplicationUnhealthy { .. } => {
-                message!(
-                    "see pvesr status on the node; a job that a recovery disabled would overwrite the old disks if it ran"
-                )
-            }
-        }
-    }
-
-    fn resolved_by(&self) -> ResolvedBy {
-        match self {
-            Self::BackupsUnseen { .. }
-            | Self::NoGoodBackup { .. }
-            | Self::ReplicationUnseen { .. }
-            | Self::ReplicationUnhealthy { .. }
-            | Self::BoundJobMissed { .. } => ResolvedBy::Operator,
-            Self::ReplicationInterrupted { is_node_back: true, .. } | Self::BoundJobDue { .. } => ResolvedBy::Time,
-            Self::ReplicationInterrupted { is_node_back: false, .. } => ResolvedBy::OtherCase,
-        }
-    }
-
-    fn key_suffix(&self) -> Option<String> {
-        match self {
-            Self::NoGoodBackup { guests, lack } => Some(format!("{lack:?}/{guests:?}")),
-            Self::ReplicationUnhealthy { guests, ill } => Some(format!("{ill:?}/{guests:?}")),
-            Self::ReplicationInterrupted { node, .. } => Some(node.to_string()),
-            Self::BoundJobDue { job, .. } | Self::BoundJobMissed { job, .. } => Some(job.clone()),
-            Self::BackupsUnseen { .. } | Self::ReplicationUnseen { .. } => None,
-        }
-    }
+    #[says(
+        "backup job {job} runs at {at} only on this node, and leaves out {} if the work lasts until then",
+        name_guests(guests)
+    )]
+    #[remedy("let the job run on all nodes in Datacenter, Backup")]
+    // It is given only where waiting is worse than one missed run, or would not help. A notification names the guests.
+    #[wait(by = Operator, obstacle = Temporary, warning = Harmless, key = "{job}")]
+    BoundJobMissed { job: String, at: Time, guests: Vec<GuestId> },
 }
 
 /// Why a guest has no usable backup. Do not rename the variants: their names are stored as part of a wait's key.

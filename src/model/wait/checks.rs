@@ -7,23 +7,45 @@ use serde::{Deserialize, Serialize};
 use super::reason::{CaseArgument, Reason};
 use super::{BudgetWait, MaintenanceWait, ResolvedBy, Wait, select_shown_reasons};
 use crate::ids::{GuestId, NodeName};
-use crate::message::{CommandWord, JoinMessages, Message, ToMessage, display_as_message, message, name_guests};
+use crate::message::{CommandWord, JoinMessages, Message, message, name_guests};
 
 /// A reason to wait that concerns a set of checks that did not pass.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Reason)]
 #[serde(rename_all = "kebab-case")]
 pub enum CheckWait {
+    #[says("cannot be drained now: {}", summarize_reasons(reasons))]
+    #[remedy(verdict_remedy(reasons, shutdown_offer.as_ref(), case))]
+    #[wait(
+        by = select_resolver(reasons),
+        obstacle = Temporary,
+        warning = MustEndFirst,
+        key = join_deduplication_keys(reasons)
+    )]
     Verdict {
         reasons: Vec<Wait>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         shutdown_offer: Option<ShutdownOffer>,
     },
-    NotInPlaceNow {
-        reasons: Vec<Wait>,
-    },
-    UpdateInPlaceBlocked {
-        reasons: Vec<Wait>,
-    },
+
+    #[says("no disk may be taken out now: {}", summarize_reasons(reasons))]
+    #[remedy(first_remedy(reasons, case))]
+    #[wait(
+        by = select_resolver(reasons),
+        obstacle = Temporary,
+        warning = MustEndFirst,
+        key = join_deduplication_keys(reasons)
+    )]
+    NotInPlaceNow { reasons: Vec<Wait> },
+
+    #[says("cannot install now: {}", summarize_reasons(reasons))]
+    #[remedy(first_remedy(reasons, case))]
+    #[wait(
+        by = select_resolver(reasons),
+        obstacle = Temporary,
+        warning = MustEndFirst,
+        key = join_deduplication_keys(reasons)
+    )]
+    UpdateInPlaceBlocked { reasons: Vec<Wait> },
 }
 
 /// The drain would pass its checks if a person had these guests shut down.
@@ -38,57 +60,25 @@ pub fn list_shutdown_options(guests: &BTreeSet<GuestId>) -> Vec<CommandWord> {
     guests.iter().flat_map(|guest| ["--shut-down".into(), CommandWord::Value(guest.to_string())]).collect()
 }
 
-impl ToMessage for CheckWait {
-    fn to_message(&self) -> Message {
-        match self {
-            Self::Verdict { reasons, .. } => message!("cannot be drained now: {}", summarize_reasons(reasons)),
-            Self::NotInPlaceNow { reasons } => {
-                message!("no disk may be taken out now: {}", summarize_reasons(reasons))
-            }
-            Self::UpdateInPlaceBlocked { reasons } => message!("cannot install now: {}", summarize_reasons(reasons)),
-        }
-    }
+fn verdict_remedy(reasons: &[Wait], shutdown_offer: Option<&ShutdownOffer>, case: CaseArgument) -> Message {
+    let remedy = first_remedy(reasons, case);
+    let Some(ShutdownOffer { node, guests }) = shutdown_offer else { return remedy };
+
+    let options = list_shutdown_options(guests);
+    let guests = name_guests(&Vec::from_iter(guests.iter().copied()));
+    message!("{remedy}; or have {guests} shut down during the work: [pitlane drain {node} {options..}]")
 }
 
-display_as_message!(CheckWait);
+fn first_remedy(reasons: &[Wait], case: CaseArgument) -> Message {
+    select_shown_reasons(reasons).first().map(|first| first.as_subject().remedy(case)).unwrap_or_default()
+}
 
-impl Reason for CheckWait {
-    fn remedy(&self, case: CaseArgument) -> Message {
-        let remedy = select_shown_reasons(self.reasons())
-            .first()
-            .map(|first| first.as_subject().remedy(case))
-            .unwrap_or_default();
-        let Self::Verdict { shutdown_offer: Some(ShutdownOffer { node, guests }), .. } = self else { return remedy };
-
-        let options = list_shutdown_options(guests);
-        let guests = name_guests(&Vec::from_iter(guests.iter().copied()));
-        message!("{remedy}; or have {guests} shut down during the work: [pitlane drain {node} {options..}]")
+fn select_resolver(reasons: &[Wait]) -> ResolvedBy {
+    // The next turn's detailed read of the cluster may change every reason, so no operator is called before it.
+    if reasons.iter().any(Wait::needs_detailed_read) {
+        return ResolvedBy::Time;
     }
-
-    fn resolved_by(&self) -> ResolvedBy {
-        // The next turn's detailed read of the cluster may change every reason, so no operator is called before it.
-        if self.needs_detailed_read() {
-            return ResolvedBy::Time;
-        }
-        self.reasons().iter().map(Wait::resolved_by).max().unwrap_or(ResolvedBy::Itself)
-    }
-
-    fn key_suffix(&self) -> Option<String> {
-        Some(join_deduplication_keys(self.reasons()))
-    }
-
-    fn needs_detailed_read(&self) -> bool {
-        self.reasons().iter().any(Wait::needs_detailed_read)
-    }
-
-    fn has_advice(&self) -> bool {
-        // The remedy is that of the first reason.
-        self.reasons().first().is_some_and(Wait::has_advice)
-    }
-
-    fn coarser_key(&self, _name: &str) -> Option<String> {
-        Some(self.reasons().first().map(Wait::notification_key).unwrap_or_default())
-    }
+    reasons.iter().map(Wait::resolved_by).max().unwrap_or(ResolvedBy::Itself)
 }
 
 impl CheckWait {
@@ -97,7 +87,7 @@ impl CheckWait {
         Self::Verdict { reasons, shutdown_offer: None }
     }
 
-    fn reasons(&self) -> &[Wait] {
+    pub(super) fn reasons(&self) -> &[Wait] {
         match self {
             Self::Verdict { reasons, .. }
             | Self::NotInPlaceNow { reasons }

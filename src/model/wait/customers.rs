@@ -2,27 +2,32 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::ResolvedBy;
 use super::reason::{CaseArgument, Reason};
 use super::shared_texts::NOTHING_TO_DO;
 use crate::ids::{GuestId, NodeName};
-use crate::message::{JoinMessages, Message, ToMessage, display_as_message, message, name_guests};
+use crate::message::{JoinMessages, Message, message, name_guests};
 use crate::text::words::{format_count, format_list};
 use crate::time::Time;
 
 /// A reason to wait that concerns planned work and customers.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Reason)]
 #[serde(rename_all = "kebab-case")]
 pub enum CustomerWait {
-    Scheduled {
-        begins: Time,
-    },
-    DateMissed {
-        node: NodeName,
-        begins: Time,
-    },
+    #[says("the maintenance is planned for {begins}")]
+    #[remedy(NOTHING_TO_DO)]
+    #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, key = "{begins}")]
+    Scheduled { begins: Time },
+
+    #[says("the maintenance could not begin at {begins}, and has no new date")]
+    #[remedy("[pitlane drain {node} --at TIME], or [pitlane cancel {case}]")]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{begins}")]
+    DateMissed { node: NodeName, begins: Time },
+
     /// `round` names the round whose announcement stands for the node, here and in the next reason.
     #[serde(rename = "customers-not-asked")]
+    #[says("the maintenance is not announced, and affects {}", describe_affected_customers(*customers, unowned))]
+    #[remedy(unannounced_work_remedy(node, round.as_deref(), case))]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = format!("{customers}/{}", unowned.len()))]
     WorkNotAnnounced {
         node: NodeName,
         customers: usize,
@@ -30,6 +35,10 @@ pub enum CustomerWait {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         round: Option<String>,
     },
+
+    #[says(describe_customer_requests(*objections, *calls))]
+    #[remedy(objection_remedy(node, round.as_deref(), case))]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{objections}/{calls}")]
     CustomersObject {
         node: NodeName,
         objections: usize,
@@ -37,120 +46,56 @@ pub enum CustomerWait {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         round: Option<String>,
     },
+
     /// Customers have not answered. `needed` counts the answers that no operator can waive. `due` means that the date
     /// of the work has come.
-    CustomersSilent {
-        customers: usize,
-        needed: usize,
-        due: bool,
-    },
-    HarmNotAnnounced {
-        guests: Vec<GuestId>,
-    },
-    OwnerUnknown {
-        guests: Vec<GuestId>,
-    },
+    #[says(
+        "{}no answer from {}",
+        if *due { "the maintenance cannot begin: " } else { "" },
+        format_count(*customers, "customer")
+    )]
+    #[remedy(silent_customers_remedy(*needed, case))]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{customers}/{needed}/{due}")]
+    CustomersSilent { customers: usize, needed: usize, due: bool },
+
+    #[says("the new plan interrupts {}, which was not announced", name_guests(guests))]
+    #[remedy("[pitlane proceed {case} --emergency --reason WHY], or [pitlane cancel {case}]")]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = format_list(guests))]
+    HarmNotAnnounced { guests: Vec<GuestId> },
+
+    #[says("no owner is known for {}, which the maintenance interrupts", name_guests(guests))]
+    #[remedy(
+        "name the owner (docs/how-to/maintenance-windows.md); or, unless customers.unowned is wait: \
+         [pitlane proceed {case} --reason WHY]"
+    )]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = format_list(guests))]
+    OwnerUnknown { guests: Vec<GuestId> },
 }
 
-impl ToMessage for CustomerWait {
-    fn to_message(&self) -> Message {
-        match self {
-            Self::Scheduled { begins } => message!("the maintenance is planned for {}", begins),
-            Self::DateMissed { begins, .. } => {
-                message!("the maintenance could not begin at {}, and has no new date", begins)
-            }
-            Self::WorkNotAnnounced { customers, unowned, .. } => message!(
-                "the maintenance is not announced, and affects {}",
-                describe_affected_customers(*customers, unowned)
-            ),
-            Self::CustomersObject { objections, calls, .. } => {
-                Message::from(describe_customer_requests(*objections, *calls))
-            }
-            Self::CustomersSilent { customers, due, .. } => message!(
-                "{}no answer from {}",
-                if *due { "the maintenance cannot begin: " } else { "" },
-                format_count(*customers, "customer")
-            ),
-            Self::HarmNotAnnounced { guests } => {
-                message!("the new plan interrupts {}, which was not announced", name_guests(guests))
-            }
-            Self::OwnerUnknown { guests } => {
-                message!("no owner is known for {}, which the maintenance interrupts", name_guests(guests))
-            }
-        }
+fn unannounced_work_remedy(node: &NodeName, round: Option<&str>, case: CaseArgument) -> Message {
+    let announce = match round {
+        Some(round) => message!("[pitlane update reschedule {round} --at TIME] announces it for all remaining nodes"),
+        None => message!("[pitlane drain {node} --at TIME] announces it"),
+    };
+    message!("{announce}; if it cannot wait: [pitlane proceed {case} --emergency --reason WHY]")
+}
+
+fn objection_remedy(node: &NodeName, round: Option<&str>, case: CaseArgument) -> Message {
+    match round {
+        Some(round) => message!(
+            "[pitlane customers calls {round}] lists them; record their answers, or move it: \
+             [pitlane update reschedule {round} --at TIME]"
+        ),
+        None => message!(
+            "[pitlane customers calls {case}] lists them; record their answers, or move it: \
+             [pitlane drain {node} --at TIME]"
+        ),
     }
 }
 
-display_as_message!(CustomerWait);
-
-impl Reason for CustomerWait {
-    fn remedy(&self, case: CaseArgument) -> Message {
-        match self {
-            Self::DateMissed { node, .. } => {
-                message!("[pitlane drain {node} --at TIME], or [pitlane cancel {case}]")
-            }
-            Self::WorkNotAnnounced { round: Some(round), .. } => message!(
-                "[pitlane update reschedule {round} --at TIME] announces it for all remaining nodes; if it cannot wait: \
-                 [pitlane proceed {case} --emergency --reason WHY]"
-            ),
-            Self::CustomersObject { round: Some(round), .. } => message!(
-                "[pitlane customers calls {round}] lists them; record their answers, or move it: [pitlane update \
-                 reschedule {round} --at TIME]"
-            ),
-            Self::WorkNotAnnounced { node, .. } => message!(
-                "[pitlane drain {node} --at TIME] announces it; if it cannot wait: [pitlane proceed {case} --emergency \
-                 --reason WHY]"
-            ),
-            Self::CustomersObject { node, .. } => message!(
-                "[pitlane customers calls {case}] lists them; record their answers, or move it: [pitlane drain {node} \
-                 --at TIME]"
-            ),
-            Self::CustomersSilent { needed: 0, .. } => message!(
-                "[pitlane customers calls {case}] lists them; record their answers, or go on without: [pitlane proceed \
-                 {case} --reason WHY]"
-            ),
-            Self::CustomersSilent { .. } => {
-                message!("[pitlane customers calls {case}] lists them; record their answers")
-            }
-            Self::HarmNotAnnounced { .. } => {
-                message!("[pitlane proceed {case} --emergency --reason WHY], or [pitlane cancel {case}]")
-            }
-            Self::OwnerUnknown { .. } => message!(
-                "name the owner (docs/how-to/maintenance-windows.md); or, unless customers.unowned is wait: [pitlane proceed {case} \
-                 --reason WHY]"
-            ),
-            Self::Scheduled { .. } => NOTHING_TO_DO.into(),
-        }
-    }
-
-    fn resolved_by(&self) -> ResolvedBy {
-        match self {
-            Self::Scheduled { .. } => ResolvedBy::Itself,
-            Self::DateMissed { .. }
-            | Self::WorkNotAnnounced { .. }
-            | Self::CustomersObject { .. }
-            | Self::CustomersSilent { .. }
-            | Self::HarmNotAnnounced { .. }
-            | Self::OwnerUnknown { .. } => ResolvedBy::Operator,
-        }
-    }
-
-    fn key_suffix(&self) -> Option<String> {
-        match self {
-            Self::Scheduled { begins } | Self::DateMissed { begins, .. } => Some(begins.to_string()),
-            Self::WorkNotAnnounced { customers, unowned, .. } => Some(format!("{customers}/{}", unowned.len())),
-            Self::CustomersObject { objections, calls, .. } => Some(format!("{objections}/{calls}")),
-            Self::CustomersSilent { customers, needed, due } => Some(format!("{customers}/{needed}/{due}")),
-            Self::HarmNotAnnounced { guests } | Self::OwnerUnknown { guests } => Some(format_list(guests)),
-        }
-    }
-
-    fn coarser_key(&self, name: &str) -> Option<String> {
-        match self {
-            Self::CustomersSilent { due, .. } => Some(format!("{name}/{due}")),
-            _ => None,
-        }
-    }
+fn silent_customers_remedy(needed: usize, case: CaseArgument) -> Message {
+    let record = message!("[pitlane customers calls {case}] lists them; record their answers");
+    if needed > 0 { record } else { message!("{record}, or go on without: [pitlane proceed {case} --reason WHY]") }
 }
 
 fn describe_affected_customers(customer_count: usize, unowned_guests: &[GuestId]) -> Message {

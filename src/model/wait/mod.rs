@@ -1,9 +1,9 @@
 //! The reasons why something does not continue. A [`Wait`] becomes the status line, the journal entry, the metric label
 //! and a test's expectation.
 //!
-//! To add a reason, add a variant in the file of its subject. The compiler then asks, in that file, for its message and
-//! for the methods of [`Reason`], and a test asks for a line in `tests/data/waits.txt`. The stored name, which is also
-//! the metric label, is the variant's name in kebab-case, unless `serde(rename)` gives another.
+//! To add a reason, add a variant in the file of its subject. The compiler then asks for the attributes that
+//! [`reason`] describes, and a test asks for a line in `tests/data/waits.txt`. The stored name, which is also the metric
+//! label, is the variant's name in kebab-case, unless `serde(rename)` gives another.
 
 mod access;
 mod alarms;
@@ -25,6 +25,7 @@ mod ha;
 mod maintenance;
 mod node_difference;
 mod node_out_cause;
+mod obstacle_kind;
 mod other_maintenance;
 mod own_check;
 mod precedent;
@@ -40,6 +41,7 @@ mod target_risk;
 mod targets;
 #[cfg(test)]
 mod tests;
+mod warning_kind;
 mod work;
 
 pub use self::access::AccessWait;
@@ -62,6 +64,7 @@ pub use self::ha::{HaWait, start_services_remedy};
 pub use self::maintenance::MaintenanceWait;
 pub use self::node_difference::{DifferenceKind, NodeDifference};
 pub use self::node_out_cause::NodeOutCause;
+pub use self::obstacle_kind::ObstacleKind;
 pub use self::other_maintenance::{OtherMaintenance, select_shown_reasons, summarize_reason};
 pub use self::own_check::{CheckFailure, CheckProgress};
 pub use self::precedent::{PrecedentObstacle, PrecedentWait};
@@ -74,10 +77,12 @@ pub use self::source::ReadingSource;
 pub use self::storage::StorageWait;
 pub use self::target_risk::TargetRisk;
 pub use self::targets::{TargetWait, staged_network_remedy};
+pub use self::warning_kind::WarningKind;
 pub use self::work::{InterruptedWork, WorkWait};
 use crate::flat_enum::flat_enum;
 use crate::ids::CaseId;
 use crate::message::Message;
+use crate::seen::UnseenReason;
 
 flat_enum! {
     tag = "wait", subjects = Reason;
@@ -133,7 +138,12 @@ impl Wait {
 
     /// A coarser form of [`Wait::deduplication_key`]. A wait is reported to people again only when this key changes.
     pub fn notification_key(&self) -> String {
-        self.as_subject().coarser_key(self.name()).unwrap_or_else(|| self.deduplication_key())
+        match self {
+            Self::Check(check) => check.reasons().first().map(Self::notification_key).unwrap_or_default(),
+            Self::Ceph(CephWait::OsdsDown { .. }) => self.name().to_owned(),
+            Self::Customer(CustomerWait::CustomersSilent { due, .. }) => format!("{}/{due}", self.name()),
+            _ => self.deduplication_key(),
+        }
     }
 
     /// Identifies what a person accepts with this warning, for an approval that outlasts the plan.
@@ -162,18 +172,39 @@ impl Wait {
 
     /// Whether the remedy gives advice, as opposed to saying that there is nothing to do.
     pub fn has_advice(&self) -> bool {
-        self.as_subject().has_advice()
+        match self {
+            // The remedy is that of the first reason.
+            Self::Check(check) => check.reasons().first().is_some_and(Self::has_advice),
+            _ => self.resolved_by() != ResolvedBy::Itself,
+        }
     }
 
     /// Whether the wait is shown but not journaled, because another entry already reports it or because it ends within
     /// a minute.
     pub fn is_omitted_from_journal(&self) -> bool {
-        self.as_subject().is_omitted_from_journal()
+        !self.as_subject().is_journaled()
     }
 
     /// Whether data is missing only because it was not requested. The next turn reads it, and should start at once.
     pub fn needs_detailed_read(&self) -> bool {
-        self.as_subject().needs_detailed_read()
+        match self {
+            Self::Access(AccessWait::CannotSee { why, .. }) => *why == UnseenReason::NotAsked,
+            Self::Check(check) => check.reasons().iter().any(Self::needs_detailed_read),
+            Self::Round(RoundWait::RoundWaiting { reason, .. }) => {
+                matches!(reason, RoundWaitReason::OwnCheck { progress: CheckProgress::Due, .. })
+            }
+            _ => false,
+        }
+    }
+
+    /// What the wait means for a rolling update, as a reason against the drain of one of its nodes.
+    pub fn obstacle_kind(&self) -> ObstacleKind {
+        self.as_subject().obstacle_kind()
+    }
+
+    /// What the wait means as a warning of a verdict or of a node's plan.
+    pub fn warning_kind(&self) -> WarningKind {
+        self.as_subject().warning_kind()
     }
 
     pub(crate) fn resolved_by(&self) -> ResolvedBy {

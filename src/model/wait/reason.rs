@@ -1,46 +1,34 @@
-//! What every subject says about its reasons.
+//! What every wait declares about itself, in attributes on its variant. Their values are Rust expressions, in which the
+//! variant's fields are references. Where an answer depends on a field, call a function.
+//!
+//! - `#[says(…)]`: what stands in the way. It takes the arguments of `message!`, or a message or string.
+//! - `#[remedy(…)]`: what a person can do, in the same form. The variable `case` is a [`CaseArgument`].
+//! - `#[prevents(…)]`, if the wait blocks a verdict: what would have happened without the check.
+//! - `#[wait(…)]` has these settings, of which the first three are required:
+//!   - `by`: a [`ResolvedBy`].
+//!   - `obstacle`: an [`ObstacleKind`].
+//!   - `warning`: a [`WarningKind`]. A comment above the attribute says why a warning is harmless.
+//!   - `key`: the fields that tell two waits of this name apart, without measurements. It takes a template of
+//!     `format!`, or an optional string. Keys are stored, so their text must not change.
+//!   - `journaled = false`: see [`super::Wait::is_omitted_from_journal`].
 
 use std::fmt;
 
-use super::ResolvedBy;
+pub(super) use pitlane_macros::Reason;
+
+use super::{ObstacleKind, ResolvedBy, WarningKind};
 use crate::ids::CaseId;
 use crate::message::{Message, ToMessage};
 
-/// The reasons of one subject. `Display` gives the message, which says what stands in the way.
+/// The waits of one subject.
 pub(super) trait Reason: ToMessage {
-    /// Plain instructions for a person, with the command where there is one.
     fn remedy(&self, case: CaseArgument) -> Message;
-
+    fn prevented_harm(&self) -> Option<&'static str>;
     fn resolved_by(&self) -> ResolvedBy;
-
-    /// What follows the name in the deduplication key: the fields that tell two waits of this name apart, without
-    /// measurements. Keys are stored, so their text must not change.
+    fn obstacle_kind(&self) -> ObstacleKind;
+    fn warning_kind(&self) -> WarningKind;
     fn key_suffix(&self) -> Option<String>;
-
-    /// The notification key, if it differs from the deduplication key.
-    fn coarser_key(&self, _name: &str) -> Option<String> {
-        None
-    }
-
-    /// For a reason that blocks a verdict: what would have happened without the check.
-    fn prevented_harm(&self) -> Option<&'static str> {
-        None
-    }
-
-    /// See [`super::Wait::has_advice`].
-    fn has_advice(&self) -> bool {
-        self.resolved_by() != ResolvedBy::Itself
-    }
-
-    /// See [`super::Wait::is_omitted_from_journal`].
-    fn is_omitted_from_journal(&self) -> bool {
-        false
-    }
-
-    /// See [`super::Wait::needs_detailed_read`].
-    fn needs_detailed_read(&self) -> bool {
-        false
-    }
+    fn is_journaled(&self) -> bool;
 }
 
 /// The case argument of a command in a remedy: a case number or a placeholder.

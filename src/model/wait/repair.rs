@@ -8,7 +8,7 @@ use super::shared_texts::NOTHING_TO_DO;
 use super::{ResolvedBy, Wait};
 use crate::conversation::ProblemKind;
 use crate::ids::{NodeName, OsdId, Person, TicketRef};
-use crate::message::{Message, ToMessage, display_as_message, message};
+use crate::message::{Message, message};
 use crate::on_off::OnOff;
 use crate::rules::ProofCheck;
 use crate::step_key::StepKey;
@@ -16,55 +16,96 @@ use crate::text::words::{format_list, format_osd_ids, format_reason_as_suffix};
 use crate::time::Time;
 
 /// A reason to wait that concerns the repair and the health checks after it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Reason)]
 #[serde(rename_all = "kebab-case")]
 pub enum RepairWait {
+    #[says("the work on the node is not done yet")]
+    #[remedy("[pitlane done {case}] when the work is done")]
+    #[wait(by = Technician, obstacle = Temporary, warning = MustEndFirst, journaled = false)]
     Technician,
-    DisksWithTechnician {
-        osds: Vec<OsdId>,
-    },
+
+    #[says("the work on {} is not done yet; the node stays in service", format_osd_ids(osds))]
+    #[remedy("[pitlane done {case}] when the disk is replaced")]
+    #[wait(by = Technician, obstacle = Temporary, warning = MustEndFirst, key = "{osds:?}", journaled = false)]
+    DisksWithTechnician { osds: Vec<OsdId> },
+
     #[serde(rename = "hands-off")]
+    #[says("cancelled; the work on the server has to stop first")]
+    #[remedy("when nobody works on the server: [pitlane cancel {case} --hands-off]")]
+    #[wait(by = Technician, obstacle = Temporary, warning = MustEndFirst, journaled = false)]
     HandsOffPending,
+
     /// No operator has decided on the technician's report, which is message `number` of the conversation.
-    ProblemReported {
-        number: u32,
-        problem: ProblemKind,
-        text: String,
-    },
-    WorkStopped {
-        by: Person,
-    },
+    #[says("the technician reports {problem}{}", format_reason_as_suffix(text))]
+    #[remedy("[pitlane answer {case} TEXT] with --stop or --go-on")]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{number}")]
+    ProblemReported { number: u32, problem: ProblemKind, text: String },
+
+    #[says("{by} has stopped the work")]
+    #[remedy("[pitlane answer {case} TEXT --go-on] when the work may go on")]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst)]
+    WorkStopped { by: Person },
+
+    #[says("pitlane is writing to the work order")]
+    #[remedy(NOTHING_TO_DO)]
+    #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, journaled = false)]
     WorkOrderPending,
+
     /// A person rejected or cancelled the work order in the ticket system.
-    WorkOrderCancelled {
-        ticket: TicketRef,
-    },
+    #[says(
+        "work order {ticket} was cancelled in the ticket system; nobody has confirmed that work on the server has \
+         stopped"
+    )]
+    #[remedy("ask who cancelled it; open it again there, or [pitlane cancel {case}], or [pitlane done {case}]")]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst)]
+    WorkOrderCancelled { ticket: TicketRef },
+
+    #[says(describe_unproved_check(why, *delay))]
+    #[remedy(unproved_check_remedy(*check, *delay, case))]
+    #[wait(
+        by = select_resolver(*check, *delay),
+        obstacle = Temporary,
+        warning = MustEndFirst,
+        key = unproved_check_key(*check, *delay)
+    )]
     Unproved {
         check: ProofCheck,
         why: String,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         delay: Option<ProofDelay>,
     },
+
     /// The node has had time to start, and still lacks something that worked before.
-    NodeDiffers {
-        node: NodeName,
-        differences: Vec<NodeDifference>,
-    },
-    Soaking {
-        until: Time,
-    },
-    LocateStillOn {
-        node: NodeName,
-    },
-    SilenceStillSet {
-        node: NodeName,
-        until: Time,
-    },
+    #[says("{node} fails its health checks: {}", NodeDifference::describe_all(differences))]
+    #[remedy(remedy_for_differences(node, differences, case))]
+    #[wait(
+        by = Operator,
+        obstacle = Temporary,
+        warning = MustEndFirst,
+        key = format_list(differences.iter().map(|one| &one.name))
+    )]
+    NodeDiffers { node: NodeName, differences: Vec<NodeDifference> },
+
+    #[says("all health checks pass; monitored until {until}")]
+    #[remedy(NOTHING_TO_DO)]
+    #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, key = "{until}", journaled = false)]
+    Soaking { until: Time },
+
+    #[says("the locate LED of {node} is not yet off")]
+    #[remedy(NOTHING_TO_DO)]
+    #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, journaled = false)]
+    LocateStillOn { node: NodeName },
+
+    #[says("the silence for {node} in Alertmanager has not ended yet; it expires at {until}")]
+    #[remedy(NOTHING_TO_DO)]
+    #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, journaled = false)]
+    SilenceStillSet { node: NodeName, until: Time },
+
     #[serde(rename = "effect-fails")]
-    StepFails {
-        effect: StepKey,
-        error: String,
-    },
+    #[says("{effect} failed: {error}")]
+    #[remedy(failed_step_remedy(effect, case))]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{effect}")]
+    StepFails { effect: StepKey, error: String },
 }
 
 /// Why a health check does not pass although nothing speaks against the repair.
@@ -98,124 +139,33 @@ impl Wait {
     }
 }
 
-impl ToMessage for RepairWait {
-    fn to_message(&self) -> Message {
-        match self {
-            Self::Technician => message!("the work on the node is not done yet"),
-            Self::DisksWithTechnician { osds } => {
-                message!("the work on {} is not done yet; the node stays in service", format_osd_ids(osds))
-            }
-            Self::HandsOffPending => message!("cancelled; the work on the server has to stop first"),
-            Self::ProblemReported { problem, text, .. } => {
-                message!("the technician reports {problem}{}", format_reason_as_suffix(text))
-            }
-            Self::WorkStopped { by } => message!("{by} has stopped the work"),
-            Self::WorkOrderPending => message!("pitlane is writing to the work order"),
-            Self::WorkOrderCancelled { ticket } => message!(
-                "work order {ticket} was cancelled in the ticket system; nobody has confirmed that work on the \
-                 server has stopped"
-            ),
-            Self::Unproved { why, delay: Some(ProofDelay::AlertEnding), .. } => {
-                message!("the repair is good so far: {why:stored}")
-            }
-            Self::Unproved { why, .. } => message!("health checks not passed yet: {why:stored}"),
-            Self::NodeDiffers { node, differences } => {
-                message!("{node} fails its health checks: {}", NodeDifference::describe_all(differences))
-            }
-            Self::Soaking { until } => {
-                message!("all health checks pass; monitored until {}", until)
-            }
-            Self::LocateStillOn { node } => message!("the locate LED of {node} is not yet off"),
-            Self::SilenceStillSet { node, until } => {
-                message!("the silence for {node} in Alertmanager has not ended yet; it expires at {}", until)
-            }
-            Self::StepFails { effect, error } => message!("{effect} failed: {error}"),
+fn describe_unproved_check(why: &str, delay: Option<ProofDelay>) -> Message {
+    match delay {
+        Some(ProofDelay::AlertEnding) => message!("the repair is good so far: {why:stored}"),
+        _ => message!("health checks not passed yet: {why:stored}"),
+    }
+}
+
+fn select_resolver(check: ProofCheck, delay: Option<ProofDelay>) -> ResolvedBy {
+    if delay.is_some_and(|delay| delay != ProofDelay::Unreadable) {
+        return ResolvedBy::Itself;
+    }
+    match check {
+        ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => ResolvedBy::Itself,
+        ProofCheck::AlertsClear | ProofCheck::SensorsOk | ProofCheck::OsdsUp | ProofCheck::Inventory => {
+            ResolvedBy::Operator
         }
     }
 }
 
-display_as_message!(RepairWait);
-
-impl Reason for RepairWait {
-    fn remedy(&self, case: CaseArgument) -> Message {
-        match self {
-            Self::Technician => message!("[pitlane done {case}] when the work is done"),
-            Self::DisksWithTechnician { .. } => message!("[pitlane done {case}] when the disk is replaced"),
-            Self::HandsOffPending => message!("when nobody works on the server: [pitlane cancel {case} --hands-off]"),
-            Self::ProblemReported { .. } => message!("[pitlane answer {case} TEXT] with --stop or --go-on"),
-            Self::WorkStopped { .. } => message!("[pitlane answer {case} TEXT --go-on] when the work may go on"),
-            Self::WorkOrderCancelled { .. } => {
-                message!(
-                    "ask who cancelled it; open it again there, or [pitlane cancel {case}], or [pitlane done {case}]"
-                )
-            }
-            Self::Unproved { .. } if self.resolved_by() == ResolvedBy::Itself => NOTHING_TO_DO.into(),
-            Self::Unproved { check, .. } => unproved_check_remedy(*check, case),
-            Self::NodeDiffers { node, differences } => remedy_for_differences(node, differences, case),
-            Self::StepFails { effect, .. } => failed_step_remedy(effect, case),
-            Self::WorkOrderPending
-            | Self::Soaking { .. }
-            | Self::LocateStillOn { .. }
-            | Self::SilenceStillSet { .. } => NOTHING_TO_DO.into(),
-        }
-    }
-
-    fn resolved_by(&self) -> ResolvedBy {
-        match self {
-            Self::Unproved { delay: Some(delay), .. } if *delay != ProofDelay::Unreadable => ResolvedBy::Itself,
-            Self::Unproved { check, .. } => match check {
-                ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => ResolvedBy::Itself,
-                ProofCheck::AlertsClear | ProofCheck::SensorsOk | ProofCheck::OsdsUp | ProofCheck::Inventory => {
-                    ResolvedBy::Operator
-                }
-            },
-            Self::WorkOrderPending
-            | Self::Soaking { .. }
-            | Self::LocateStillOn { .. }
-            | Self::SilenceStillSet { .. } => ResolvedBy::Itself,
-            Self::Technician | Self::DisksWithTechnician { .. } | Self::HandsOffPending => ResolvedBy::Technician,
-            Self::ProblemReported { .. }
-            | Self::WorkStopped { .. }
-            | Self::WorkOrderCancelled { .. }
-            | Self::NodeDiffers { .. }
-            | Self::StepFails { .. } => ResolvedBy::Operator,
-        }
-    }
-
-    fn key_suffix(&self) -> Option<String> {
-        match self {
-            Self::ProblemReported { number, .. } => Some(number.to_string()),
-            Self::DisksWithTechnician { osds } => Some(format!("{osds:?}")),
-            Self::Soaking { until } => Some(until.to_string()),
-            Self::Unproved { check, delay: Some(ProofDelay::AlertEnding), .. } => Some(format!("{check}/ending")),
-            Self::Unproved { check, .. } => Some(check.to_string()),
-            Self::NodeDiffers { differences, .. } => Some(format_list(differences.iter().map(|one| &one.name))),
-            Self::StepFails { effect, .. } => Some(effect.to_string()),
-            Self::Technician
-            | Self::HandsOffPending
-            | Self::WorkStopped { .. }
-            | Self::WorkOrderPending
-            | Self::WorkOrderCancelled { .. }
-            | Self::LocateStillOn { .. }
-            | Self::SilenceStillSet { .. } => None,
-        }
-    }
-
-    fn is_omitted_from_journal(&self) -> bool {
-        matches!(
-            self,
-            Self::LocateStillOn { .. }
-                | Self::SilenceStillSet { .. }
-                | Self::WorkOrderPending
-                | Self::Soaking { .. }
-                | Self::Technician
-                | Self::DisksWithTechnician { .. }
-                | Self::HandsOffPending
-        )
-    }
+fn unproved_check_key(check: ProofCheck, delay: Option<ProofDelay>) -> String {
+    if delay == Some(ProofDelay::AlertEnding) { format!("{check}/ending") } else { check.to_string() }
 }
 
-fn unproved_check_remedy(check: ProofCheck, case: CaseArgument) -> Message {
+fn unproved_check_remedy(check: ProofCheck, delay: Option<ProofDelay>, case: CaseArgument) -> Message {
+    if select_resolver(check, delay) == ResolvedBy::Itself {
+        return NOTHING_TO_DO.into();
+    }
     match check {
         ProofCheck::AlertsClear => {
             message!(

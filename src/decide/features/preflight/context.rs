@@ -9,9 +9,8 @@ use pitlane_model::owed::Owed;
 use pitlane_model::seen::Seen;
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::verdict::{CheckAnswer, CheckName, VerdictCheck};
-use pitlane_model::wait::{BackupWait, CephWait, Wait};
+use pitlane_model::wait::{BackupWait, CephWait, Wait, WarningKind};
 
-use crate::rules::consent::{WarningKind, classify_warning};
 use crate::rules::drain_plan::PlanWithProblems;
 use crate::view::DecisionView;
 
@@ -52,7 +51,7 @@ impl CheckResult {
     /// blocks.
     pub(crate) fn add_warning(&mut self, reason: impl Into<Wait>) {
         let reason = reason.into();
-        match classify_warning(&reason) {
+        match reason.warning_kind() {
             WarningKind::Harmless | WarningKind::NeedsPerson => self.warnings.push(reason),
             WarningKind::MustEndFirst => self.reasons.push(reason),
         }

@@ -6,9 +6,8 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::{HYPERVISOR_PACKAGES, NodeSoftware, PROXMOX_PACKAGE};
 use pitlane_model::rounds::RoundNodePlan;
 use pitlane_model::rules::rounds::RoundFile;
-use pitlane_model::wait::{CephWait, GuestWait, Wait};
+use pitlane_model::wait::{CephWait, GuestWait, ObstacleKind, Wait};
 
-use super::obstacle_kinds::{ObstacleKind, classify_obstacle};
 use super::software_checks::pending_upgrade;
 use crate::rules::nodes_out::other_nodes_out;
 use crate::rules::own_guest::is_guest_running_pitlane;
@@ -29,7 +28,7 @@ impl DrainObstacles {
         let is_settled = is_cluster_settled(node, reasons, view);
         let mut obstacles = Self::default();
         for reason in reasons {
-            let kind = classify_obstacle(reason);
+            let kind = reason.obstacle_kind();
             obstacles.goes_last |= matches!(kind, ObstacleKind::MissingTarget | ObstacleKind::GuestState);
             let with_remedy = format!("{reason}; {}", describe_lasting_remedy(reason, view));
             let with_except = format!("{with_remedy}; or write except: [{node}]");

@@ -13,7 +13,6 @@ mod gate;
 mod in_place_update;
 mod kept_back;
 mod notices;
-mod obstacle_kinds;
 mod obstacles;
 mod old_approval;
 mod outcome;

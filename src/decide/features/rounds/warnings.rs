@@ -6,10 +6,10 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::rounds::{RoundNodePlan, RoundPlan};
 use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::text::words::format_list;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{Wait, WarningKind};
 
 use super::own_check::describe_drain_warning;
-use crate::rules::consent::{UpdateWarning, WarningKind, classify_in_update};
+use crate::rules::consent::{UpdateWarning, classify_in_update};
 
 const NEEDS_PERSON_MARK: &str = " (needs a person)";
 

@@ -5,9 +5,9 @@ use pitlane_model::harm::DowntimeKind;
 use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::rounds::{PlannedDowntime, Round};
 use pitlane_model::rules::rounds::StandingApproval;
-use pitlane_model::wait::{CephWait, Wait};
+use pitlane_model::wait::{CephWait, Wait, WarningKind};
 
-use crate::rules::consent::{WarningKind, classify_in_update};
+use crate::rules::consent::classify_in_update;
 use crate::view::{DecisionView, Reading};
 
 /// Derives an approval of a node's drain plan from the approval of its round. Returns `None` if the plan causes a kind

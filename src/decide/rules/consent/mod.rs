@@ -7,8 +7,8 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::{AutomationMode, ContainerPolicy, Policy, Rules};
-use pitlane_model::wait::{GuestWait, Wait};
-pub(crate) use warning_kinds::{StopWarning, UpdateWarning, WarningKind, classify_in_update, classify_warning};
+use pitlane_model::wait::{GuestWait, Wait, WarningKind};
+pub(crate) use warning_kinds::{StopWarning, UpdateWarning, classify_in_update};
 
 use crate::view::{DecisionView, Reading};
 
@@ -28,7 +28,7 @@ pub(crate) fn needs_consent(plan: &Plan, policy: &Policy) -> bool {
 }
 
 fn list_warnings_for_person(plan: &Plan) -> impl Iterator<Item = &Wait> {
-    plan.warnings.iter().filter(|warning| classify_warning(warning) != WarningKind::Harmless)
+    plan.warnings.iter().filter(|warning| warning.warning_kind() != WarningKind::Harmless)
 }
 
 /// A running container restarts when it moves. A guest with a local hook script does not start where that is missing,

@@ -10,12 +10,11 @@ use pitlane_model::plan::{GuestFate, Plan, PlanEffect, RestartPause};
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::format_timestamp;
-use pitlane_model::wait::{ApprovalWait, Wait};
+use pitlane_model::wait::{ApprovalWait, Wait, WarningKind};
 
 use crate::features::case_context::CaseContext;
 use crate::features::customers::count_letter_recipients;
 use crate::features::notices::{format_line, format_warnings};
-use crate::rules::consent::{WarningKind, classify_warning};
 use crate::view::{DecisionView, Reading};
 
 pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
@@ -50,7 +49,7 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
             // The effect has already named the guests that restart or are off.
             let mut others: Vec<&Wait> = plan.warnings.iter().filter(|wait| !wait.is_planned_downtime()).collect();
             // Only the first few are shown.
-            others.sort_by_key(|wait| classify_warning(wait) == WarningKind::Harmless);
+            others.sort_by_key(|wait| wait.warning_kind() == WarningKind::Harmless);
             lines.extend(format_warnings(&others.into_iter().map(Wait::to_string).collect::<Vec<_>>()));
         }
     }
