@@ -3,13 +3,12 @@
 //!
 //! The pauses are counted in quiet turns, because `limits.turn_quiet` is how a site chooses its load at rest.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use futures::stream::{self, StreamExt as _};
 use pitlane_model::access::{AccessFailure, AccessPath, AccessTest, AccessTests};
 use pitlane_model::ids::NodeName;
-use pitlane_model::locks::MutexExt;
 use pitlane_model::observation::Observed;
 use pitlane_model::rules::{CephSetup, Rules};
 use pitlane_model::seen::{PortError, Seen};
@@ -28,25 +27,7 @@ const HELPER_BESIDE_CEPH_PAUSE_TURNS: u32 = 120;
 const FAILING_HELPER_PAUSE_TURNS: u32 = 5;
 const TESTS_AT_ONCE: usize = 8;
 
-#[derive(Default)]
-pub(super) struct AccessWatch {
-    tests: AccessTests,
-    /// After a reload, every path is tested at once.
-    tested_with: Weak<TurnInputs>,
-}
-
 impl Reconciler {
-    pub(super) async fn watch_access(&self) {
-        let mut turns = self.subscribe_snapshots();
-        // The first turn may have ended before this task was first polled.
-        turns.mark_changed();
-        while turns.changed().await.is_ok() {
-            if self.command.is_none() {
-                self.run_due_access_tests().await;
-            }
-        }
-    }
-
     /// Tests the paths that are due at the time of the last turn, and wakes the loop if one is lost or back.
     pub fn run_due_access_tests(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
@@ -54,8 +35,7 @@ impl Reconciler {
             let snapshot = Arc::clone(&self.snapshot.borrow());
             let observed = &snapshot.observed;
             let before = self.current_access_tests(&snapshot.state, observed);
-            let tested_with = Arc::downgrade(&inputs);
-            let is_reloaded = !self.access.lock_ignoring_poison().tested_with.ptr_eq(&tested_with);
+            let is_reloaded = self.access.is_from_before_reload(&inputs);
 
             let mut due = Vec::new();
             for path in list_expected_paths(&snapshot.state, observed) {
@@ -68,7 +48,7 @@ impl Reconciler {
             tests.extend(results);
 
             let has_changed = !failing_paths(&tests).eq(failing_paths(&before));
-            *self.access.lock_ignoring_poison() = AccessWatch { tests, tested_with };
+            self.access.replace(tests, &inputs);
             if has_changed {
                 self.wake.notify_one();
             }
@@ -81,9 +61,9 @@ impl Reconciler {
             return AccessTests::new();
         }
 
-        let watch = self.access.lock_ignoring_poison();
+        let tests = self.access.last();
         let paths = list_expected_paths(state, observed).into_iter();
-        paths.filter_map(|path| watch.tests.get(&path).map(|test| (path, test.clone()))).collect()
+        paths.filter_map(|path| tests.get(&path).map(|test| (path, test.clone()))).collect()
     }
 }
 

@@ -19,7 +19,7 @@ use pitlane_model::time::{Time, age_at};
 use tracing::{info, warn};
 
 use super::Ports;
-use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
+use super::reader::observe_one;
 
 /// The minimum time between polls. Listing a hundred thousand alerts costs Alertmanager eight seconds, which is too
 /// much to repeat every ten seconds.
@@ -123,10 +123,7 @@ async fn poll_alerts_if_due(ports: &Ports, previous: &Observed) -> PollResult {
     if young && !missed {
         return PollResult::NotFresh(previous.alarms.clone());
     }
-    match tokio::time::timeout(SOURCE_TIMEOUT, alarms.poll_alerts())
-        .await
-        .unwrap_or_else(|_| timed_out_reading("Alertmanager"))
-    {
+    match observe_one("Alertmanager", alarms.poll_alerts()).await {
         Seen::Known { value, at } => {
             log_alertmanager_availability_change(&value, previous);
             PollResult::Fresh { view: value, at }

@@ -14,7 +14,6 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_ports::SlotClaimResult;
 use tracing::{info, warn};
 
-use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
 use super::{Ports, TurnError, lease};
 
 /// The maximum number of attempts to decide in one turn. The decision is made again whenever another cluster claims a
@@ -24,13 +23,7 @@ const DECISIONS_MAX: usize = 4;
 /// Reads which clusters hold slots. Nothing is read if this cluster takes part in no shared budget.
 pub(super) async fn read_budget_slots(ports: &Ports, rules: &Rules) -> Seen<Vec<BudgetSlot>> {
     let (Some(fleet), Some(_)) = (&ports.fleet, &rules.shared) else { return Seen::NotAsked };
-    // The time is taken before the read, so that the reading never seems fresher than it is.
-    let at = ports.clock.now();
-    match tokio::time::timeout(SOURCE_TIMEOUT, fleet.list_slots()).await {
-        Ok(Ok(places)) => Seen::known(places, at),
-        Ok(Err(why)) => why.into(),
-        Err(_) => timed_out_reading("the record of shared budgets"),
-    }
+    ports.reader().read("the record of shared budgets", fleet.list_slots()).await
 }
 
 /// Makes the turn's decision and claims the budget slots that it needs.

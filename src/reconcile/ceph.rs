@@ -13,10 +13,9 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Time;
 use pitlane_ports::CephPort;
-use tokio::time::timeout;
 
 use super::Ports;
-use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
+use super::reader::{TimeLimit, observe_one};
 
 /// Nodes rarely gain OSDs, and the remains of a removed Ceph take five seconds to fail.
 const DETECTION_REUSED_FOR: Duration = Duration::from_secs(60);
@@ -57,7 +56,7 @@ pub(super) fn may_reuse_view(previous: &Observed, shortcuts: &ReadShortcuts, nee
 }
 
 pub(super) async fn read_view(ceph: &dyn CephPort, avoid: &BTreeSet<NodeName>) -> Seen<CephView> {
-    timeout(SOURCE_TIMEOUT, ceph.observe_ceph(avoid)).await.unwrap_or_else(|_| timed_out_reading("Ceph"))
+    observe_one("Ceph", ceph.observe_ceph(avoid)).await
 }
 
 pub(super) async fn observe_ceph(
@@ -133,7 +132,7 @@ async fn ask_stop_questions(
             }
             _ => ceph.check_osds_ok_to_stop(&question.osds, view, avoid),
         };
-        let answer = timeout(SOURCE_TIMEOUT, answer).await.unwrap_or_else(|_| timed_out_reading("Ceph's client"));
+        let answer = observe_one("Ceph's client", answer).await;
         (question, answer)
     });
     join_all(answers).await.into_iter().collect()
@@ -176,9 +175,9 @@ pub(super) async fn detect_undeclared_ceph(
     }
 
     let detection = ports.pve.detect_ceph_on_nodes(&nodes, &read_plan.avoided_members);
-    let Ok(mut answers) = timeout(SOURCE_TIMEOUT, detection).await else {
-        readings.extend(nodes.into_iter().map(|node| (node, timed_out_reading("Proxmox"))));
-        return readings;
+    let mut answers = match TimeLimit::OF_SOURCE.wait_for("Proxmox", detection).await {
+        Ok(answers) => answers,
+        Err(late) => nodes.iter().map(|node| (node.clone(), Err(late.clone()))).collect(),
     };
     for node in nodes {
         let seen = match answers.remove(&node) {

@@ -4,27 +4,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::join_all;
 use futures::{StreamExt, stream};
 use pitlane_decide::Cleared;
 use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::cluster_stop::{StopAction, StopCall, StopCallReport, StopOptions};
-use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observation::{Observed, ReadPlan, WholeClusterReads};
-use pitlane_model::observed::{ClusterSnapshot, Guest, GuestSetup, WholeClusterReadings};
+use pitlane_model::observed::{ClusterSnapshot, WholeClusterReadings};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::StepOutcome;
-use pitlane_model::time::is_within_last;
 use pitlane_model::wait::{AccessWait, Wait};
-use tokio::time::{Instant, timeout_at};
 use tracing::warn;
 
 use super::ceph::require_ceph;
-use super::observe::{SOURCE_TIMEOUT, observe_all, timed_out_reading};
+use super::observe::observe_all;
 use super::poweroff::hand_over_and_shut_down_node;
+use super::reader::{Reader, Reads, SOURCE_TIMEOUT, TimeLimit};
 use super::storage_readings::read_layout_and_addresses;
 use super::{Ports, Reconciler, TurnInputs, act};
 
@@ -45,10 +43,11 @@ pub(super) async fn read_whole_cluster(
     previous: &Observed,
 ) -> WholeClusterReadings {
     let Some(reads) = read_plan.whole_cluster else { return WholeClusterReadings::default() };
-    let reader = Reader { ports, deadline: Instant::now() + READ_TIMEOUT };
+    let limit = TimeLimit::for_all_calls(READ_TIMEOUT);
+    let reader = ports.reader_with(limit);
     // No battery runs out during a start, and no guest starts on a node that is not read.
     let activity_timeout = if reads.for_start { SOURCE_TIMEOUT } else { READ_TIMEOUT };
-    let activity_reader = Reader { ports, deadline: Instant::now() + activity_timeout };
+    let activity_reader = ports.reader_with(TimeLimit::for_all_calls(activity_timeout));
     let cluster = previous.pve.first.last_value();
 
     let mut nodes: BTreeSet<&NodeName> =
@@ -58,115 +57,69 @@ pub(super) async fn read_whole_cluster(
         nodes.extend(cluster.nodes.keys().filter(|node| reads.for_plan || cluster.is_online(node)));
     }
 
-    let mut activities = Vec::new();
-    let mut qemu_states = Vec::new();
-    let mut storages = Vec::new();
+    let mut activities = Reads::all_at_once();
+    let mut qemu_states = Reads::all_at_once();
+    let mut storages = Reads::all_at_once();
     for node in nodes {
-        activities.push(activity_reader.read_of_node(node, ports.pve.read_node_activity(node)));
+        activities.add(node.clone(), activity_reader.read(node.as_str(), ports.pve.read_node_activity(node)));
         if reads.for_plan {
-            qemu_states.push(reader.read_of_node(node, ports.pve.read_qemu_states(node)));
+            qemu_states.add(node.clone(), reader.read(node.as_str(), ports.pve.read_qemu_states(node)));
         }
         if reads.for_start {
-            storages.push(reader.read_storages_unless_they_hang(node, &previous.whole_cluster));
+            storages.add(node.clone(), read_storages_unless_they_hang(ports, reader, node, &previous.whole_cluster));
         }
     }
 
-    let configuration = reader.read_configuration(cluster.filter(|_| reads.for_plan), &previous.whole_cluster);
-    let (activities, qemu_states, storages, configuration) =
-        tokio::join!(join_all(activities), join_all(qemu_states), join_all(storages), configuration);
-    WholeClusterReadings {
-        nodes: activities.into_iter().collect(),
-        qemu_states: qemu_states.into_iter().collect(),
-        inactive_storages: storages.into_iter().collect(),
-        ..configuration
+    let configuration = async {
+        match cluster {
+            Some(cluster) if reads.for_plan => read_configuration(ports, limit, cluster, &previous.whole_cluster).await,
+            _ => WholeClusterReadings::default(),
+        }
+    };
+    let (nodes, qemu_states, inactive_storages, configuration) =
+        tokio::join!(activities.collect(), qemu_states.collect(), storages.collect(), configuration);
+    WholeClusterReadings { nodes, qemu_states, inactive_storages, ..configuration }
+}
+
+/// The list probes each dead share for up to 10 s. Asking in every turn would occupy all workers of the node's API.
+async fn read_storages_unless_they_hang(
+    ports: &Ports,
+    reader: Reader<'_>,
+    node: &NodeName,
+    previous: &WholeClusterReadings,
+) -> Seen<BTreeSet<String>> {
+    match previous.inactive_storages.get(node) {
+        Some(late @ Seen::Unknown { why: PortError::TooSlow(_) }) if has_answered(node, previous) => late.clone(),
+        _ => reader.read(node.as_str(), ports.pve.read_inactive_storages(node, &BTreeSet::new())).await,
     }
 }
 
-struct Reader<'a> {
-    ports: &'a Ports,
-    deadline: Instant,
-}
-
-impl Reader<'_> {
-    async fn read<T>(&self, source_name: &str, read: impl Future<Output = Result<T, PortError>>) -> Seen<T> {
-        let at = self.ports.clock.now();
-        match timeout_at(self.deadline, read).await {
-            Ok(answer) => answer.map_or_else(Seen::from, |value| Seen::known(value, at)),
-            Err(_) => PortError::TooSlow(format!("{source_name} did not answer in time")).into(),
+/// Guests that are not read before the deadline are read by the next observation.
+async fn read_configuration(
+    ports: &Ports,
+    limit: TimeLimit,
+    cluster: &ClusterSnapshot,
+    previous: &WholeClusterReadings,
+) -> WholeClusterReadings {
+    let reader = ports.reader_with(limit);
+    let nobody = BTreeSet::new();
+    let mut setups = Reads::at_once(GUESTS_AT_ONCE);
+    for (id, guest) in &cluster.guests {
+        if (cluster.is_online(&guest.node) || has_answered(&guest.node, previous)) && !guest.template {
+            let call = ports.pve.read_guest_setup(*id, guest, &nobody);
+            setups
+                .add(*id, reader.reuse_or_read(previous.setups.get(id), SETUP_REREAD_AFTER, guest.node.as_str(), call));
         }
     }
 
-    async fn read_of_node<T>(
-        &self,
-        node: &NodeName,
-        read: impl Future<Output = Result<T, PortError>>,
-    ) -> (NodeName, Seen<T>) {
-        (node.clone(), self.read(node.as_str(), read).await)
-    }
-
-    /// The list probes each dead share for up to 10 s. Asking in every turn would occupy all workers of the node's API.
-    async fn read_storages_unless_they_hang(
-        &self,
-        node: &NodeName,
-        previous: &WholeClusterReadings,
-    ) -> (NodeName, Seen<BTreeSet<String>>) {
-        match previous.inactive_storages.get(node) {
-            Some(late @ Seen::Unknown { why: PortError::TooSlow(_) }) if has_answered(node, previous) => {
-                (node.clone(), late.clone())
-            }
-            _ => self.read_of_node(node, self.ports.pve.read_inactive_storages(node, &BTreeSet::new())).await,
-        }
-    }
-
-    async fn read_configuration(
-        &self,
-        cluster: Option<&ClusterSnapshot>,
-        previous: &WholeClusterReadings,
-    ) -> WholeClusterReadings {
-        let Some(cluster) = cluster else { return WholeClusterReadings::default() };
-        let at = self.ports.clock.now();
-        let nobody = BTreeSet::new();
-        let layout = timeout_at(self.deadline, read_layout_and_addresses(self.ports, cluster, &nobody));
-        let (layout, setups) = tokio::join!(layout, self.read_setups(cluster, previous));
-
-        let (layout, node_addresses) = match layout {
-            Ok(Ok((layout, addresses))) => (Seen::known(layout, at), addresses),
-            Ok(Err(error)) => (error.into(), BTreeMap::new()),
-            Err(_) => (timed_out_reading("Proxmox"), BTreeMap::new()),
-        };
-        WholeClusterReadings { setups, layout, node_addresses, ..WholeClusterReadings::default() }
-    }
-
-    /// Guests that are not read before the deadline are read by the next observation.
-    async fn read_setups(
-        &self,
-        cluster: &ClusterSnapshot,
-        previous: &WholeClusterReadings,
-    ) -> BTreeMap<GuestId, Seen<GuestSetup>> {
-        // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
-        let mut reads = Vec::new();
-        for (id, guest) in &cluster.guests {
-            if (cluster.is_online(&guest.node) || has_answered(&guest.node, previous)) && !guest.template {
-                reads.push(self.reuse_or_read_setup(*id, guest, previous.setups.get(id)));
-            }
-        }
-        stream::iter(reads).buffer_unordered(GUESTS_AT_ONCE).collect().await
-    }
-
-    async fn reuse_or_read_setup(
-        &self,
-        id: GuestId,
-        guest: &Guest,
-        earlier: Option<&Seen<GuestSetup>>,
-    ) -> (GuestId, Seen<GuestSetup>) {
-        let now = self.ports.clock.now();
-        let is_recent =
-            |seen: &&Seen<_>| seen.observed_at().is_some_and(|at| is_within_last(now, at, SETUP_REREAD_AFTER));
-        if let Some(recent) = earlier.filter(is_recent) {
-            return (id, recent.clone());
-        }
-        (id, self.read(guest.node.as_str(), self.ports.pve.read_guest_setup(id, guest, &BTreeSet::new())).await)
-    }
+    let at = ports.clock.now();
+    let layout = limit.wait_for("Proxmox", Box::pin(read_layout_and_addresses(ports, cluster, &nobody)));
+    let (layout, setups) = tokio::join!(layout, setups.collect());
+    let (layout, node_addresses) = match layout.flatten() {
+        Ok((layout, addresses)) => (Seen::known(layout, at), addresses),
+        Err(error) => (error.into(), BTreeMap::new()),
+    };
+    WholeClusterReadings { setups, layout, node_addresses, ..WholeClusterReadings::default() }
 }
 
 fn has_answered(node: &NodeName, readings: &WholeClusterReadings) -> bool {

@@ -11,7 +11,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::Ports;
-use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
+use super::reader::Reader;
 
 /// Enough to tell what all nodes have from what is special to one.
 const PEERS_MAX: usize = 3;
@@ -65,23 +65,15 @@ fn is_complete(reading: &DescriptionReading) -> bool {
 async fn read_description(ports: &Ports, read_plan: &ReadPlan, node: NodeName) -> (NodeName, DescriptionReading) {
     let asked_at = ports.clock.now();
     let (capabilities, links) = tokio::join!(
-        tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_node_capabilities(&node, &read_plan.avoided_members)),
-        read_node_links(ports, &node),
+        ports.reader().read("Proxmox", ports.pve.read_node_capabilities(&node, &read_plan.avoided_members)),
+        read_node_links(ports, ports.reader(), &node),
     );
-    let capabilities = match capabilities {
-        Ok(answer) => answer.map_or_else(Seen::from, |value| Seen::known(value, asked_at)),
-        Err(_) => timed_out_reading("Proxmox"),
-    };
     (node, DescriptionReading { asked_at, capabilities, links })
 }
 
-pub(super) async fn read_node_links(ports: &Ports, node: &NodeName) -> Seen<NodeLinks> {
+pub(super) async fn read_node_links(ports: &Ports, reader: Reader<'_>, node: &NodeName) -> Seen<NodeLinks> {
     let Some(helper) = &ports.helper else {
         return PortError::NotConfigured("no root helper is configured".to_owned()).into();
     };
-    let at = ports.clock.now();
-    match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_links(node)).await {
-        Ok(answer) => answer.map_or_else(Seen::from, |links| Seen::known(links, at)),
-        Err(_) => timed_out_reading(node.as_str()),
-    }
+    reader.read(node.as_str(), helper.read_links(node)).await
 }

@@ -2,14 +2,13 @@
 //! rules of a shared one take megabytes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use pitlane_decide::{WatchEvidence, judge_fan_watch};
 use pitlane_model::api::hardware::collect_own_evidence;
 use pitlane_model::fan_watch::{ClusterWatch, PrometheusAlerting, TrackedFanWatch};
 use pitlane_model::ids::NodeName;
-use pitlane_model::locks::MutexExt;
 use pitlane_model::monitor::reading::MonitorSource;
 use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::monitor::status::SharedNodeHardware;
@@ -27,12 +26,7 @@ const PAUSE_TURNS: u32 = 3;
 
 type AlertingReading = Arc<Result<PrometheusAlerting, PortError>>;
 
-#[derive(Default)]
-pub(super) struct KeptAlerting {
-    last: Option<(Time, AlertingReading)>,
-    /// After a reload, Prometheus is asked at once.
-    read_with: Weak<TurnInputs>,
-}
+pub(super) type LastAlerting = Option<(Time, AlertingReading)>;
 
 /// An answer that was read for a request, with what Prometheus said.
 pub struct FreshFanWatch {
@@ -42,23 +36,16 @@ pub struct FreshFanWatch {
 }
 
 impl Reconciler {
-    pub(super) async fn watch_prometheus_alerting(&self) {
-        let mut turns = self.subscribe_snapshots();
-        // The first turn may have ended before this task was first polled.
-        turns.mark_changed();
-        while turns.changed().await.is_ok() {
+    pub(super) fn renew_alerting_if_due(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
             let inputs = self.current_inputs();
-            if self.command.is_none() && self.is_alerting_read_due(&inputs) {
+            let pause = inputs.rules.limits.turn_quiet.0.saturating_mul(PAUSE_TURNS);
+            let is_recent =
+                matches!(*self.alerting.last(), Some((at, _)) if age_at(inputs.ports.clock.now(), at) < pause);
+            if !is_recent || self.alerting.is_from_before_reload(&inputs) {
                 self.renew_alerting(&inputs).await;
             }
-        }
-    }
-
-    fn is_alerting_read_due(&self, inputs: &Arc<TurnInputs>) -> bool {
-        let kept = self.alerting.lock_ignoring_poison();
-        let pause = inputs.rules.limits.turn_quiet.0.saturating_mul(PAUSE_TURNS);
-        let is_recent = kept.last.as_ref().is_some_and(|(at, _)| age_at(inputs.ports.clock.now(), *at) < pause);
-        !is_recent || !kept.read_with.ptr_eq(&Arc::downgrade(inputs))
+        })
     }
 
     /// Wakes the loop if the reading has changed. Returns `None` if no alert of Prometheus could arrive.
@@ -70,11 +57,10 @@ impl Reconciler {
             None => None,
         };
 
-        let mut kept = self.alerting.lock_ignoring_poison();
-        if kept.last.as_ref().map(|(_, last)| last) != reading.as_ref() {
+        let previous = self.alerting.replace(reading.clone().map(|reading| (at, reading)), inputs);
+        if Option::as_ref(&previous).map(|(_, last)| last) != reading.as_ref() {
             self.wake.notify_one();
         }
-        *kept = KeptAlerting { last: reading.clone().map(|reading| (at, reading)), read_with: Arc::downgrade(inputs) };
         reading
     }
 
@@ -95,7 +81,7 @@ impl Reconciler {
             return kept;
         };
 
-        let alerting = self.alerting.lock_ignoring_poison().last.clone().map(|(_, reading)| reading);
+        let alerting = Option::clone(&self.alerting.last()).map(|(_, reading)| reading);
         let alertmanager_failure = match &observed.alarms {
             Seen::Unknown { why } if rules.alarms == AlarmsSetup::Polled => Some(why),
             _ => None,

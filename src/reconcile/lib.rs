@@ -34,10 +34,12 @@ mod node_probes;
 mod observe;
 mod on_request;
 mod patches;
+mod periodic;
 mod power;
 mod poweroff;
 mod precedents;
 mod read_only;
+mod reader;
 mod readings;
 mod recovery;
 mod restore_jobs;
@@ -72,6 +74,7 @@ pub use fan_watch::FreshFanWatch;
 use futures::future::BoxFuture;
 use heartbeat::Heartbeat;
 pub use monitor::{MonitorFindings, MonitorPorts, read_monitor_once};
+use pitlane_model::access::AccessTests;
 use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
@@ -161,8 +164,8 @@ pub struct Reconciler {
     monitor: monitor::HardwareMonitor,
     /// `None` in the service.
     command: Option<watch::Receiver<CommandRun>>,
-    access: Mutex<access::AccessWatch>,
-    alerting: Mutex<fan_watch::KeptAlerting>,
+    access: periodic::KeptValue<AccessTests>,
+    alerting: periodic::KeptValue<fan_watch::LastAlerting>,
     patches: patches::PatchTracker,
     fleet_records: FleetRecords,
     /// The reasons why Proxmox tasks failed.
@@ -207,8 +210,8 @@ impl Reconciler {
             recovery_refresh: Default::default(),
             monitor: Default::default(),
             command: None,
-            access: Mutex::default(),
-            alerting: Mutex::default(),
+            access: periodic::KeptValue::default(),
+            alerting: periodic::KeptValue::default(),
             patches: Default::default(),
             fleet_records: FleetRecords::default(),
             change_watch: Default::default(),
@@ -289,9 +292,7 @@ impl Reconciler {
                 () = self.run_letter_sender() => {}
                 () = self.maintain_recovery_catalog_once_needed() => {}
                 () = self.run_monitor() => {}
-                () = self.maintain_patch_state(), if self.command.is_none() => {}
-                () = self.watch_access() => {}
-                () = self.watch_prometheus_alerting() => {}
+                () = self.run_periodic_readings(), if self.command.is_none() => {}
                 () = self.renew_readings_beside_turns() => {}
             }
         })

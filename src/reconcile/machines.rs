@@ -18,6 +18,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
 
 use super::Ports;
+use super::reader::{Reads, observe_one};
 
 /// The minimum time between inventories. More frequent requests can overload a BMC.
 pub(crate) const INVENTORY_INTERVAL_MIN: Duration = Duration::from_secs(60);
@@ -28,7 +29,6 @@ pub(super) async fn read_inventories(
     read_plan: &ReadPlan,
     state: &StoredState,
     previous: &Observed,
-    timeout: Duration,
 ) -> BTreeMap<NodeName, NodeInventories> {
     let now = ports.clock.now();
     // In reverse, so that each node keeps its first case.
@@ -51,12 +51,11 @@ pub(super) async fn read_inventories(
         });
         let mut seen = match known {
             Some(seen) if !is_read_pending(&seen.bmc, seen.asked_at) => seen.clone(),
-            Some(seen) => NodeInventories { bmc: read_bmc_inventory(ports, node, timeout).await, ..seen.clone() },
-            None => read_node_inventories(ports, node, &read_plan.avoided_members, off, now, timeout).await,
+            Some(seen) => NodeInventories { bmc: read_bmc_inventory(ports, node).await, ..seen.clone() },
+            None => read_node_inventories(ports, node, &read_plan.avoided_members, off, now).await,
         };
         if !off && known.is_some_and(|known| is_read_pending(&known.proxmox, known.asked_at)) {
-            seen.proxmox =
-                read_with_timeout("Proxmox", timeout, ports.pve.read_inventory(node, &read_plan.avoided_members)).await;
+            seen.proxmox = observe_one("Proxmox", ports.pve.read_inventory(node, &read_plan.avoided_members)).await;
         }
         if let Some(previous) = previous.inventory.get(node) {
             keep_list_until_next_is_read(&mut seen.proxmox, &previous.proxmox);
@@ -104,24 +103,23 @@ async fn read_node_inventories(
     avoided_nodes: &BTreeSet<NodeName>,
     is_offline: bool,
     now: Time,
-    timeout: Duration,
 ) -> NodeInventories {
     let proxmox = async {
         // Skip a node that is off, because the request would only time out and delay the whole observation.
         if is_offline {
             Seen::<PartInventory>::NotAsked
         } else {
-            read_with_timeout("Proxmox", timeout, ports.pve.read_inventory(node, avoided_nodes)).await
+            observe_one("Proxmox", ports.pve.read_inventory(node, avoided_nodes)).await
         }
     };
-    let (proxmox, bmc) = tokio::join!(proxmox, read_bmc_inventory(ports, node, timeout));
+    let (proxmox, bmc) = tokio::join!(proxmox, read_bmc_inventory(ports, node));
     NodeInventories { asked_at: now, proxmox, bmc }
 }
 
-async fn read_bmc_inventory(ports: &Ports, node: &NodeName, timeout: Duration) -> Seen<PartInventory> {
+async fn read_bmc_inventory(ports: &Ports, node: &NodeName) -> Seen<PartInventory> {
     match &ports.bmc {
         None => bmc_not_configured_reading(),
-        Some(bmc) => read_with_timeout("the BMC", timeout, bmc.read_inventory(node)).await,
+        Some(bmc) => observe_one("the BMC", bmc.read_inventory(node)).await,
     }
 }
 
@@ -131,25 +129,17 @@ pub(super) async fn read_bmc_views(
     read_plan: &ReadPlan,
     state: &StoredState,
     case_needs_bmc: impl Fn(&Case) -> bool,
-    timeout: Duration,
 ) -> BTreeMap<NodeName, Seen<BmcView>> {
     let Some(bmc) = &ports.bmc else { return BTreeMap::new() };
     let asks = |node: &&NodeName| {
         state.cases.iter().any(|case| &case.node == *node && case_needs_bmc(case))
             || state.outages.iter().any(|outage| &outage.node == *node)
     };
-    let answers =
-        read_plan.bmc.iter().filter(asks).map(|node| async move {
-            (node.clone(), read_with_timeout("the BMC", timeout, bmc.observe_bmc(node)).await)
-        });
-    join_all(answers).await.into_iter().collect()
-}
-
-async fn read_with_timeout<T>(source_name: &str, timeout: Duration, read: impl Future<Output = Seen<T>>) -> Seen<T> {
-    match tokio::time::timeout(timeout, read).await {
-        Ok(seen) => seen,
-        Err(_) => PortError::TooSlow(format!("{source_name} did not answer within {} s", timeout.as_secs())).into(),
+    let mut reads = Reads::all_at_once();
+    for node in read_plan.bmc.iter().filter(asks) {
+        reads.add(node.clone(), observe_one("the BMC", bmc.observe_bmc(node)));
     }
+    reads.collect().await
 }
 
 fn bmc_not_configured_reading<T>() -> Seen<T> {

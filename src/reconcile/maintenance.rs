@@ -2,21 +2,18 @@
 
 use std::time::Duration;
 
-use futures::future::join_all;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::ReadPlan;
 use pitlane_model::observed::PveView;
-use pitlane_model::observed::maintenance_api::{MaintenanceApiView, MaintenanceCallSupport};
+use pitlane_model::observed::maintenance_api::MaintenanceApiView;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::rules::Rules;
-use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::time::is_within_last;
+use pitlane_model::seen::PortError;
 use pitlane_ports::MaintenanceCallError;
-use tokio::time::timeout;
 use tracing::info;
 
 use super::Ports;
-use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
+use super::reader::Reads;
 
 /// A node's answer changes only with an upgrade or a new role, and each probe is a line in its access log.
 const PROBE_AGAIN_AFTER: Duration = Duration::from_secs(60);
@@ -33,35 +30,15 @@ pub(super) async fn read_maintenance_api(
     }
     // A call to an offline node would hold up every turn.
     let was_offline = |node: &NodeName| previous.first.last_value().is_some_and(|cluster| !cluster.is_online(node));
-    let mut probes = Vec::new();
+    let mut probes = Reads::all_at_once();
     for node in read_plan.nodes.iter().filter(|node| !was_offline(node)) {
-        probes.push(reuse_or_probe_call(ports, node, previous.maintenance.calls.get(node)));
+        let earlier = previous.maintenance.calls.get(node);
+        let call = ports.pve.read_maintenance_call_support(node);
+        probes.add(node.clone(), ports.reader().reuse_or_read(earlier, PROBE_AGAIN_AFTER, "Proxmox", call));
     }
-    let requests = read_with_timeout(ports, ports.pve.read_maintenance_requests(&read_plan.avoided_members));
-    let (calls, requests) = tokio::join!(join_all(probes), requests);
-    MaintenanceApiView { calls: calls.into_iter().collect(), requests }
-}
-
-async fn reuse_or_probe_call(
-    ports: &Ports,
-    node: &NodeName,
-    earlier: Option<&Seen<MaintenanceCallSupport>>,
-) -> (NodeName, Seen<MaintenanceCallSupport>) {
-    let is_recent = |at| is_within_last(ports.clock.now(), at, PROBE_AGAIN_AFTER);
-    let support = match earlier.filter(|seen| seen.observed_at().is_some_and(is_recent)) {
-        Some(recent) => recent.clone(),
-        None => read_with_timeout(ports, ports.pve.read_maintenance_call_support(node)).await,
-    };
-    (node.clone(), support)
-}
-
-async fn read_with_timeout<T>(ports: &Ports, read: impl Future<Output = Result<T, PortError>>) -> Seen<T> {
-    let at = ports.clock.now();
-    match timeout(SOURCE_TIMEOUT, read).await {
-        Ok(Ok(value)) => Seen::known(value, at),
-        Ok(Err(why)) => why.into(),
-        Err(_) => timed_out_reading("Proxmox"),
-    }
+    let requests = ports.reader().read("Proxmox", ports.pve.read_maintenance_requests(&read_plan.avoided_members));
+    let (calls, requests) = tokio::join!(probes.collect(), requests);
+    MaintenanceApiView { calls, requests }
 }
 
 /// Falls back to the helper only if the API certainly did not execute the request. HA's refusal stands, a lost answer is

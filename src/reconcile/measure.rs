@@ -18,7 +18,7 @@ use pitlane_model::state::StoredState;
 use tracing::debug;
 
 use super::Ports;
-use super::observe::SOURCE_TIMEOUT;
+use super::reader::TimeLimit;
 
 /// The maximum number of logs per batch. They are read sequentially, because a drain needs the node's workers for its
 /// migrations.
@@ -149,6 +149,5 @@ async fn log_readability_and_migration_measurement(
 
 pub(super) async fn read_log_in_time(ports: &Ports, state: &StoredState, task: &PveTask) -> Result<TaskLog, PortError> {
     let under_maintenance = pitlane_decide::plan_reads(state).avoided_members;
-    let log = tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_task_log(&task.upid, &under_maintenance)).await;
-    log.unwrap_or_else(|_| Err(PortError::TooSlow("Proxmox did not answer in time".to_owned())))
+    TimeLimit::OF_SOURCE.wait_for("Proxmox", ports.pve.read_task_log(&task.upid, &under_maintenance)).await?
 }

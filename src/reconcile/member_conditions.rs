@@ -4,14 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use futures::{StreamExt, stream};
+use futures::FutureExt;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{NetworkAndServices, NodeSurvey};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::{Time, age_at};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 use super::Ports;
+use super::reader::{Reads, TimeLimit};
 
 /// It is short, because a container that is moved to a node without its storage or bridge does not start.
 pub(super) const CONDITION_REREAD_AFTER: Duration = Duration::from_secs(30);
@@ -33,11 +34,14 @@ pub(super) async fn update_member_conditions(
 ) {
     let now = ports.clock.now();
     let deadline = Instant::now() + CONDITIONS_TIMEOUT;
-    let mut reads = Vec::new();
+    let mut reads = Reads::at_once(MEMBERS_AT_ONCE).begun_by(deadline - CONDITIONS_TIMEOUT / 2);
     for node in due_members(surveys, needed_at) {
-        reads.push(read_condition(ports, node, avoid, deadline, needs_services));
+        reads.add(
+            node.clone(),
+            read_condition(ports, node, avoid, TimeLimit::AllCalls(deadline), needs_services).map(Some),
+        );
     }
-    let answers: BTreeMap<_, _> = stream::iter(reads).buffer_unordered(MEMBERS_AT_ONCE).collect().await;
+    let answers = reads.collect().await;
 
     for (node, seen) in surveys.values_mut().flat_map(|survey| &mut survey.machines) {
         let Seen::Known { value: machine, at } = seen else { continue };
@@ -55,25 +59,17 @@ fn due_members(surveys: &BTreeMap<NodeName, NodeSurvey>, now: Time) -> BTreeSet<
     due.map(|(node, _)| node.clone()).collect()
 }
 
-/// Skips the node if too little time is left: a time-out would wrongly suggest that its storages hang.
 async fn read_condition(
     ports: &Ports,
     node: NodeName,
     avoid: &BTreeSet<NodeName>,
-    deadline: Instant,
+    limit: TimeLimit,
     needs_services: bool,
-) -> (NodeName, Option<MemberCondition>) {
-    if Instant::now() + CONDITIONS_TIMEOUT / 2 >= deadline {
-        return (node, None);
-    }
-
-    let (storages, network_and_services) = tokio::join!(
-        timeout_at(deadline, ports.pve.read_inactive_storages(&node, avoid)),
-        timeout_at(deadline, ports.pve.read_network_and_services(&node, avoid, needs_services)),
+) -> MemberCondition {
+    let storages_name = format!("{node}'s storages");
+    let (storages, network) = tokio::join!(
+        limit.wait_for(&storages_name, ports.pve.read_inactive_storages(&node, avoid)),
+        limit.wait_for(node.as_str(), ports.pve.read_network_and_services(&node, avoid, needs_services)),
     );
-    let condition = MemberCondition {
-        inactive_storages: storages.unwrap_or_else(|_| Err(PortError::TooSlow(format!("{node}'s storages")))),
-        network_and_services: network_and_services.unwrap_or_default(),
-    };
-    (node, Some(condition))
+    MemberCondition { inactive_storages: storages.flatten(), network_and_services: network.unwrap_or_default() }
 }

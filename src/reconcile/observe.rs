@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
-use futures::future::join_all;
 use pitlane_decide::ReadShortcuts;
 use pitlane_model::case::{Case, Phase, Worker};
 use pitlane_model::clock::STEP_MIN;
@@ -24,11 +23,10 @@ use pitlane_model::time::{Period, Time, age_at, time_after, time_before};
 use pitlane_model::wait::ReadingSource;
 
 use super::ceph::{CephReadings, detect_undeclared_ceph, observe_ceph};
+use super::reader::{Reads, SOURCE_TIMEOUT, TimeLimit, observe_one};
 use super::reused_guests::{add_skipped_guests, list_reusable_guests, were_guests_cut_short};
 use super::{Ports, alarms, budget_slots, clock_check, machines, recovery, rounds, silences, storage_readings, survey};
 
-/// The timeout of each source. All readings must still be fresh when the slowest arrives.
-pub(super) const SOURCE_TIMEOUT: Duration = Duration::from_secs(11);
 /// No further pass over the guests of a large node begins after this time.
 const LAST_PASS_BEGINS_WITHIN: Duration = Duration::from_secs(48);
 /// The time for finding a member with quorum if one node is avoided. It adds to [`SOURCE_TIMEOUT`].
@@ -161,17 +159,11 @@ async fn observe_once(
         read_sensors(ports, rules, read_plan, state),
         read_work_orders(ports, read_plan, state),
         super::descriptions::read_descriptions(ports, read_plan, state, previous, now),
-        machines::read_inventories(ports, read_plan, state, previous, SOURCE_TIMEOUT),
-        machines::read_bmc_views(
-            ports,
-            read_plan,
-            state,
-            |case| match case.worker() {
-                Worker::Technician => uses_locate_led(rules, case),
-                Worker::Helper(_) => true,
-            },
-            SOURCE_TIMEOUT
-        ),
+        machines::read_inventories(ports, read_plan, state, previous),
+        machines::read_bmc_views(ports, read_plan, state, |case| match case.worker() {
+            Worker::Technician => uses_locate_led(rules, case),
+            Worker::Helper(_) => true,
+        }),
         survey::read_surveys(ports, read_plan, previous, shortcuts, now),
         budget_slots::read_budget_slots(ports, rules),
         read_customers(ports, state),
@@ -334,16 +326,18 @@ async fn allow_one_member_if_all_are_avoided(
 }
 
 async fn observe_proxmox(ports: &Ports, read_plan: &ReadPlan, state: &StoredState) -> PveView {
-    let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
+    let limit = TimeLimit::for_all_calls(SOURCE_TIMEOUT);
     let usual = ports.pve.observe_by_plan(read_plan, &read_plan.avoided_members);
-    let Ok(view) = tokio::time::timeout_at(deadline, usual).await else {
-        return PveView { first: timed_out_reading("Proxmox"), ha: timed_out_reading("Proxmox"), ..PveView::default() };
+    let view = match TimeLimit::OF_SOURCE.wait_for("Proxmox", usual).await {
+        Ok(view) => view,
+        Err(late) => return PveView { first: late.clone().into(), ha: late.into(), ..PveView::default() },
     };
     let only_waits = !read_plan.avoided_members.is_empty() && !state.cases.iter().any(Case::is_holding_node);
     if view.first.last_value().is_some() || !only_waits {
         return view;
     }
-    tokio::time::timeout_at(deadline, observe_if_one_member_online(ports, read_plan))
+    limit
+        .wait_for("Proxmox", observe_if_one_member_online(ports, read_plan).boxed())
         .await
         .ok()
         .flatten()
@@ -366,10 +360,7 @@ async fn read_customers(ports: &Ports, state: &StoredState) -> Seen<Arc<Customer
     let has_outage = state.outages.iter().any(|outage| outage.guests_settled_at.is_none());
     let needed = !state.cases.is_empty() || !state.requests.is_empty() || has_round || has_outage;
     let Some(mailing) = ports.mailing.as_ref().filter(|_| needed) else { return Seen::NotAsked };
-    match tokio::time::timeout(SOURCE_TIMEOUT, mailing.customers.load_customers()).await {
-        Ok(list) => list.map_or_else(Seen::from, |list| Seen::known(list, ports.clock.now())),
-        Err(_) => timed_out_reading("the list of customers"),
-    }
+    ports.reader().read("the list of customers", mailing.customers.load_customers()).await
 }
 
 /// Returns the helper's status, and whether it is the one of `previous`.
@@ -390,8 +381,7 @@ async fn observe_helper(
         return (previous.helper.clone(), true);
     }
 
-    let status = tokio::time::timeout(SOURCE_TIMEOUT, helper.read_helper_status(&read_plan.avoided_members)).await;
-    (status.unwrap_or_else(|_| timed_out_reading("the root helper")), false)
+    (observe_one("the root helper", helper.read_helper_status(&read_plan.avoided_members)).await, false)
 }
 
 async fn read_sensors(
@@ -411,15 +401,13 @@ async fn read_sensors(
         let case = state.cases.iter().find(|case| case.node == fault.node)?;
         rules.policy_for_fault(&case.policy, &fault.class)?.sensor.as_ref()
     };
-    let reads = read_plan.faults.iter().filter_map(|fault| query(fault).map(|query| (fault, query)));
-    let answers = reads.map(|(fault, query)| async move {
-        let seen = match tokio::time::timeout(SOURCE_TIMEOUT, sensors.read_sensor(fault, query)).await {
-            Ok(seen) => seen,
-            Err(_) => timed_out_reading("the sensor"),
-        };
-        (fault.clone(), seen)
-    });
-    join_all(answers).await.into_iter().collect()
+    let mut reads = Reads::all_at_once();
+    for fault in &read_plan.faults {
+        if let Some(query) = query(fault) {
+            reads.add(fault.clone(), observe_one("the sensor", sensors.read_sensor(fault, query)));
+        }
+    }
+    reads.collect().await
 }
 
 async fn read_work_orders(
@@ -427,8 +415,9 @@ async fn read_work_orders(
     read_plan: &ReadPlan,
     state: &StoredState,
 ) -> BTreeMap<pitlane_model::ids::CaseId, Seen<pitlane_model::observed::WorkOrderView>> {
-    let answers = read_plan.work_orders.iter().map(|case| async move {
-        let asked = async {
+    let mut reads = Reads::all_at_once();
+    for case in &read_plan.work_orders {
+        let call = async move {
             let opened =
                 state.ledger.get(&StepId::new(*case, &StepKey::OPEN_WORK_ORDER)).map(|attempt| &attempt.outcome);
             if let Some(StepOutcome::Done { ticket: Some(ticket) }) = opened {
@@ -436,13 +425,9 @@ async fn read_work_orders(
             }
             ports.tickets.observe_work_order(*case).await
         };
-        let seen = match tokio::time::timeout(SOURCE_TIMEOUT, asked).await {
-            Ok(seen) => seen,
-            Err(_) => timed_out_reading("the ticket system"),
-        };
-        (*case, seen)
-    });
-    join_all(answers).await.into_iter().collect()
+        reads.add(*case, observe_one("the ticket system", call.boxed()));
+    }
+    reads.collect().await
 }
 
 pub(super) async fn has_kill_file(ports: &Ports) -> bool {
@@ -458,10 +443,6 @@ async fn find_kill_files(ports: &Ports) -> Vec<String> {
         }
     }
     found
-}
-
-pub(super) fn timed_out_reading<T>(source_name: &str) -> Seen<T> {
-    PortError::TooSlow(format!("{source_name} did not answer within {} s", SOURCE_TIMEOUT.as_secs())).into()
 }
 
 fn record_read_metrics(ports: &Ports, observed: &Observed) {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use futures::future::join_all;
 use pitlane_decide::Cleared;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
@@ -11,7 +10,7 @@ use pitlane_model::rules::Rules;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 
-use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
+use super::reader::{Reads, observe_one};
 use super::{Ports, Reconciler, act};
 
 pub(super) async fn read_power_states(
@@ -20,14 +19,11 @@ pub(super) async fn read_power_states(
     state: &StoredState,
 ) -> BTreeMap<NodeName, Seen<PowerReading>> {
     let Some(bmc) = &ports.bmc else { return BTreeMap::new() };
-    let mut readings = Vec::new();
+    let mut reads = Reads::all_at_once();
     for (node, serial) in pitlane_decide::recovery::plan_power_reads(state, rules) {
-        readings.push(async move {
-            let reading = tokio::time::timeout(SOURCE_TIMEOUT, bmc.observe_power(node, serial)).await;
-            (node.clone(), reading.unwrap_or_else(|_| timed_out_reading("the BMC")))
-        });
+        reads.add(node.clone(), observe_one("the BMC", bmc.observe_power(node, serial)));
     }
-    join_all(readings).await.into_iter().collect()
+    reads.collect().await
 }
 
 impl Reconciler {

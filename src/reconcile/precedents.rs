@@ -15,7 +15,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use pitlane_ports::RecordPort;
 
-use crate::observe::{SOURCE_TIMEOUT, timed_out_reading};
+use crate::reader::{SOURCE_TIMEOUT, TimeLimit};
 
 /// The records of each cluster that this process serves. Clones share their content.
 #[derive(Clone, Default)]
@@ -35,15 +35,12 @@ impl FleetRecords {
     ) -> BTreeMap<ClusterName, Seen<PrecedentEvidence>> {
         let clusters: BTreeSet<&ClusterName> =
             files.into_iter().filter_map(|file| file.after.as_ref()).map(|after| &after.cluster).collect();
-        let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
+        let limit = TimeLimit::for_all_calls(SOURCE_TIMEOUT);
         let mut all = BTreeMap::new();
         for cluster in clusters {
             let known = previous.precedents.get(cluster).and_then(Seen::last_value);
-            let seen = match tokio::time::timeout_at(deadline, self.read_evidence(cluster, known)).await {
-                Ok(answer) => answer.map_or_else(Seen::from, |evidence| Seen::known(evidence, now)),
-                Err(_) => timed_out_reading("the store"),
-            };
-            all.insert(cluster.clone(), seen);
+            let answer = limit.wait_for("the store", Box::pin(self.read_evidence(cluster, known))).await.flatten();
+            all.insert(cluster.clone(), answer.map_or_else(Seen::from, |evidence| Seen::known(evidence, now)));
         }
         all
     }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use futures::future::join_all;
 use pitlane_decide::Cleared;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::ReadPlan;
@@ -12,21 +11,18 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::MigrationRequest;
 use tracing::warn;
 
-use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
+use super::reader::Reads;
 use super::{Ports, act};
 
 pub(super) async fn read_restore_jobs(ports: &Ports, plan: &ReadPlan) -> BTreeMap<NodeName, Seen<NodeRestoreJobs>> {
-    let readings = plan.restore_jobs.iter().map(|node| async move { (node.clone(), read_jobs_of(node, ports).await) });
-    join_all(readings).await.into_iter().collect()
-}
-
-async fn read_jobs_of(node: &NodeName, ports: &Ports) -> Seen<NodeRestoreJobs> {
-    let Some(script) = &ports.restore else { return missing_key().into() };
-    let at = ports.clock.now();
-    match tokio::time::timeout(SOURCE_TIMEOUT, script.read_restore_jobs(node)).await {
-        Ok(answer) => answer.map_or_else(Seen::from, |jobs| Seen::known(jobs, at)),
-        Err(_) => timed_out_reading(node.as_str()),
+    let Some(script) = &ports.restore else {
+        return plan.restore_jobs.iter().map(|node| (node.clone(), missing_key().into())).collect();
+    };
+    let mut reads = Reads::all_at_once();
+    for node in &plan.restore_jobs {
+        reads.add(node.clone(), ports.reader().read(node.as_str(), script.read_restore_jobs(node)));
     }
+    reads.collect().await
 }
 
 /// Makes the calls of a committed decision, in order. If one fails, the next turn sees that the node does not report the

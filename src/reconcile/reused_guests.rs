@@ -14,7 +14,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
 
 use super::Ports;
-use super::observe::SOURCE_TIMEOUT;
+use super::reader::SOURCE_TIMEOUT;
 
 /// It leaves the turn a minute before the decision would refuse the reading.
 const REREAD_AFTER: Duration = REUSED_GUEST_MAX_AGE.saturating_sub(Duration::from_secs(60));

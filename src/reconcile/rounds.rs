@@ -17,7 +17,8 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
 use tracing::warn;
 
-use super::observe::{SOURCE_TIMEOUT, observe_all, timed_out_reading};
+use super::observe::observe_all;
+use super::reader::Reads;
 use super::{FleetRecords, Ports, StoreCache, act};
 
 /// The maximum number of ssh processes per turn. Nodes beyond this limit are read in later turns.
@@ -39,11 +40,11 @@ pub(super) async fn refresh_stale_software_readings(
             _ => due.push(node),
         }
     }
-    let answers = due
-        .into_iter()
-        .take(SSH_CALLS_MAX)
-        .map(|node| async move { (node.clone(), read_node_software(ports, node).await) });
-    all.extend(join_all(answers).await);
+    let mut reads = Reads::all_at_once();
+    for node in due.into_iter().take(SSH_CALLS_MAX) {
+        reads.add(node.clone(), read_node_software(ports, node));
+    }
+    all.extend(reads.collect().await);
     all
 }
 
@@ -51,11 +52,7 @@ async fn read_node_software(ports: &Ports, node: &NodeName) -> Seen<NodeSoftware
     let Some(helper) = &ports.helper else {
         return PortError::NotConfigured("no root helper is configured".to_owned()).into();
     };
-    let at = ports.clock.now();
-    match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_software(node)).await {
-        Ok(answer) => answer.map_or_else(Seen::from, |software| Seen::known(software, at)),
-        Err(_) => timed_out_reading(node.as_str()),
-    }
+    ports.reader().read(node.as_str(), helper.read_software(node)).await
 }
 
 /// Makes the calls of a committed decision. If one fails, the next turn sees that the node does not list the job, and
@@ -78,10 +75,7 @@ pub(super) async fn read_running_tasks(ports: &Ports, read_plan: &ReadPlan) -> S
     if !read_plan.running_tasks && !may_place_guests {
         return Seen::NotAsked;
     }
-    match tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_running_tasks(&read_plan.avoided_members)).await {
-        Ok(answer) => answer.map_or_else(Seen::from, |tasks| Seen::known(tasks, ports.clock.now())),
-        Err(_) => timed_out_reading("Proxmox"),
-    }
+    ports.reader().read("Proxmox", ports.pve.read_running_tasks(&read_plan.avoided_members)).await
 }
 
 /// Plans a round as the turns would, but stores nothing. The inner error says what is wrong with the round file.

@@ -10,7 +10,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
 
 use super::Ports;
-use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
+use super::reader::observe_one;
 
 /// The minimum time between two reads of the silences. Reading them in every turn, ten seconds apart, is not needed.
 const POLL_INTERVAL: Duration = Duration::from_secs(30);
@@ -34,7 +34,5 @@ pub(super) async fn read_silences(
     if is_recent {
         return previous.silences.clone();
     }
-    tokio::time::timeout(SOURCE_TIMEOUT, alarms.list_silences())
-        .await
-        .unwrap_or_else(|_| timed_out_reading("Alertmanager"))
+    observe_one("Alertmanager", alarms.list_silences()).await
 }

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::FutureExt;
 use futures::future::join_all;
 use pitlane_decide::ReadShortcuts;
 use pitlane_decide::recovery::has_current_backup_lists;
@@ -22,7 +21,8 @@ use pitlane_model::time::{Time, age_at};
 
 use super::backup_lists::{BackupListLimit, BackupLister, LONG_LIST_TIMEOUT};
 use super::member_conditions::{CONDITION_REREAD_AFTER, update_member_conditions};
-use super::observe::{SOURCE_TIMEOUT, advance_observation_to_now};
+use super::observe::advance_observation_to_now;
+use super::reader::{SOURCE_TIMEOUT, TimeLimit};
 use super::{Ports, Reconciler};
 
 /// How often backups are listed again, so a backup that has just ended is seen after this time at the latest.
@@ -103,15 +103,15 @@ pub(super) async fn read_surveys(
 
 async fn read_survey_for_return(ports: &Ports, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
     let now = ports.clock.now();
-    let survey = tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.survey_node_without_backups(node, avoid)).await;
-    survey.unwrap_or_else(|_| timed_out_survey(now))
+    let survey = TimeLimit::OF_SOURCE.wait_for("Proxmox", ports.pve.survey_node_without_backups(node, avoid)).await;
+    survey.unwrap_or_else(|late| failed_survey(now, late))
 }
 
 async fn read_survey_within_turn(ports: &Ports, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
     let now = ports.clock.now();
-    match tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.survey_node(node, avoid)).await {
+    match TimeLimit::OF_SOURCE.wait_for("Proxmox", ports.pve.survey_node(node, avoid)).await {
         Ok(survey) => NodeSurvey { lacks_hidden_backups: BackupLister::from_ports(ports).has_sources(), ..survey },
-        Err(_) => timed_out_survey(now),
+        Err(late) => failed_survey(now, late),
     }
 }
 
@@ -168,8 +168,7 @@ pub(super) fn is_survey_complete(survey: &NodeSurvey) -> bool {
         && survey.machines.values().all(|machine| machine.last_value().is_some())
 }
 
-fn timed_out_survey(asked_at: Time) -> NodeSurvey {
-    let why = PortError::TooSlow(format!("Proxmox did not answer within {} s", SOURCE_TIMEOUT.as_secs()));
+fn failed_survey(asked_at: Time, why: PortError) -> NodeSurvey {
     let replicas = why.clone().into();
     NodeSurvey { asked_at, replicas, stores: why.into(), lacks_hidden_backups: false, machines: BTreeMap::new() }
 }

@@ -4,16 +4,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use futures::{StreamExt, stream};
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::description::{LinkReading, NodeLinks};
+use pitlane_model::observed::description::LinkReading;
 use pitlane_model::observed::{NodeCapabilities, NodeSurvey};
-use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::seen::Seen;
 use pitlane_model::time::{Time, age_at};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 use super::Ports;
 use super::descriptions::read_node_links;
+use super::reader::{Reads, TimeLimit};
 use super::rounds::SSH_CALLS_MAX;
 
 /// For all members together. It is short, because a verdict does not need the links.
@@ -23,11 +23,15 @@ const REREAD_UNLINKED_AFTER: Duration = Duration::from_secs(30);
 pub(super) async fn add_links(surveys: &mut BTreeMap<NodeName, NodeSurvey>, ports: &Ports, deadline: Instant) {
     let now = ports.clock.now();
     let deadline = deadline.min(Instant::now() + LINKS_TIMEOUT);
-    let mut reads = Vec::new();
-    for node in due_nodes(surveys, now) {
-        reads.push(read_links(ports, node, deadline));
+    let reader = ports.reader_with(TimeLimit::AllCalls(deadline));
+    let due = due_nodes(surveys, now);
+    // A node for which too little time is left is asked in the next turn.
+    let mut reads = Reads::at_once(SSH_CALLS_MAX).begun_by(deadline - LINKS_TIMEOUT / 2);
+    for node in &due {
+        reads.add(node, read_node_links(ports, reader, node));
     }
-    let answers: BTreeMap<_, _> = stream::iter(reads).buffer_unordered(SSH_CALLS_MAX).collect().await;
+    let answers = reads.collect().await;
+
     for (node, seen) in surveys.values_mut().flat_map(|survey| &mut survey.machines) {
         let Seen::Known { value: machine, .. } = seen else { continue };
         let links = match answers.get(node) {
@@ -49,14 +53,4 @@ fn is_due(machine: &NodeCapabilities, now: Time) -> bool {
     let Some(reading) = &machine.link_reading else { return true };
     age_at(now, reading.asked_at) >= REREAD_UNLINKED_AFTER
         && machine.bridges.iter().any(|bridge| machine.is_unlinked(bridge))
-}
-
-/// A node for which too little time is left is asked in the next turn.
-async fn read_links(ports: &Ports, node: NodeName, deadline: Instant) -> (NodeName, Seen<NodeLinks>) {
-    if Instant::now() + LINKS_TIMEOUT / 2 > deadline {
-        return (node, Seen::NotAsked);
-    }
-    let answer = timeout_at(deadline, read_node_links(ports, &node)).await;
-    let links = answer.unwrap_or_else(|_| PortError::TooSlow(format!("{node}'s links")).into());
-    (node, links)
 }

@@ -7,6 +7,7 @@ use pitlane_model::seen::PortError;
 use pitlane_ports::{BmcMonitorPort, Clock, DiskMonitorPort};
 
 use crate::Ports;
+use crate::reader::TimeLimit;
 
 /// These deadlines are longer than the adapters' own. Proxmox gives up a call to another node after 30 s, and the call
 /// may wait as long for a connection.
@@ -36,8 +37,7 @@ pub(super) async fn read_with_deadline(ports: MonitorPorts<'_>, target: &ReadTar
         ReadTarget::Node(_, read) if read.source().is_from_bmc() => ("the BMC", BMC_DEADLINE),
         _ => ("Proxmox", PROXMOX_DEADLINE),
     };
-    let too_slow = |_| Err(PortError::TooSlow(format!("{system} did not answer within {} s", deadline.as_secs())));
-    tokio::time::timeout(deadline, call_port(ports, target)).await.unwrap_or_else(too_slow)
+    TimeLimit::EachCall(deadline).wait_for(system, Box::pin(call_port(ports, target))).await?
 }
 
 async fn call_port(ports: MonitorPorts<'_>, target: &ReadTarget) -> Result<ReadAnswer, PortError> {

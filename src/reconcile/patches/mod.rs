@@ -21,15 +21,16 @@ use schedule::ReadSchedule;
 use storage::NodeReading;
 use tokio::sync::Mutex;
 
+use crate::reader::TimeLimit;
 use crate::{Ports, Reconciler, TurnInputs, lease};
 
 /// How many nodes are asked at a time over SSH, or BMCs. Proxmox is asked about one, so that a turn finds a free
 /// connection to each member.
 const READS_AT_ONCE: usize = 4;
 const NODES_PER_WRITE: usize = 16;
-/// These deadlines are longer than the adapters' own.
-const SOFTWARE_DEADLINE: Duration = Duration::from_secs(120);
-const FIRMWARE_DEADLINE: Duration = Duration::from_secs(480);
+/// These limits are longer than the adapters' own.
+const SOFTWARE_LIMIT: TimeLimit = TimeLimit::EachCall(Duration::from_secs(120));
+const FIRMWARE_LIMIT: TimeLimit = TimeLimit::EachCall(Duration::from_secs(480));
 /// A BMC's failure is not retried early, because wrong passwords lock its account.
 const SOFTWARE_RETRY_AFTER: Duration = Duration::from_secs(300);
 
@@ -45,7 +46,7 @@ pub(super) struct PatchTracker {
 }
 
 #[derive(Clone, Copy)]
-enum PatchTask {
+pub(crate) enum PatchTask {
     AdoptTurnReadings,
     ReadSoftware,
     ReadFirmware,
@@ -62,39 +63,25 @@ impl Reconciler {
         })
     }
 
-    /// Refreshes the patch state after each turn, for as long as turns run. A slow task delays neither of the others.
-    pub(super) async fn maintain_patch_state(&self) {
-        tokio::join!(
-            self.repeat_patch_task(PatchTask::AdoptTurnReadings),
-            self.repeat_patch_task(PatchTask::ReadSoftware),
-            self.repeat_patch_task(PatchTask::ReadFirmware),
-        );
-    }
-
-    async fn repeat_patch_task(&self, task: PatchTask) {
-        let mut turns = self.subscribe_snapshots();
-        // The first turn may have ended before this task was first polled.
-        turns.mark_changed();
-        while turns.changed().await.is_ok() {
-            self.run_patch_task(task).await;
-        }
-    }
-
-    async fn run_patch_task(&self, task: PatchTask) {
-        let inputs = self.current_inputs();
-        let snapshot = Arc::clone(&self.snapshot.borrow());
-        let Some(cluster) = snapshot.observed.pve.first.last_value().filter(|cluster| cluster.quorate) else { return };
-        if snapshot.failing.is_some() || !lease::may_start_action(&*inputs.ports.lease) {
-            return;
-        }
-        let stored = match task {
-            PatchTask::AdoptTurnReadings => self.adopt_turn_readings(&inputs.ports, &snapshot, cluster).await,
-            PatchTask::ReadSoftware => self.read_due_software(&inputs, &snapshot, cluster).await,
-            PatchTask::ReadFirmware => self.read_due_firmware(&inputs, &snapshot, cluster).await,
-        };
-        if let Err(error) = stored {
-            tracing::warn!("the nodes' patch state cannot be stored: {error}");
-        }
+    pub(crate) fn run_patch_task(&self, task: PatchTask) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let inputs = self.current_inputs();
+            let snapshot = Arc::clone(&self.snapshot.borrow());
+            let Some(cluster) = snapshot.observed.pve.first.last_value().filter(|cluster| cluster.quorate) else {
+                return;
+            };
+            if snapshot.failing.is_some() || !lease::may_start_action(&*inputs.ports.lease) {
+                return;
+            }
+            let stored = match task {
+                PatchTask::AdoptTurnReadings => self.adopt_turn_readings(&inputs.ports, &snapshot, cluster).await,
+                PatchTask::ReadSoftware => self.read_due_software(&inputs, &snapshot, cluster).await,
+                PatchTask::ReadFirmware => self.read_due_firmware(&inputs, &snapshot, cluster).await,
+            };
+            if let Err(error) = stored {
+                tracing::warn!("the nodes' patch state cannot be stored: {error}");
+            }
+        })
     }
 
     /// Uses what the last turn read for a round, so that the round's work shows at once. It also forgets the nodes that
@@ -196,12 +183,16 @@ async fn read_software(
     let at = ports.clock.now();
     let answer = match (&ports.helper, source) {
         _ if !cluster.is_online(node) => Err("the node is offline".to_owned()),
-        (Some(helper), PatchSource::Helper) => await_with_deadline(SOFTWARE_DEADLINE, helper.read_software(node))
+        (Some(helper), PatchSource::Helper) => SOFTWARE_LIMIT
+            .wait_for(node.as_str(), helper.read_software(node))
             .await
+            .flatten()
             .map(|software| SoftwareReading::Helper(Box::new(software)))
             .map_err(|why| format!("pitlane-work: {why}")),
-        _ => await_with_deadline(SOFTWARE_DEADLINE, ports.pve.read_package_versions(node, avoided_nodes))
+        _ => SOFTWARE_LIMIT
+            .wait_for(node.as_str(), ports.pve.read_package_versions(node, avoided_nodes))
             .await
+            .flatten()
             .map(SoftwareReading::ProxmoxApi)
             .map_err(|why| format!("hand.work_key is not configured, and Proxmox's API fails: {why}")),
     };
@@ -211,7 +202,7 @@ async fn read_software(
 async fn read_firmware(ports: &Ports, node: &NodeName) -> (NodeName, Time, NodeReading) {
     let at = ports.clock.now();
     let answer: Option<Result<FirmwareVersions, PortError>> = match &ports.bmc_monitor {
-        Some(bmcs) => Some(await_with_deadline(FIRMWARE_DEADLINE, bmcs.read_firmware(node)).await),
+        Some(bmcs) => Some(FIRMWARE_LIMIT.wait_for("the BMC", bmcs.read_firmware(node)).await.flatten()),
         None => None,
     };
     let answer = match answer {
@@ -221,12 +212,4 @@ async fn read_firmware(ports: &Ports, node: &NodeName) -> (NodeName, Time, NodeR
         Some(answer) => answer.map_err(|why| format!("BMC: {why}")),
     };
     (node.clone(), at, NodeReading::Firmware(answer))
-}
-
-async fn await_with_deadline<T>(
-    deadline: Duration,
-    read: impl Future<Output = Result<T, PortError>>,
-) -> Result<T, PortError> {
-    let too_slow = |_| Err(PortError::TooSlow(format!("no answer within {} s", deadline.as_secs())));
-    tokio::time::timeout(deadline, read).await.unwrap_or_else(too_slow)
 }
