@@ -1,9 +1,6 @@
-//! The jobs that a node's helper runs for a round, and the calls that send them.
+//! The jobs that a node's helper runs for a round.
 
 use serde::{Deserialize, Serialize};
-
-use crate::ids::NodeName;
-use crate::time::Time;
 
 /// A job that the helper starts on a node. The node refuses it if the hash does not match its pending upgrade or its
 /// script.
@@ -47,16 +44,6 @@ impl HelperJob {
     pub fn name(&self) -> &'static str {
         self.kind().name()
     }
-}
-
-/// A request to start a job that belongs to no case. It is sent after the decision is committed, and may be repeated.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WorkCall {
-    pub node: NodeName,
-    pub id: String,
-    pub job: HelperJob,
-    /// The call is not made after this time.
-    pub not_after: Time,
 }
 
 /// A [`HelperJob`] without its arguments.

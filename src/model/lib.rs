@@ -10,6 +10,7 @@ mod as_text;
 pub mod assessment;
 pub mod attendance;
 pub mod calendar;
+pub mod call;
 pub mod case;
 pub mod ceph_codes;
 pub mod certificate_pin;

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::alert::AlertEpisodes;
 use crate::alert::silence::SilencesView;
+use crate::call::CallReport;
 use crate::clock::ClockStatus;
-use crate::cluster_stop::StopCallReport;
 use crate::customers::CustomerList;
 use crate::fault::FaultKey;
 use crate::ids::{CaseId, GuestId, HostName, NodeName, OsdId};
@@ -105,9 +105,9 @@ pub struct Observed {
     pub hardware: BTreeMap<NodeName, SharedNodeHardware>,
     #[serde(default, skip_serializing_if = "WholeClusterReadings::is_empty")]
     pub whole_cluster: WholeClusterReadings,
-    /// How the calls ended that the last turn of this process made for the cluster's stop or start.
+    /// How the calls ended that the last turn of this process made for work without a case.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub stop_calls: Vec<StopCallReport>,
+    pub call_reports: Vec<CallReport>,
     /// The jobs of `pitlane-restore` on the nodes in the read plan.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub restore_jobs: BTreeMap<NodeName, Seen<crate::recovery::NodeRestoreJobs>>,
@@ -228,7 +228,7 @@ impl Observed {
             probed_uptime_secs: BTreeMap::new(),
             power_calls: BTreeMap::new(),
             whole_cluster: WholeClusterReadings::default(),
-            stop_calls: Vec::new(),
+            call_reports: Vec::new(),
             surveys: BTreeMap::new(),
             surveys_without_backups: BTreeSet::new(),
             storage: StorageReadings::default(),

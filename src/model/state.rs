@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 use super::access::ReportedAccessLoss;
 use super::assessment::{ClusterAssessment, LostQuorum};
 use super::attendance::Attendance;
+use super::call::{Call, JobStart};
 use super::case::Case;
 use super::case::time_box::TimeBox;
-use super::cluster_stop::{ClusterStop, StopCall, StopOrder};
+use super::cluster_stop::{ClusterStop, StopAction, StopOrder};
 use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook, RoundOwnerHints};
 use super::fan_watch::KnownFanSource;
 use super::fault::{Fault, FaultKey, UnmappedAlert};
 use super::guest_watch::GuestWatch;
-use super::helper_job::WorkCall;
 use super::ids::{CaseId, GuestId, NodeName, RequestId};
 use super::journal::JournalEntry;
 use super::need::PagedNeed;
@@ -26,8 +26,8 @@ use super::plan::Plan;
 use super::rates::MigrationRates;
 use super::record::{Record as _, RecordWrite};
 use super::recovery::{
-    AutomaticRecoveryStage, CardCounts, GuestTakeover, Outage, PowerCall, RestoreCall, RestoreTest, RestoreTestLedger,
-    SignsOfLife, VendorCase, VendorEntry,
+    AutomaticRecoveryStage, CardCounts, GuestTakeover, Outage, PowerCall, RestoreCallAction, RestoreTest,
+    RestoreTestLedger, SignsOfLife, VendorCase, VendorEntry,
 };
 use super::request::{OperatorRequest, RequestReply};
 use super::rounds::Round;
@@ -248,16 +248,16 @@ pub struct TurnDecision {
     pub steps: Vec<Step>,
     /// The calls of the script `pitlane-restore`, which follow the steps. They belong to no case.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub restore_calls: Vec<RestoreCall>,
+    pub restore_calls: Vec<Call<RestoreCallAction>>,
     /// The calls of the script `pitlane-work` that belong to no case. They follow the steps too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub work_calls: Vec<WorkCall>,
+    pub work_calls: Vec<Call<JobStart>>,
     /// The power commands for BMCs, which precede the steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub power_calls: Vec<PowerCall>,
     /// The calls that stop or start the whole cluster. A turn that has them has no others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub stop_calls: Vec<StopCall>,
+    pub stop_calls: Vec<Call<StopAction>>,
     pub replies: BTreeMap<RequestId, RequestReply>,
     /// The change that a pause or resume request makes to the kill switch; `None` if there is no change.
     pub pause: Option<Option<OperatorPause>>,

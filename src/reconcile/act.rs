@@ -3,11 +3,13 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use pitlane_decide::Cleared;
+use pitlane_model::ids::TicketRef;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{Step, StepAction, StepOutcome};
 use pitlane_model::time::Time;
-use pitlane_ports::{MigrationRequest, SilenceSelector};
+use pitlane_ports::{HelperPort, MigrationRequest, SilenceSelector};
 use tracing::{Instrument, info, info_span, warn};
 
 use super::ceph::require_ceph;
@@ -22,8 +24,8 @@ pub(crate) async fn execute_steps<'a>(ports: &Ports, steps: &'a [Cleared<Step>])
     let mut successful = Vec::new();
     for step in steps {
         let span = info_span!("step", case.id = %step.case, step.id = %step.id);
-        let outcome = execute_step(ports, step).instrument(span).await;
-        ports.meter.record_step(step.action.name(), &outcome);
+        let perform = Box::pin(perform_step_action(ports, step));
+        let outcome = run_and_count(ports, step.action.name(), step.not_after, perform).instrument(span).await;
         if let StepOutcome::Failed { trouble: error } = &outcome {
             warn!(case.id = %step.case, step.id = %step.id, "{} failed: {error}", step.id);
         }
@@ -58,12 +60,20 @@ pub(crate) async fn end_leaked_silences(ports: &Ports, silence_ids: &[Cleared<St
     }
 }
 
-async fn execute_step(ports: &Ports, step: &Cleared<Step>) -> StepOutcome {
-    match run_if_allowed(ports, step.not_after, perform_step_action(ports, step)).await {
+/// Runs a step or a call, and counts its outcome under `name`.
+pub(crate) async fn run_and_count(
+    ports: &Ports,
+    name: &'static str,
+    not_after: Time,
+    action: BoxFuture<'_, Result<Option<TicketRef>, PortError>>,
+) -> StepOutcome {
+    let outcome = match run_if_allowed(ports, not_after, action).await {
         None => StepOutcome::Expired,
         Some(Ok(ticket)) => StepOutcome::Done { ticket },
         Some(Err(error)) => StepOutcome::Failed { trouble: error },
-    }
+    };
+    ports.meter.record_step(name, &outcome);
+    outcome
 }
 
 /// Runs an action that changes the cluster. Returns `None` without starting it if it is too late, a kill file exists or
@@ -81,11 +91,7 @@ pub(crate) async fn run_if_allowed<T>(
     Some(lease::run_within_lease(&*ports.lease, ACTION_TIMEOUT, action).await.flatten())
 }
 
-async fn perform_step_action(
-    ports: &Ports,
-    step: &Cleared<Step>,
-) -> Result<Option<pitlane_model::ids::TicketRef>, PortError> {
-    let no_helper = || PortError::NotConfigured("the root helper is not configured".to_owned());
+async fn perform_step_action(ports: &Ports, step: &Cleared<Step>) -> Result<Option<TicketRef>, PortError> {
     let no_alertmanager = || PortError::NotConfigured("no Alertmanager is configured".to_owned());
     let avoid = &step.node;
     match &step.action {
@@ -119,9 +125,7 @@ async fn perform_step_action(
             let which = SilenceSelector::Mark(silence.mark.clone());
             ports.alarms.as_ref().ok_or_else(no_alertmanager)?.end_silence(&which).await?;
         }
-        StepAction::BeginJob { node, id, job } => {
-            ports.helper.as_ref().ok_or_else(no_helper)?.begin_job(node, id, job).await?
-        }
+        StepAction::BeginJob { node, id, job } => require_helper(ports)?.begin_job(node, id, job).await?,
         StepAction::OpenWorkOrder { order } => {
             return ports.tickets.open_work_order(&step.id, step.case, order).await.map(Some);
         }
@@ -130,4 +134,8 @@ async fn perform_step_action(
         StepAction::CloseWorkOrder { text } => ports.tickets.close_work_order(&step.id, step.case, text).await?,
     }
     Ok(None)
+}
+
+pub(crate) fn require_helper(ports: &Ports) -> Result<&dyn HelperPort, PortError> {
+    ports.helper.as_deref().ok_or_else(|| PortError::NotConfigured("the root helper is not configured".to_owned()))
 }

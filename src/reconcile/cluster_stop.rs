@@ -1,37 +1,27 @@
-//! Reads what a stop or a start of the whole cluster needs, and makes its calls.
+//! Reads what a stop or a start of the whole cluster needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::{StreamExt, stream};
-use pitlane_decide::Cleared;
 use pitlane_model::api::cluster_stop::StopPreview;
-use pitlane_model::cluster_stop::{StopAction, StopCall, StopCallReport, StopOptions};
+use pitlane_model::cluster_stop::StopOptions;
 use pitlane_model::ids::NodeName;
-use pitlane_model::locks::MutexExt;
 use pitlane_model::observation::{Observed, ReadPlan, WholeClusterReads};
 use pitlane_model::observed::{ClusterSnapshot, WholeClusterReadings};
-use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
-use pitlane_model::step::StepOutcome;
 use pitlane_model::wait::{AccessWait, Wait};
-use tracing::warn;
 
-use super::ceph::require_ceph;
 use super::observe::observe_all;
-use super::poweroff::hand_over_and_shut_down_node;
 use super::reader::{Reader, Reads, SOURCE_TIMEOUT, TimeLimit};
 use super::storage_readings::read_layout_and_addresses;
-use super::{Ports, Reconciler, TurnInputs, act};
+use super::{Ports, Reconciler, TurnInputs};
 
 /// A node that is off delays every turn by this time.
 const READ_TIMEOUT: Duration = Duration::from_secs(8);
 const SETUP_REREAD_AFTER: Duration = Duration::from_secs(60);
 const GUESTS_AT_ONCE: usize = 16;
-/// One after the other, the shutdowns of a thousand guests would take minutes to send.
-const CALLS_AT_ONCE: usize = 32;
 /// The first observation finds the members, and the guests of a large cluster take two more.
 const OBSERVATIONS_PER_PREVIEW_MAX: usize = 3;
 
@@ -127,18 +117,6 @@ fn has_answered(node: &NodeName, readings: &WholeClusterReadings) -> bool {
 }
 
 impl Reconciler {
-    /// Makes the calls of a committed decision side by side, and keeps their outcomes for the next turn.
-    pub(crate) async fn make_stop_calls(&self, ports: &Ports, calls: &[Cleared<StopCall>]) {
-        let deadline = self.snapshot.borrow().state.stop_in_force().and_then(|stop| stop.deadline);
-        let mut pending = Vec::new();
-        for call in calls {
-            let is_last_moment = deadline.is_some_and(|deadline| call.at >= deadline.last_order_at());
-            pending.push(make_stop_call(ports, call, is_last_moment));
-        }
-        let reports: Vec<StopCallReport> = stream::iter(pending).buffer_unordered(CALLS_AT_ONCE).collect().await;
-        *self.stop_reports.lock_ignoring_poison() = reports;
-    }
-
     pub(crate) async fn observe_and_preview_stop(&self, options: StopOptions) -> Result<StopPreview, PortError> {
         let inputs = self.current_inputs();
         let TurnInputs { ports, rules } = &*inputs;
@@ -164,37 +142,4 @@ impl Reconciler {
 fn lacks_readings(preview: &StopPreview) -> bool {
     let StopPreview::Plan(plan) = preview else { return false };
     plan.obstacles.iter().any(|wait| matches!(wait, Wait::Access(AccessWait::CannotSee { .. })))
-}
-
-async fn make_stop_call(ports: &Ports, call: &Cleared<StopCall>, is_last_moment: bool) -> StopCallReport {
-    let action = perform_stop_action(ports, &call.action, is_last_moment);
-    let outcome = match act::run_if_allowed(ports, call.not_after, action).await {
-        None => StepOutcome::Expired,
-        Some(Ok(())) => StepOutcome::Done { ticket: None },
-        Some(Err(error)) => {
-            warn!("pitlane cannot {}: {error}", call.action.describe());
-            StepOutcome::Failed { trouble: error }
-        }
-    };
-    ports.meter.record_step(call.action.name(), &outcome);
-    StopCallReport { call: StopCall::clone(call), outcome }
-}
-
-async fn perform_stop_action(ports: &Ports, action: &StopAction, is_last_moment: bool) -> Result<(), PortError> {
-    let no_helper = || PortError::NotConfigured("the root helper is not configured".to_owned());
-    let helper = || ports.helper.as_ref().ok_or_else(no_helper);
-
-    match action {
-        StopAction::DisarmHa { until_boot: false } => helper()?.set_ha_armed(OnOff::Off).await,
-        StopAction::DisarmHa { until_boot: true } => helper()?.disarm_ha_until_boot().await,
-        StopAction::ArmHa => helper()?.set_ha_armed(OnOff::On).await,
-        StopAction::Noout { host, to } => require_ceph(ports)?.set_noout(host, *to, &BTreeSet::new()).await,
-        StopAction::EndBackup { node } => helper()?.end_backup(node).await,
-        StopAction::Shutdown { guest, kind, on } => ports.pve.shut_down_guest(*guest, *kind, on, on).await,
-        StopAction::ForceStop { guest, kind, on } => ports.pve.force_guest_off(*guest, *kind, on).await,
-        StopAction::Start { guest, kind, on } => ports.pve.start_guest(*guest, *kind, on, on).await,
-        // The node would give a guest that it takes over its whole time again, and the guests behind it none.
-        StopAction::NodeOff { node } if is_last_moment => ports.pve.shut_down_node(node).await,
-        StopAction::NodeOff { node } => hand_over_and_shut_down_node(ports.pve.as_ref(), node).await,
-    }
 }

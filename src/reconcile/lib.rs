@@ -10,6 +10,7 @@ mod alarms;
 mod backup_descriptions;
 mod backup_lists;
 mod budget_slots;
+mod calls;
 mod ceph;
 mod change_watch;
 mod clock_check;
@@ -78,7 +79,8 @@ use pitlane_model::access::AccessTests;
 use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::cluster_stop::{StopCallReport, StopOptions};
+use pitlane_model::call::CallReport;
+use pitlane_model::cluster_stop::StopOptions;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observation::StoreBackupFailure;
@@ -180,8 +182,8 @@ pub struct Reconciler {
     backup_failure: Mutex<Option<StoreBackupFailure>>,
     /// How the last power command for each node ended.
     power_reports: Mutex<std::collections::BTreeMap<NodeName, pitlane_model::recovery::PowerCallReport>>,
-    /// How the last turn's calls for the cluster's stop or start ended.
-    stop_reports: Mutex<Vec<StopCallReport>>,
+    /// How the last turn's calls for work without a case ended.
+    call_reports: Mutex<Vec<CallReport>>,
 }
 
 /// Why a turn ended without a decision.
@@ -222,7 +224,7 @@ impl Reconciler {
             readings: KeptReadings::default(),
             backup_failure: Default::default(),
             power_reports: Mutex::default(),
-            stop_reports: Mutex::default(),
+            call_reports: Mutex::default(),
         }
     }
 

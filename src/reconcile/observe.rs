@@ -214,7 +214,7 @@ async fn observe_once(
         probed_uptime_secs,
         power_calls: BTreeMap::new(),
         whole_cluster,
-        stop_calls: Vec::new(),
+        call_reports: Vec::new(),
         hardware: BTreeMap::new(),
         restore_jobs,
         hidden_copies: BTreeSet::new(),

@@ -2,9 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use futures::future::join_all;
-use pitlane_decide::Cleared;
-use pitlane_model::helper_job::WorkCall;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::observed::PveTask;
@@ -15,11 +12,10 @@ use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
-use tracing::warn;
 
 use super::observe::observe_all;
 use super::reader::Reads;
-use super::{FleetRecords, Ports, StoreCache, act};
+use super::{FleetRecords, Ports, StoreCache};
 
 /// The maximum number of ssh processes per turn. Nodes beyond this limit are read in later turns.
 pub(super) const SSH_CALLS_MAX: usize = 8;
@@ -53,19 +49,6 @@ async fn read_node_software(ports: &Ports, node: &NodeName) -> Seen<NodeSoftware
         return PortError::NotConfigured("no root helper is configured".to_owned()).into();
     };
     ports.reader().read(node.as_str(), helper.read_software(node)).await
-}
-
-/// Makes the calls of a committed decision. If one fails, the next turn sees that the node does not list the job, and
-/// sends it again.
-pub(crate) async fn make_work_calls(ports: &Ports, calls: &[Cleared<WorkCall>]) {
-    join_all(calls.iter().map(|call| make_work_call(ports, call))).await;
-}
-
-async fn make_work_call(ports: &Ports, WorkCall { node, id, job, not_after }: &WorkCall) {
-    let Some(helper) = &ports.helper else { return };
-    if let Some(Err(error)) = act::run_if_allowed(ports, *not_after, helper.begin_job(node, id, job)).await {
-        warn!("job {id} could not be started on {node}: {error}");
-    }
 }
 
 pub(super) async fn read_running_tasks(ports: &Ports, read_plan: &ReadPlan) -> Seen<Vec<PveTask>> {

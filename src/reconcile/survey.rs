@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use futures::future::join_all;
 use pitlane_decide::ReadShortcuts;
 use pitlane_decide::recovery::has_current_backup_lists;

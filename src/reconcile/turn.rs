@@ -187,7 +187,7 @@ impl Reconciler {
         observed.hardware = self.monitored_hardware(inputs, &observed);
         observed.fan_watch = self.track_fan_watch(rules, state, &observed, previous);
         observed.power_calls = self.power_reports.lock_ignoring_poison().clone();
-        observed.stop_calls = self.stop_reports.lock_ignoring_poison().clone();
+        observed.call_reports = self.call_reports.lock_ignoring_poison().clone();
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
         self.reasons.lock().await.explain_failed_tasks(ports, state, &mut observed).await;
         self.migration_logs.add_measurements(ports, state, &mut observed).await;
@@ -209,10 +209,8 @@ impl Reconciler {
             self.delivery.notify_one();
         }
         self.make_power_calls(ports, &actions.power_calls).await;
-        self.make_stop_calls(ports, &actions.stop_calls).await;
         let successful_steps = act::execute_steps(ports, &actions.steps).await;
-        crate::restore_jobs::make_restore_calls(ports, &actions.restore_calls).await;
-        crate::rounds::make_work_calls(ports, &actions.work_calls).await;
+        self.make_calls(ports, actions).await;
         act::end_leaked_silences(ports, &actions.leaked_silences).await;
         successful_steps
     }

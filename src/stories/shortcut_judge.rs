@@ -92,7 +92,7 @@ fn list_effects(state: &StoredState, DecidedTurn { decision, actions }: &Decided
     effects.extend(steps.iter().map(|step| format!("{} {:?}", step.id, step.action)));
     effects.extend(power_calls.iter().map(|call| format!("power {} {:?}", call.node, call.to)));
     effects.extend(restore_calls.iter().map(|call| format!("{:?}", call.action)));
-    effects.extend(work_calls.iter().map(|call| format!("job {} on {}", call.id, call.node)));
+    effects.extend(work_calls.iter().map(|call| format!("job {} on {}", call.action.id, call.action.node)));
     effects.extend(stop_calls.iter().map(|call| format!("{:?}", call.action)));
     effects.extend(leaked_silences.iter().map(|id| format!("end of silence {}", id.as_str())));
 

@@ -18,8 +18,8 @@ const FLOORS: [(&str, &str); 4] = [
     ),
     (
         "stored records",
-        "assessment attendance case cluster_stop conversation customers guest_watch job_note journal observation owed \
-         patches pause plan proof recovery request rounds state status_page step step_key verdict wait",
+        "assessment attendance call case cluster_stop conversation customers guest_watch job_note journal observation \
+         owed patches pause plan proof recovery request rounds state status_page step step_key verdict wait",
     ),
     ("views", "api documents node_state report turn_snapshot"),
 ];

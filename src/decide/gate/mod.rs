@@ -33,13 +33,13 @@ pub(crate) use approval::ensure_move_is_in_plan;
 pub(crate) use intent::{ActionKind, Intent, ScriptPurpose};
 pub(crate) use mode::{ensure_orders_act, ensure_policy_acts};
 pub(crate) use old_disks::{are_old_disks_given_up, describe_risk_to_old_disks};
+use pitlane_model::call::{Call, JobStart};
 use pitlane_model::case::Case;
-use pitlane_model::cluster_stop::{ClusterStop, StopCall};
-use pitlane_model::helper_job::WorkCall;
+use pitlane_model::cluster_stop::{ClusterStop, StopAction};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::PveTask;
 use pitlane_model::plan::MoveMethod;
-use pitlane_model::recovery::{Outage, PowerCall, PowerOrder, RestoreCall, RestoreCallAction, RestoreJob};
+use pitlane_model::recovery::{Outage, PowerCall, PowerOrder, RestoreCallAction, RestoreJob};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::Step;
 use pitlane_model::step_key::StepKey;
@@ -146,18 +146,22 @@ pub(crate) fn clear_step(step: Step, key: &StepKey, case: &Case, view: &Decision
     clear_action(step, &intent, view)
 }
 
-pub(crate) fn clear_work_call(call: WorkCall, view: &DecisionView) -> Result<Cleared<WorkCall>, Wait> {
-    let intent = Intent::of_helper_job(&call.job);
-    clear_action(call, &intent, view)
+pub(crate) fn clear_job_start(start: JobStart, view: &DecisionView) -> Result<Cleared<Call<JobStart>>, Wait> {
+    let intent = Intent::of_helper_job(&start.job);
+    clear_call(start, &intent, view)
 }
 
 pub(crate) fn clear_stop_call(
-    call: StopCall,
+    action: &StopAction,
     stop: &ClusterStop,
     view: &DecisionView,
-) -> Result<Cleared<StopCall>, Wait> {
-    let action = call.action.clone();
-    clear_action(call, &Intent::of_stop_action(&action, stop), view)
+) -> Result<Cleared<Call<StopAction>>, Wait> {
+    clear_call(action.clone(), &Intent::of_stop_action(action, stop), view)
+}
+
+fn clear_call<A>(action: A, intent: &Intent, view: &DecisionView) -> Result<Cleared<Call<A>>, Wait> {
+    let not_after = time_after(view.now, view.rules.limits.step_for.0);
+    clear_action(Call { action, at: view.now, not_after }, intent, view)
 }
 
 /// Everything that one turn does to other systems, apart from notices.
@@ -165,9 +169,9 @@ pub(crate) fn clear_stop_call(
 pub struct ClearedActions {
     pub power_calls: Vec<Cleared<PowerCall>>,
     pub steps: Vec<Cleared<Step>>,
-    pub restore_calls: Vec<Cleared<RestoreCall>>,
-    pub work_calls: Vec<Cleared<WorkCall>>,
-    pub stop_calls: Vec<Cleared<StopCall>>,
+    pub restore_calls: Vec<Cleared<Call<RestoreCallAction>>>,
+    pub work_calls: Vec<Cleared<Call<JobStart>>>,
+    pub stop_calls: Vec<Cleared<Call<StopAction>>>,
     /// The IDs of the silences to end.
     pub leaked_silences: Vec<Cleared<String>>,
 }
@@ -239,14 +243,14 @@ impl ClearedActions {
         intent: &Intent,
         view: &DecisionView,
     ) -> Result<(), Wait> {
-        self.restore_calls.push(clear_action(restore_call(action, view), intent, view)?);
+        self.restore_calls.push(clear_call(action, intent, view)?);
         Ok(())
     }
 
     /// Callers repeat this until the node reports the job's end.
     pub(crate) fn cancel_restore_job(&mut self, job: &RestoreJob, view: &DecisionView) {
-        let call = restore_call(RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() }, view);
-        self.restore_calls.extend(clear_action(call, &Intent::new(ActionKind::CallOff), view));
+        let action = RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() };
+        self.restore_calls.extend(clear_call(action, &Intent::new(ActionKind::CallOff), view));
     }
 
     pub(crate) fn switch_power(
@@ -274,10 +278,6 @@ impl ClearedActions {
         decision.stop_calls = copy_actions(&self.stop_calls).collect();
         decision.leaked = copy_actions(&self.leaked_silences).collect();
     }
-}
-
-fn restore_call(action: RestoreCallAction, view: &DecisionView) -> RestoreCall {
-    RestoreCall { action, not_after: time_after(view.now, view.rules.limits.step_for.0) }
 }
 
 fn copy_actions<A: Clone>(actions: &[Cleared<A>]) -> impl Iterator<Item = A> {

@@ -2,21 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::call::CallAction;
 use crate::ids::{GuestId, HostName, NodeName};
 use crate::observed::GuestKind;
 use crate::on_off::OnOff;
-use crate::seen::PortError;
-use crate::step::StepOutcome;
-use crate::time::Time;
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StopCall {
-    pub action: StopAction,
-    /// The time of the turn that has stored the attempt.
-    pub at: Time,
-    /// The call is not made after this time.
-    pub not_after: Time,
-}
 
 /// Each of these can be repeated without harm, and its result can be observed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,9 +47,8 @@ pub enum StopAction {
     },
 }
 
-impl StopAction {
-    /// The action's name from a fixed set, for use as a metric label.
-    pub fn name(&self) -> &'static str {
+impl CallAction for StopAction {
+    fn name(&self) -> &'static str {
         match self {
             Self::DisarmHa { .. } => "disarm_ha",
             Self::ArmHa => "arm_ha",
@@ -74,8 +62,7 @@ impl StopAction {
         }
     }
 
-    /// The key under which attempts are stored, so its text must never change.
-    pub fn key(&self) -> String {
+    fn key(&self) -> String {
         let name = self.name();
         match self {
             Self::DisarmHa { .. } | Self::ArmHa => name.to_owned(),
@@ -87,8 +74,7 @@ impl StopAction {
         }
     }
 
-    /// What is asked for, as the end of the sentence "pitlane cannot …".
-    pub fn describe(&self) -> String {
+    fn describe(&self) -> String {
         match self {
             Self::DisarmHa { .. } => "disarm HA".to_owned(),
             Self::ArmHa => "arm HA".to_owned(),
@@ -99,41 +85,6 @@ impl StopAction {
             Self::ForceStop { guest, .. } => format!("stop guest {guest}"),
             Self::Start { guest, .. } => format!("start guest {guest}"),
             Self::NodeOff { node } => format!("switch off {node}"),
-        }
-    }
-}
-
-/// How a call has ended. The next turn of the same process stores it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StopCallReport {
-    pub call: StopCall,
-    pub outcome: StepOutcome,
-}
-
-/// The last attempt of an action.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CallAttempt {
-    pub at: Time,
-    pub outcome: StepOutcome,
-    /// How many attempts are known to have been accepted, including this one.
-    pub accepted_count: u32,
-    pub may_earlier_one_have_worked: bool,
-}
-
-impl CallAttempt {
-    pub fn was_accepted(&self) -> bool {
-        matches!(self.outcome, StepOutcome::Done { .. })
-    }
-
-    /// `false` only if every attempt certainly had no effect.
-    pub fn may_have_worked(&self) -> bool {
-        self.may_earlier_one_have_worked || !self.outcome.is_without_effect()
-    }
-
-    pub fn failure(&self) -> Option<&PortError> {
-        match &self.outcome {
-            StepOutcome::Failed { trouble } => Some(trouble),
-            StepOutcome::Owed | StepOutcome::Done { .. } | StepOutcome::Expired => None,
         }
     }
 }

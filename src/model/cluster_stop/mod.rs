@@ -9,12 +9,13 @@ mod scope;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use call::{CallAttempt, StopAction, StopCall, StopCallReport};
+pub use call::StopAction;
 pub use order::{ClusterRequest, DEADLINE_MAX, DEADLINE_MIN, NODE_OFF_TIME, StopDeadline, StopOptions, StopOrder};
 pub use plan::StopPlan;
 pub use scope::{NeededUntil, SHUTDOWN_TIME_DEFAULT, StartDebt, StartRank, StopGuest, StopNode, StopScope, TimeShare};
 use serde::{Deserialize, Serialize};
 
+use crate::call::{CallAction, CallAttempt};
 use crate::ids::{GuestId, HostName, NodeName, Person};
 use crate::proof::PowerOffProof;
 use crate::record::Record;
@@ -41,7 +42,7 @@ pub struct ClusterStop {
     /// The hosts on which pitlane has to clear `noout`.
     pub owed_noout: BTreeSet<HostName>,
     pub owes_arming_ha: bool,
-    /// The last attempt of each action, by [`StopAction::key`].
+    /// The last attempt of each action, by [`CallAction::key`].
     pub attempts: BTreeMap<String, CallAttempt>,
     pub wait: Option<Wait>,
 }

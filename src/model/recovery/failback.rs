@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::RestoreJob;
 use crate::ids::{GuestId, Person};
+use crate::seen::PortError;
 use crate::text::words::format_guest_ids;
 use crate::time::Time;
 
@@ -71,11 +72,14 @@ pub struct FailbackMigration {
 }
 
 /// What Proxmox's API was asked for one guest. Each request is stored before it is sent.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FailbackRequests {
     pub migration_count: u32,
     pub last_migration_at: Option<Time>,
+    /// Why that request has failed, if this is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub migration_error: Option<PortError>,
     /// The start of a container that its failed migration has left stopped.
     pub start_at: Option<Time>,
 }

@@ -64,7 +64,7 @@ pub use recovery_info::{BackupCopy, ClusterSetup, GuestRecoveryInfo, RecoveryCat
 pub use recovery_needs::RecoveryNeeds;
 pub use request::RecoveryRequest;
 pub use restore_job::{
-    NodeRestoreJobs, RestoreCall, RestoreCallAction, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal,
+    NodeRestoreJobs, RestoreCallAction, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal,
 };
 pub use restore_plan::{DataState, RestoreMethod, RestorePlan, StartDoubt};
 pub use restore_progress::RestoreProgress;

@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{DiskEntry, GuardSettings, RestoreStep};
+use crate::call::CallAction;
 use crate::ids::{GuestId, NodeName, Upid};
 use crate::observed::GuestKind;
 use crate::plan::MoveMethod;
-use crate::time::Time;
 
 /// Steps for one guest, which one node runs in order until the first failure.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,14 +31,7 @@ pub struct RestoreJob {
     pub guards: Option<GuardSettings>,
 }
 
-/// A call of the script, or of Proxmox's API for a failback. It is made after the decision is committed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RestoreCall {
-    pub action: RestoreCallAction,
-    /// The call is not made after this time.
-    pub not_after: Time,
-}
-
+/// A call of the script, or of Proxmox's API for a failback.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RestoreCallAction {
@@ -69,6 +62,45 @@ pub enum RestoreCallAction {
         on: NodeName,
         home: NodeName,
     },
+}
+
+impl RestoreCallAction {
+    /// The key of a [`Self::Migrate`].
+    pub fn migration_key(guest: GuestId) -> String {
+        format!("migrate/{guest}")
+    }
+}
+
+impl CallAction for RestoreCallAction {
+    fn name(&self) -> &'static str {
+        match self {
+            Self::Begin(_) => "begin_restore_job",
+            Self::Cancel { .. } => "cancel_restore_job",
+            Self::Migrate { .. } => "migrate",
+            Self::CancelMigration { .. } => "cancel_task",
+            Self::StartContainer { .. } => "start",
+        }
+    }
+
+    fn key(&self) -> String {
+        let name = self.name();
+        match self {
+            Self::Begin(RestoreJob { id, .. }) | Self::Cancel { id, .. } => format!("{name}/{id}"),
+            Self::Migrate { guest, .. } => Self::migration_key(*guest),
+            Self::CancelMigration { upid, .. } => format!("{name}/{upid}"),
+            Self::StartContainer { guest, .. } => format!("{name}/{guest}"),
+        }
+    }
+
+    fn describe(&self) -> String {
+        match self {
+            Self::Begin(job) => format!("start job {} on {}", job.id, job.node),
+            Self::Cancel { node, id } => format!("cancel job {id} on {node}"),
+            Self::Migrate { guest, to, .. } => format!("migrate guest {guest} to {to}"),
+            Self::CancelMigration { on, .. } => format!("cancel a migration on {on}"),
+            Self::StartContainer { guest, .. } => format!("start guest {guest}"),
+        }
+    }
 }
 
 /// The script's answer to `restore-look`.

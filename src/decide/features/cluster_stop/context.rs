@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{CallAttempt, ClusterStop, StopAction, StopCall, StopDeadline, StopPhase};
+use pitlane_model::call::{Call, CallAction, CallAttempt};
+use pitlane_model::cluster_stop::{ClusterStop, StopAction, StopDeadline, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::observed::NodeActivity;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::StepOutcome;
-use pitlane_model::time::{Time, is_within_last, time_after};
+use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::wait::{StopWait, Wait};
 
 use crate::features::notices::add_journal_entry;
@@ -21,7 +22,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(10);
 pub(super) struct StopContext<'t, 'a> {
     pub view: &'t DecisionView<'a>,
     pub stop: &'t mut ClusterStop,
-    pub calls: Vec<Cleared<StopCall>>,
+    pub calls: Vec<Cleared<Call<StopAction>>>,
     decision: &'t mut TurnDecision,
     /// The first call of this turn that the gate has refused, or whose last attempt has failed.
     call_problem: Option<Wait>,
@@ -34,9 +35,9 @@ impl<'t, 'a> StopContext<'t, 'a> {
 
     /// After a crash there are no reports, so the attempts stay `Owed` and are repeated.
     pub(super) fn store_call_outcomes(&mut self) {
-        for report in &self.view.seen.stop_calls {
-            let Some(attempt) = self.stop.attempts.get_mut(&report.call.action.key()) else { continue };
-            if attempt.at == report.call.at && attempt.outcome == StepOutcome::Owed {
+        for report in &self.view.seen.call_reports {
+            let Some(attempt) = self.stop.attempts.get_mut(&report.key) else { continue };
+            if attempt.at == report.at && attempt.outcome == StepOutcome::Owed {
                 attempt.outcome = report.outcome.clone();
                 attempt.accepted_count += u32::from(attempt.was_accepted());
             }
@@ -56,9 +57,7 @@ impl<'t, 'a> StopContext<'t, 'a> {
             return false;
         }
 
-        let key = action.key();
-        let call = StopCall { action, at: now, not_after: time_after(now, self.view.rules.limits.step_for.0) };
-        match clear_stop_call(call, self.stop, self.view) {
+        match clear_stop_call(&action, self.stop, self.view) {
             Ok(call) => self.calls.push(call),
             Err(refusal) => {
                 self.call_problem.get_or_insert(refusal);
@@ -72,7 +71,7 @@ impl<'t, 'a> StopContext<'t, 'a> {
             accepted_count: last.as_ref().map_or(0, |last| last.accepted_count),
             may_earlier_one_have_worked: last.as_ref().is_some_and(CallAttempt::may_have_worked),
         };
-        self.stop.attempts.insert(key, attempt);
+        self.stop.attempts.insert(action.key(), attempt);
         last.is_none()
     }
 

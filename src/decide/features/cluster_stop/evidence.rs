@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::call::CallAttempt;
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::cluster_stop::{CallAttempt, ClusterStop, StopAction, StopNode, StopScope};
+use pitlane_model::cluster_stop::{ClusterStop, StopAction, StopNode, StopScope};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::observed::software::JobState;

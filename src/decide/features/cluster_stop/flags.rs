@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::cluster_stop::{CallAttempt, StopAction};
+use pitlane_model::call::CallAttempt;
+use pitlane_model::cluster_stop::StopAction;
 use pitlane_model::ids::HostName;
 use pitlane_model::journal::{HoldEvent, StopEvent};
 use pitlane_model::observed::{CephView, HaDisarmament, HaView};

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::call::CallAction;
 use pitlane_model::cluster_stop::{StartDebt, StartRank, StopAction, StopGuest};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::StopEvent;

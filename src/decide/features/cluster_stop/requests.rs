@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use pitlane_model::call::CallAction;
 use pitlane_model::cluster_stop::{
     ClusterRequest, ClusterStop, StartDebt, StopAction, StopGuest, StopNode, StopOptions, StopOrder, StopPhase,
     StopPlan, StopScope,

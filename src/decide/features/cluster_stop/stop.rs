@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use pitlane_model::call::CallAction;
 use pitlane_model::cluster_stop::{ClusterStop, StopAction, StopNode, StopPhase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::StopEvent;

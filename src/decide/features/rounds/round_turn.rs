@@ -1,7 +1,8 @@
 //! The working state of a round during one turn: its changes and its journal events.
 
+use pitlane_model::call::{Call, JobStart};
 use pitlane_model::fault::Fault;
-use pitlane_model::helper_job::{HelperJob, WorkCall};
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent, UpdateEvent};
 use pitlane_model::plan::PlanApproval;
@@ -10,14 +11,13 @@ use pitlane_model::report::LINES_MAX;
 use pitlane_model::rounds::{Round, RoundEnd, RoundEnding, RoundEvent, RoundHalt, RoundNodeState};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::time::time_after;
 use pitlane_model::timeline::TimelineEntry;
 use pitlane_model::wait::{AccessWait, CheckProgress, RoundWait, RoundWaitReason, Wait};
 
 use super::gate::ensure_not_halted;
 use super::notices::add_round_notice;
 use crate::features::cases::confirming_policy;
-use crate::gate::{Cleared, ClearedActions, clear_work_call};
+use crate::gate::{Cleared, ClearedActions, clear_job_start};
 use crate::rules::approval::{ApprovalRefusal, ApprovalRule, Approvers};
 use crate::view::DecisionView;
 
@@ -27,7 +27,7 @@ pub(crate) struct RoundContext<'a> {
     /// The round's schedule has other keys, which the round takes over once its open case is closed.
     pub has_outdated_keys: bool,
     events: Vec<JournalEvent>,
-    calls: Vec<Cleared<WorkCall>>,
+    calls: Vec<Cleared<Call<JobStart>>>,
 }
 
 impl<'a> RoundContext<'a> {
@@ -53,10 +53,9 @@ impl<'a> RoundContext<'a> {
 
     /// Starts a job without a case, once this turn is committed. A node runs each ID once, so it may be sent again.
     pub(crate) fn send_job(&mut self, node: &NodeName, id: &str, job: HelperJob) {
-        let not_after = time_after(self.view.now, self.view.rules.limits.step_for.0);
-        let call = WorkCall { node: node.clone(), id: id.to_owned(), job, not_after };
+        let start = JobStart { node: node.clone(), id: id.to_owned(), job };
         // A refused job is not listed by its node, so a later turn sends it again.
-        self.calls.extend(clear_work_call(call, self.view));
+        self.calls.extend(clear_job_start(start, self.view));
     }
 
     /// Stores what the round waits for, and writes a journal entry if the reason is new.

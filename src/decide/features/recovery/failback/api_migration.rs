@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestKind, PowerState};
-use pitlane_model::recovery::{FailbackMigration, Outage};
+use pitlane_model::recovery::{FailbackMigration, Outage, RestoreCallAction};
+use pitlane_model::seen::PortError;
+use pitlane_model::step::StepOutcome;
 use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::wait::{DrainWait, HaWait, Wait};
 
@@ -27,7 +29,7 @@ pub(super) fn advance_api_migration(
     actions: &mut ClearedActions,
     view: &DecisionView,
 ) -> Option<MigrationEnd> {
-    let requested_at = migration.via_api?.last_migration_at;
+    let requested_at = migration.via_api.as_ref()?.last_migration_at;
     let progress = match requested_at {
         Some(at) => track_request(migration, at, outage, actions, view),
         None => request_migration(migration, outage, actions, view),
@@ -46,6 +48,20 @@ pub(super) fn advance_api_migration(
             } else {
                 Some(MigrationEnd::Failed(wait.to_string()))
             }
+        }
+    }
+}
+
+/// Only the turn after a request is told how it has ended.
+pub(super) fn store_request_error(migration: &mut FailbackMigration, view: &DecisionView) {
+    let Some(requests) = &mut migration.via_api else { return };
+    let key = RestoreCallAction::migration_key(migration.job.guest);
+    for report in &view.seen.call_reports {
+        if let StepOutcome::Failed { trouble } = &report.outcome
+            && report.key == key
+            && Some(report.at) == requests.last_migration_at
+        {
+            requests.migration_error = Some(trouble.clone());
         }
     }
 }
@@ -95,6 +111,7 @@ fn request_migration(
     let requests = migration.via_api.get_or_insert_default();
     requests.migration_count += 1;
     requests.last_migration_at = Some(view.now);
+    requests.migration_error = None;
     migration.silent_since = None;
     Ok(None)
 }
@@ -138,6 +155,7 @@ fn track_request(
     let source = migration.job.node.clone();
     let guest = view.listed_guest(id)?;
     let tasks = migration_tasks(id, &source, requested_at, view)?;
+    let requests = migration.via_api.clone().unwrap_or_default();
 
     if tasks.is_in_progress(requested_at, None, view.now) {
         migration.silent_since = None;
@@ -156,15 +174,19 @@ fn track_request(
         }
         start_container_if_left_stopped(migration, &outage.node, actions, view)?;
         MigrationEnd::Failed(cause.to_owned())
+    } else if let Some(PortError::Refused(why)) = &requests.migration_error {
+        MigrationEnd::Failed(format!("Proxmox refuses the migration: {why}"))
     } else if is_within_last(view.now, requested_at, SHOWS_WITHIN) {
         return Ok(None);
     } else if tasks.has_succeeded_since(requested_at) {
         MigrationEnd::Failed(format!("it is on {} after its migration", guest.node))
-    } else if migration.via_api.is_some_and(|sent| sent.migration_count < view.rules.limits.migration_tries_max) {
-        // The request was refused or lost, or the process ended before it was sent.
+    } else if requests.migration_count < view.rules.limits.migration_tries_max {
+        // The request was lost, or the process ended before it was sent.
         return request_migration(migration, outage, actions, view);
+    } else if let Some(error) = &requests.migration_error {
+        MigrationEnd::Failed(format!("Proxmox has started no migration: {error}"))
     } else {
-        MigrationEnd::Failed(format!("Proxmox has started no migration; see pitlane's log and the tasks of {source}"))
+        MigrationEnd::Failed(format!("Proxmox has started no migration; see the tasks of {source}"))
     };
 
     if guest.power != PowerState::Running && !was_guest_stopped(&migration.job) {

@@ -9,7 +9,7 @@ use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::wait::{AccessWait, GuestWait, ReadingSource, Wait};
 
-use super::api_migration::advance_api_migration;
+use super::api_migration::{advance_api_migration, store_request_error};
 use super::cloudinit_cleanup::{advance_cleanup, cleanup_job};
 use super::events::{record_arrival, record_event, record_failure};
 use super::offer::{find_movable_guest, why_no_guest_may_move};
@@ -63,6 +63,10 @@ pub(crate) fn advance_failback(
     decision: &mut TurnDecision,
 ) {
     let view = facts.view;
+    if let Some(migration) = &mut outage.failback.current {
+        store_request_error(migration, view);
+    }
+
     let is_paused = view.name_of_pausing_person_or_file().is_some();
     // If unknown, no job begins or ends.
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };

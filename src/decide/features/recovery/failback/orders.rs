@@ -81,7 +81,7 @@ pub(crate) fn stop_failback(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) -> Result<(), Message> {
-    let is_unsent = |migration: &FailbackMigration| match migration.via_api {
+    let is_unsent = |migration: &FailbackMigration| match &migration.via_api {
         Some(requests) => requests.last_migration_at.is_none(),
         None => follow_migration(migration, facts).needs_sending(),
     };

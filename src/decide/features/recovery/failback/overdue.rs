@@ -19,7 +19,7 @@ pub(super) fn cancel_if_overdue(
     let id = migration.job.guest;
     let Some(task) = migration_tasks(id, &migration.job.node, view.now, view)?.running else { return Ok(()) };
     // A migration that somebody else has started is never cancelled.
-    let is_own_task = match migration.via_api {
+    let is_own_task = match &migration.via_api {
         Some(sent) => sent.last_migration_at.is_some_and(|at| is_task_time_at_or_after(task.started, at)),
         None => migration.was_job_listed,
     };

@@ -96,6 +96,6 @@ fn running_guest_whose_migration_ended(stored: &Outage, outages: &[Outage]) -> O
     let migration = stored.failback.current.as_ref()?;
     let job = &migration.job;
     let failback = &outages.iter().find(|outage| outage.key() == stored.key())?.failback;
-    let was_unsent = migration.via_api.is_some_and(|requests| requests.last_migration_at.is_none());
+    let was_unsent = migration.via_api.as_ref().is_some_and(|requests| requests.last_migration_at.is_none());
     (!was_unsent && !was_guest_stopped(job) && failback.current.is_none()).then_some(job.guest)
 }
