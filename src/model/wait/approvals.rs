@@ -72,11 +72,8 @@ impl Wait {
     }
 }
 
-/// How to end the pause of the kill files. An older service does not report their `paths`.
+/// How to end the pause of the kill files.
 pub fn kill_file_remedy(paths: &[String]) -> Message {
-    if paths.is_empty() {
-        return message!("remove the file that kill_file names");
-    }
     let quoted: Vec<_> = paths.iter().map(|path| quote_for_shell(path)).collect();
     message!("[$ rm {}]", quoted.join(" "))
 }
