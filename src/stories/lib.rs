@@ -50,6 +50,7 @@ mod unreported_guests;
 mod update_schedules;
 mod ups;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -59,25 +60,42 @@ fn repo_root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this crate is in src/stories")
 }
 
-/// The folders of all stories, sorted by the story's name, whatever its feature. Panics if there is none.
-pub fn story_folders() -> Vec<PathBuf> {
-    let mut stories = find_stories(&repo_root().join("tests/stories"));
-    assert!(!stories.is_empty(), "there are no stories");
+/// The two files of a story, `NAME.story` and `NAME.history`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct StoryFiles {
+    pub name: String,
+    pub folder: PathBuf,
+}
 
-    stories.sort_by(|left, right| left.file_name().cmp(&right.file_name()));
-    stories
+impl StoryFiles {
+    pub fn script_file(&self) -> PathBuf {
+        self.folder.join(format!("{}.story", self.name))
+    }
+
+    pub fn history_file(&self) -> PathBuf {
+        self.folder.join(format!("{}.history", self.name))
+    }
+}
+
+/// All stories, sorted by name, whatever their feature. Panics if there is none.
+pub fn list_stories() -> Vec<StoryFiles> {
+    let mut stories = BTreeSet::new();
+    collect_stories(&repo_root().join("tests/stories"), &mut stories);
+    assert!(!stories.is_empty(), "there are no stories");
+    Vec::from_iter(stories)
 }
 
 /// A history alone also marks a story, so that one which has lost its script fails instead of being skipped.
-fn find_stories(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).expect("a folder of stories is readable");
-    let paths = entries.map(|entry| entry.expect("an entry is readable").path());
-    let mut stories: Vec<PathBuf> = paths.filter(|path| path.is_dir()).flat_map(|path| find_stories(&path)).collect();
-
-    if folder.join("script").exists() || folder.join("history").exists() {
-        stories.push(folder.to_owned());
+fn collect_stories(folder: &Path, stories: &mut BTreeSet<StoryFiles>) {
+    for entry in fs::read_dir(folder).expect("a folder of stories is readable") {
+        let path = entry.expect("an entry is readable").path();
+        if path.is_dir() {
+            collect_stories(&path, stories);
+        } else if path.extension().is_some_and(|extension| extension == "story" || extension == "history") {
+            let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+            stories.insert(StoryFiles { name, folder: folder.to_owned() });
+        }
     }
-    stories
 }
 
 /// Runs the check on all items in parallel and collects the failure messages. It uses one thread per core, or two if

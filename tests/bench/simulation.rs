@@ -8,7 +8,7 @@ mod own_cpu_time;
 use own_cpu_time::cpu_seconds;
 use pitlane_stories::harness::play_story;
 use pitlane_stories::script::parse_story_script;
-use pitlane_stories::story_folders;
+use pitlane_stories::{StoryFiles, list_stories};
 
 const CLUSTER: &str = "nodes 3\nceph 2\nvm 101 on pve1\nvm 201 on pve2 ha\nct 301 on pve3\n";
 
@@ -21,8 +21,8 @@ fn main() {
     println!("|---|---|---|---|---|---|");
     print_row("nothing happens", &[format!("{CLUSTER}until 30d\n")]);
     print_row("work waits for its date", &[format!("{CLUSTER}at 1m ask plan pve1 in 31d for 1h yes\nuntil 30d\n")]);
-    let read_script = |folder: std::path::PathBuf| std::fs::read_to_string(folder.join("script")).expect("a script");
-    print_row("all stories", &story_folders().into_iter().map(read_script).collect::<Vec<_>>());
+    let read_script = |story: StoryFiles| std::fs::read_to_string(story.script_file()).expect("a script");
+    print_row("all stories", &list_stories().into_iter().map(read_script).collect::<Vec<_>>());
 }
 
 fn print_row(name: &str, scripts: &[String]) {

@@ -31,7 +31,7 @@ LOG_MAX = 1 << 20
 
 def list_story_names(tree):
     root = os.path.join(tree, "tests", "stories")
-    names = sorted(os.path.basename(folder) for folder, _, files in os.walk(root) if "script" in files)
+    names = sorted(file.removesuffix(".story") for _, _, files in os.walk(root) for file in files if file.endswith(".story"))
     if not names:
         raise SystemExit(f"there are no stories in {root}")
     return names

@@ -7,7 +7,7 @@ mod model_floors;
 mod module_graph;
 mod readings;
 mod statements;
-mod story_folders;
+mod stories;
 mod suggested_commands;
 mod supplied_files;
 mod wording;
@@ -253,6 +253,7 @@ fn documents_name_what_exists() {
     let mut violations = Vec::new();
     let mut documents = find_files(&repo_root().join("docs"), &[".md"]);
     documents.extend(["README.md", "CHANGELOG.md"].map(|name| repo_root().join(name)));
+    documents.extend(find_files(&repo_root().join(".github"), &[".md"]));
     documents.extend(find_files(&repo_root().join("src"), &["/README.md"]));
     let test_folders = ["tests", "tests/end_to_end", "tests/frontends", "tests/generated", "tests/leases"];
     documents.extend(test_folders.map(|folder| repo_root().join(folder).join("README.md")));
@@ -282,39 +283,6 @@ fn documents_name_what_exists() {
         }
     }
     assert!(violations.is_empty(), "documents name what is not there:\n{}", violations.join("\n"));
-}
-
-/// Operators must be able to look up every check in `docs/reference/preflight-checks.md`, and each must have a story that tests it.
-#[test]
-fn every_check_is_in_the_table_with_a_story() {
-    let source = read_file(&repo_root().join("src/model/verdict.rs"));
-    let (_, names) = source.split_once("impl fmt::Display for CheckName").expect("checks have names");
-    let names: BTreeSet<&str> = names.split("=> \"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
-    let reference = read_file(&repo_root().join("docs/reference/preflight-checks.md"));
-    let documented: BTreeSet<&str> = split_rows_by_check(&reference).map(|(check, _)| check).collect();
-    assert_eq!(names, documented, "the checks, and those in docs/reference/preflight-checks.md");
-
-    let stories = read_file(&repo_root().join("docs/development/preflight-stories.md"));
-    let mut tested = BTreeSet::new();
-    for (check, cells) in split_rows_by_check(&stories) {
-        for story in cells.split('`').filter(|text| text.starts_with("tests/stories/")) {
-            assert!(repo_root().join(story).join("history").exists(), "{check}: there is no story {story}");
-            tested.insert(check);
-        }
-    }
-    assert_eq!(names, tested, "the checks, and those with a story in docs/development/preflight-stories.md");
-}
-
-/// Splits each table row that begins with a name in backticks into that name and the rest of the row.
-fn split_rows_by_check(page: &str) -> impl Iterator<Item = (&str, &str)> {
-    page.lines().filter_map(|line| line.strip_prefix("| `")?.split_once('`'))
-}
-
-#[test]
-fn every_story_states_its_claim() {
-    let mut stories = pitlane_stories::story_folders();
-    stories.retain(|folder| !read_file(&folder.join("script")).lines().any(|line| line.starts_with("expect ")));
-    assert!(stories.is_empty(), "these stories need an `expect` line, see src/stories/README.md: {stories:#?}");
 }
 
 #[test]

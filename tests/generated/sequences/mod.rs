@@ -152,10 +152,10 @@ impl SequenceFindings {
 
     fn save_failure(&self, name: &str) {
         let Some(violation) = &self.violation else { return };
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sequences").join(name);
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sequences");
         fs::create_dir_all(&folder)
-            .and_then(|()| fs::write(folder.join("script"), format!("# {violation}\n{}", self.script)))
-            .and_then(|()| fs::write(folder.join("history"), &self.history))
+            .and_then(|()| fs::write(folder.join(format!("{name}.story")), format!("# {violation}\n{}", self.script)))
+            .and_then(|()| fs::write(folder.join(format!("{name}.history")), &self.history))
             .expect("the target folder is writable");
     }
 

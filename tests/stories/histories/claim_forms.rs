@@ -71,7 +71,7 @@ fn every_form_can_be_true_and_false() {
     );
     assert_true_and_false(&play(&format!("{CLUSTER}until 1m")), "cases 0 | cases 1\nguests as before | did anything");
     assert_true_and_false(
-        &play(include_str!("../rounds/working/round-stopped-guest-starts-at-boot/script")),
+        &play(include_str!("../rounds/working/round-stopped-guest-starts-at-boot.story")),
         "round 1 is finished | round 1 is open\nrounds 1 | rounds 0\nnothing held | did reboot 0",
     );
     assert_true_and_false(
@@ -124,7 +124,7 @@ fn a_false_claim_fails_its_story() {
 
 #[test]
 fn the_final_audit_finds_a_displaced_guest_unless_a_claim_places_it() {
-    let script = include_str!("../cases/abort/retire/script");
+    let script = include_str!("../cases/abort/retire.story");
     assert_eq!(play(script).failures, [""; 0]);
     let failures = play(&script.replace("expect guest 101", "#")).failures;
     assert!(matches!(&failures[..], [only] if only.starts_with("final audit: guest 101 ")), "{failures:?}");

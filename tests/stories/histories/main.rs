@@ -1,6 +1,6 @@
 //! Story tests: each plays an incident from a script and compares the history that pitlane writes, word for word.
 //!
-//! A story is a folder below that of its feature, with a three-line `README.md`, a `script` and the expected `history`.
+//! A story is two files in the folder of its feature: the script `NAME.story`, and the expected `NAME.history`.
 //! `PITLANE_BLESS=1` rewrites the histories; review the diff as you would an incident report. `PITLANE_STORE=sqlite` or
 //! `PITLANE_STORE=postgres` uses a real store and must give the same histories. `STORY=TEXT` runs only the stories
 //! whose name contains the text; commas separate several texts. `PITLANE_FACTS=1` prints the facts that `expect` lines
@@ -12,13 +12,13 @@ mod sample;
 
 use std::cmp::Reverse;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Mutex;
 use std::time::Instant;
 
 use pitlane_stories::harness::{PlayedStory, play_story};
 use pitlane_stories::script::parse_story_script;
-use pitlane_stories::{check_in_parallel, story_folders, story_store};
+use pitlane_stories::{StoryFiles, check_in_parallel, list_stories, story_store};
 
 use self::changed_lines::ChangedLines;
 
@@ -31,9 +31,9 @@ fn every_story_has_its_expected_history() {
         selected = sample::take_sample(selected);
     }
     // A long story that starts last would leave the other cores idle.
-    selected.sort_by_cached_key(|folder| Reverse(recorded_minutes(folder)));
+    selected.sort_by_cached_key(|story| Reverse(recorded_minutes(story)));
     let changed_lines = Mutex::default();
-    let failures = check_in_parallel(&selected, |folder| history_diff(folder, &changed_lines));
+    let failures = check_in_parallel(&selected, |story| history_diff(story, &changed_lines));
     assert!(
         failures.is_empty(),
         "{} of {} stories are told differently:\n{}{}",
@@ -45,28 +45,24 @@ fn every_story_has_its_expected_history() {
 }
 
 /// The stories whose name contains one of the comma-separated parts, or all if there is no part. Each part must match.
-fn selected_stories(only: &str) -> Vec<PathBuf> {
+fn selected_stories(only: &str) -> Vec<StoryFiles> {
     let parts: Vec<&str> = only.split(',').map(str::trim).filter(|part| !part.is_empty()).collect();
-    let mut folders = story_folders();
+    let mut stories = list_stories();
     for part in &parts {
-        assert!(folders.iter().any(|folder| story_name(folder).contains(part)), "no story's name contains {part}");
+        assert!(stories.iter().any(|story| story.name.contains(part)), "no story's name contains {part}");
     }
-    folders.retain(|folder| parts.is_empty() || parts.iter().any(|part| story_name(folder).contains(part)));
-    folders
+    stories.retain(|story| parts.is_empty() || parts.iter().any(|part| story.name.contains(part)));
+    stories
 }
 
 fn read_file(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|why| panic!("{}: {why}", path.display()))
 }
 
-fn story_name(folder: &Path) -> String {
-    folder.file_name().unwrap_or_default().to_string_lossy().into_owned()
-}
-
 /// The simulated time of the history's last entry. A history with dates, which only the longest stories have, and one
 /// that is not yet recorded count as endless.
-fn recorded_minutes(folder: &Path) -> u64 {
-    let history = fs::read_to_string(folder.join("history")).unwrap_or_default();
+fn recorded_minutes(story: &StoryFiles) -> u64 {
+    let history = fs::read_to_string(story.history_file()).unwrap_or_default();
     let minutes = history.lines().filter_map(|line| {
         let mut fields = line.split(':').map(|field| field.parse::<u64>().ok());
         Some(fields.next()?? * 60 + fields.next()??)
@@ -75,10 +71,9 @@ fn recorded_minutes(folder: &Path) -> u64 {
 }
 
 /// Plays the story. Returns a failure message if it fails or its history differs from the expected one.
-fn history_diff(folder: &Path, changed_lines: &Mutex<ChangedLines>) -> Option<String> {
-    let name = story_name(folder);
-    assert_eq!(read_file(&folder.join("README.md")).trim_end().lines().count(), 3, "{name}: a README has three lines");
-    let script = parse_story_script(&read_file(&folder.join("script"))).unwrap_or_else(|why| panic!("{name}: {why}"));
+fn history_diff(story: &StoryFiles, changed_lines: &Mutex<ChangedLines>) -> Option<String> {
+    let name = &story.name;
+    let script = parse_story_script(&read_file(&story.script_file())).unwrap_or_else(|why| panic!("{name}: {why}"));
     let began = Instant::now();
     let PlayedStory { history, facts, failures, turns, simulated } = match play_story(&script) {
         Ok(played) => played,
@@ -94,7 +89,7 @@ fn history_diff(folder: &Path, changed_lines: &Mutex<ChangedLines>) -> Option<St
     if !failures.is_empty() {
         return Some(format!("{name}: {}\n{history}", failures.join("\n")));
     }
-    let file = folder.join("history");
+    let file = story.history_file();
     if std::env::var_os("PITLANE_BLESS").is_some() {
         fs::write(&file, &history).expect("the history is writable");
         return None;
@@ -105,7 +100,7 @@ fn history_diff(folder: &Path, changed_lines: &Mutex<ChangedLines>) -> Option<St
     }
     changed_lines.lock().expect("no thread panics with it").add_history(&recorded, &history);
     let kept = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("test-logs/failed/histories");
-    let actual_file = kept.join(&name);
+    let actual_file = kept.join(name);
     fs::create_dir_all(&kept).and_then(|()| fs::write(&actual_file, &history)).expect("target is writable");
     Some(format!("{name}: diff {} {}", file.display(), actual_file.display()))
 }

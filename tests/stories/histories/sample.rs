@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use super::{recorded_minutes, story_name};
+use pitlane_stories::StoryFiles;
+
+use super::recorded_minutes;
 
 const STORIES_APART: usize = 20;
 /// A story's cost follows its simulated time.
@@ -19,17 +21,17 @@ pub(crate) fn is_build_unoptimized() -> bool {
 }
 
 /// Takes the first short story of each folder, and every twentieth after it.
-pub(crate) fn take_sample(all: Vec<PathBuf>) -> Vec<PathBuf> {
-    let mut by_feature: BTreeMap<Option<&Path>, Vec<&PathBuf>> = BTreeMap::new();
-    let (whole_repair, others): (Vec<&PathBuf>, Vec<&PathBuf>) =
-        all.iter().partition(|story| story_name(story) == WHOLE_REPAIR);
+pub(crate) fn take_sample(all: Vec<StoryFiles>) -> Vec<StoryFiles> {
+    let mut by_feature: BTreeMap<&Path, Vec<&StoryFiles>> = BTreeMap::new();
+    let (whole_repair, others): (Vec<&StoryFiles>, Vec<&StoryFiles>) =
+        all.iter().partition(|story| story.name == WHOLE_REPAIR);
     assert_eq!(whole_repair.len(), 1, "there is no story {WHOLE_REPAIR}");
 
     for story in others.into_iter().filter(|story| recorded_minutes(story) <= MINUTES_MAX) {
-        by_feature.entry(story.parent()).or_default().push(story);
+        by_feature.entry(&story.folder).or_default().push(story);
     }
     let sampled = by_feature.into_values().flat_map(|stories| stories.into_iter().step_by(STORIES_APART));
-    let sample: Vec<PathBuf> = sampled.chain(whole_repair).cloned().collect();
+    let sample: Vec<StoryFiles> = sampled.chain(whole_repair).cloned().collect();
 
     // The test harness would hide `eprintln!`.
     let count = format!("{} of {} stories", sample.len(), all.len());

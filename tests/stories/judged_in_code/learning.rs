@@ -12,7 +12,7 @@ use pitlane_stories::harness::StoryRunner;
 use pitlane_stories::script;
 use pitlane_stories::story_store::story_runtime;
 
-const TWO_DRAINS_SCRIPT: &str = include_str!("../learning/the-second-drain-knows-the-network/script");
+const TWO_DRAINS_SCRIPT: &str = include_str!("../learning/the-second-drain-knows-the-network.story");
 
 /// Plays the story after applying `spoil`. Returns the planned and actual times of both drains, and the number of
 /// measured migrations.

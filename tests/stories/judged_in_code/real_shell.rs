@@ -229,10 +229,10 @@ fn every_option_in_the_stories_is_in_proxmoxs_schema() {
     let schema: Value =
         serde_json::from_str(&fs::read_to_string(format!("{REPO_ROOT}/tests/data/pve/schema.json")).expect("a schema"))
             .expect("JSON");
-    let stories =
-        pitlane_stories::story_folders().into_iter().filter(|folder| folder.to_string_lossy().contains("/recovery-"));
-    let printed: String =
-        stories.map(|folder| fs::read_to_string(folder.join("history")).expect("a history")).collect();
+    let stories = pitlane_stories::list_stories()
+        .into_iter()
+        .filter(|story| story.history_file().to_string_lossy().contains("/recovery-"));
+    let printed: String = stories.map(|story| fs::read_to_string(story.history_file()).expect("a history")).collect();
     assert!(
         printed.lines().all(|line| !line.replace("enforce", "").contains("force") || line.contains("pvesr delete"))
     );

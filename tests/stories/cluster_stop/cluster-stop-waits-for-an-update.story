@@ -1,0 +1,18 @@
+# The power fails while pve1 installs an update.
+# Proxmox's tasks do not show that job, so pitlane asks the helper.
+# No node is told before it has ended.
+
+nodes 3
+channels oncall ops
+cluster-stop allowed
+rounds
+vm 101 on pve1
+system all offers openssl 3.5.4-1
+system all works for 200
+at 10s round begin "in_place: true" "nodes: [pve1]"
+at 40s ask cluster stop within 8m
+until cluster-stopped
+expect waits task-running
+expect never did node_shutdown before 220s
+expect journal all-nodes-off within 8m of "ask cluster stop"
+expect no guest was harmed

@@ -1,0 +1,22 @@
+# The repaired node has no free memory.
+# The plan says why its guest cannot move back, and the order is refused.
+# It would hurt if the plan advised a migration that pitlane itself refuses.
+
+nodes 3
+mode approve
+recovery rate pbs 200
+restore-script
+soak 2m
+size pve2 gib 128
+vm 101 on pve2
+at 2m dies pve2
+at 5m recovery off pve2 X
+at 6m recovery approve pve2
+at 12m boots pve2
+at 14m ask done
+at 20m node pve2 uses 127
+at 24m recovery home pve2
+at 25m recovery failback pve2
+until 27m
+expect says "cannot move back yet"
+expect request 4 refused
