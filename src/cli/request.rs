@@ -280,8 +280,12 @@ mod tests {
         let description = include_str!("../assets/openapi.yaml");
         let line = description.lines().find_map(|line| line.trim().strip_prefix("ask: {enum: ["));
         let names = line.expect("the list").trim_end_matches("]}").split(", ");
-        // There is no `schedule` command; `drain --at` makes that request.
-        let names = names.map(|name| if name == "schedule" { "drain" } else { name });
+        let names = names.map(|name| match name {
+            "schedule" => "drain",
+            "abort" | "retire" => "cancel",
+            "round" => "update",
+            same => same,
+        });
         let commands = crate::args::CliArgs::command();
         let without: Vec<&str> = names.filter(|name| commands.find_subcommand(name).is_none()).collect();
         assert!(without.is_empty(), "{without:?}");

@@ -301,7 +301,7 @@ fn only_the_forced_stop_forces_and_nothing_skips() {
     let callers = files_containing(&[".force_guest_off("], |name| {
         !name.starts_with("src/sim/") && !name.starts_with("src/stories/")
     });
-    assert_eq!(callers, string_set(&["src/reconcile/cluster_stop.rs"]));
+    assert_eq!(callers, string_set(&["src/reconcile/calls.rs"]));
 }
 
 /// The helper runs as root, so its script must contain no destructive action, whoever calls it.

@@ -243,9 +243,13 @@ fn collect_losses(then: &Value, now: &Value, path: &str, ignored: &[&str], lost:
         }
         (Value::Array(then), Value::Array(now)) if now.len() >= then.len() => {
             for (index, (then, in_place)) in then.iter().zip(now).enumerate() {
-                // Cards are sorted by severity, which may have changed, so match them by guest.
-                let same_card = now.iter().find(|card| path.ends_with(".cards") && card["guest"] == then["guest"]);
-                let now = same_card.unwrap_or(in_place);
+                // Cards are sorted by severity and waits by length, so their order may have changed.
+                let same_entry = match path.rsplit('.').next() {
+                    Some("cards") => now.iter().find(|card| card["guest"] == then["guest"]),
+                    Some("waits") => now.iter().find(|wait| wait["first"] == then["first"]),
+                    _ => None,
+                };
+                let now = same_entry.unwrap_or(in_place);
                 collect_losses(then, now, &format!("{path}[{index}]"), ignored, lost);
             }
         }
