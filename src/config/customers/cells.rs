@@ -93,15 +93,25 @@ fn with_english_unit(text: &str) -> String {
     unit.map_or_else(|| text.to_owned(), |(unit, _)| format!("{} {unit}", count.trim()))
 }
 
-/// Parses a promised notice. A month counts as 31 days, so that the promise is kept in every month.
+/// The days in each long unit. A month has 31, so that a promise is kept in every month.
+const DAYS_PER_UNIT: [(&str, f64); 6] =
+    [("year", 365.0), ("month", 31.0), ("week", 7.0), ("w", 7.0), ("day", 1.0), ("d", 1.0)];
+
+/// Parses a promised notice. Unlike a typed duration, it may have months, years, and fractions of days.
 pub(super) fn parse_notice(cell: &str) -> Result<Period, String> {
     let text = with_english_unit(&cell.to_lowercase());
-    let months = text.trim_end_matches('s').strip_suffix("month").and_then(|count| count.trim().parse::<u8>().ok());
-    let period = months.map(|months| Period::hours(u64::from(months) * 31 * 24));
-    period
+    parse_long_period(&text)
         .or_else(|| text.parse().ok())
         .or_else(|| read_duration(&text).ok())
         .ok_or_else(|| format!("{} is not a duration; write a number with its unit, such as 14 days", quote_cell(cell)))
+}
+
+/// Reads one number with a long unit, such as `2,5 weeks`, and rounds it up to hours.
+fn parse_long_period(text: &str) -> Option<Period> {
+    let (count, name) = text.split_at(text.find(char::is_alphabetic)?);
+    let (_, days) = DAYS_PER_UNIT.iter().find(|(unit, _)| *unit == name.trim_end_matches('s'))?;
+    let count: f64 = count.trim().replace(',', ".").parse().ok()?;
+    (0.0..256.0).contains(&count).then(|| Period::hours((count * days * 24.0).ceil() as u64))
 }
 
 /// Parses the cell of a column whose name gives days as the unit.

@@ -170,3 +170,11 @@ fn an_unread_column_of_addresses_is_named() {
         assert!(notes.iter().any(|note| note.contains("if they are in \"EmailID\", name that")), "{notes:?}");
     }
 }
+
+#[test]
+fn a_promised_notice_may_have_a_fraction_or_years() {
+    for (cell, hours) in [("1.5d", 36), ("1,5 Tage", 36), ("7.0 days", 168), ("2.5 weeks", 420), ("1 year", 8760)] {
+        assert_eq!(cells::parse_notice(cell), Ok(pitlane_model::time::Period::hours(hours)), "{cell}");
+    }
+    assert!(cells::parse_notice("-1.5 days").is_err());
+}

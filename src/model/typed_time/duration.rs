@@ -16,7 +16,10 @@ pub fn read_duration(text: &str) -> Result<Period, String> {
     let trimmed = text.trim();
     // Forms and messages show the notation of files, which has years of 365 days. It must be possible to type it back.
     trimmed.parse().ok().or_else(|| parse_span(trimmed)).ok_or_else(|| {
-        format!("{text:?} is not a duration; write numbers with units, largest first, such as 30d, 90min or 1h 30m")
+        format!(
+            "{text:?} is not a duration; write whole numbers with units in lower case, largest first, such as 30d, \
+             90min or 1h 30m"
+        )
     })
 }
 

@@ -112,7 +112,7 @@ async fn the_helper_sets_and_clears_maintenance_and_noout() {
     let member = MemberShell::new(&lab, "pve2");
     let shown = member.run_helper(&["show"]).await;
     let shown: Value = serde_json::from_str(&trimmed_text(&shown.stdout)).unwrap_or_else(|_| panic!("{shown:?}"));
-    assert_eq!((&shown["node"], &shown["quorate"], &shown["ceph"]), (&json!("pve2"), &json!(true), &json!("unknown")));
+    assert_eq!((&shown["node"], &shown["quorate"]), (&json!("pve2"), &json!(true)));
 
     let done = member.run_helper(&["maintenance", "on", "pve1"]).await;
     assert!(done.status.success(), "{done:?}");

@@ -53,6 +53,10 @@ pub(super) const TIPS: &[CommandTip] = &[
     ),
     top_level_tip("patch rolling rolling-update rollout round", &[START_UPDATE, UPDATE_FILE]),
     top_level_tip("undo abort undrain rollback revert reject deny", &[CANCEL, STOP_UPDATE]),
+    top_level_tip(
+        "retire decommission",
+        &[("pitlane cancel NODE --gone", "Close the case of a node that never returns")],
+    ),
     top_level_tip("stop halt freeze", &[("pitlane pause", "Start nothing new"), CANCEL, STOP_UPDATE]),
     top_level_tip("unpause continue", &[("pitlane resume", "Let pitlane work again after a pause")]),
     top_level_tip("start serve daemon", &[("pitlane run", "Run the service"), DRAIN, START_UPDATE]),
