@@ -54,7 +54,7 @@ pub struct NodeSoftware {
     #[serde(rename = "works")]
     pub jobs: BTreeMap<String, JobReport>,
     /// The SHA-256 of each of the operator's checks, by name.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default)]
     pub checks: BTreeMap<String, String>,
     /// The product and channel of each repository of Proxmox, such as `pve enterprise`.
     #[serde(default)]
