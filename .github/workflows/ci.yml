@@ -13,13 +13,16 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The container's first process must reap the children of the programs that tests kill.
       options: --init
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - name: Prepare
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

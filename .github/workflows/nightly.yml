@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The labs mount file systems and make network namespaces, and their daemons need a first process that reaps them.
       options: --privileged --init
     env:
@@ -28,6 +28,9 @@ jobs:
         with:
           go-version: stable
           cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - name: Prepare
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -20,7 +20,7 @@ jobs:
     timeout-minutes: 90
     container:
       # A program built on Debian 12 runs on Debian 12 and 13.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The package test mounts file systems in its chroots.
       options: --privileged
     steps:
