@@ -17,7 +17,8 @@ const WHOLE_REPAIR: &str = "fan-repair-sends-three-notifications";
 /// Cargo tells a test no profile, and some optimised ones have debug assertions.
 pub(crate) fn is_build_unoptimized() -> bool {
     let program = std::env::current_exe().expect("the test knows its own file");
-    program.parent().is_some_and(|folder| folder.ends_with("debug/deps"))
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("it is in cargo's target folder");
+    program.strip_prefix(target).is_ok_and(|below| below.starts_with("debug"))
 }
 
 /// Takes the first short story of each folder, and every twentieth after it.
