@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
@@ -83,13 +84,8 @@ fn echo_request(mut stream: impl Read + Write, count: &AtomicUsize) {
 
 /// The Base64 of `pitlane:PASSWORD` as in `Authorization: Basic`, without the last incomplete group.
 fn basic_auth_base64(password: &str) -> String {
-    const BASE64_ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let bytes = format!("pitlane:{password}").into_bytes();
-    let group = |three: &[u8]| {
-        let all = three.iter().fold(0_u32, |all, byte| all << 8 | u32::from(*byte));
-        [18, 12, 6, 0].map(|shift| BASE64_ALPHABET[(all >> shift) as usize & 63] as char)
-    };
-    bytes.chunks_exact(3).flat_map(group).collect()
+    BASE64_STANDARD.encode(&bytes[..bytes.len() / 3 * 3])
 }
 
 fn reject_smtp_login(mut stream: TcpStream, count: &AtomicUsize) {

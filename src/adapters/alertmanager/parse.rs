@@ -110,7 +110,7 @@ impl DeliveryBuilder {
         // JSON allows line breaks only between tokens, never inside strings, so removing them is safe.
         let line = alert.bytes().filter(|byte| !matches!(byte, b'\n' | b'\r'));
         let room = MAX_UNREADABLE_BYTES.saturating_sub(bad.sample.len());
-        bad.sample.extend(line.chain([b'\n']).take(room));
+        bad.sample.extend(line.chain(*b"\n").take(room));
     }
 }
 

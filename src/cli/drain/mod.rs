@@ -287,7 +287,7 @@ impl<'a> Drain<'a> {
     /// `scheduled` is a case that gives up its date first.
     async fn request_drain(&self, scheduled: Option<CaseId>, consent: &Consent) -> Result<Option<CaseId>, CliError> {
         let DrainArgs { reason, yes, .. } = self.args;
-        let deadline = Some(&self.deadline).filter(|_| self.args.wait.wait);
+        let deadline = self.args.wait.wait.then_some(&self.deadline);
         let mut approved_plan = consent.hash_as_shown();
         if let Some(case) = scheduled {
             let reason = if reason.trim().is_empty() { "it is wanted now".to_owned() } else { reason.clone() };

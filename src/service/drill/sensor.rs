@@ -39,7 +39,7 @@ impl Drill {
 
     pub(super) async fn read_fan_watch(&self) -> Result<FreshFanWatch, PortError> {
         // An instance that does not lead has to ask the BMC itself, which the other links do not need.
-        let node = Some(&self.request.node).filter(|_| self.request.link.depends_on_sensor());
+        let node = self.request.link.depends_on_sensor().then_some(&self.request.node);
         self.leadership.reconciler_for_queries().read_fan_watch(node).await
     }
 

@@ -24,7 +24,7 @@ impl SimCluster {
     pub(super) fn tick_expected_votes(&mut self) {
         let Some(expected) = self.expected_votes else { return };
         let joined: u32 = self.nodes.values().filter(|node| node.is_joined()).map(|node| node.votes).sum();
-        self.expected_votes = Some(expected.max(joined)).filter(|_| !self.nodes.values().all(SimNode::is_joined));
+        self.expected_votes = (!self.nodes.values().all(SimNode::is_joined)).then_some(expected.max(joined));
     }
 
     /// A person switches the member off and runs `pvecm delnode` on another one. HA drops the node and its maintenance
