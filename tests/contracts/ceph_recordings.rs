@@ -99,7 +99,7 @@ pub async fn replay_call(command: &str, call: &Value) -> Option<String> {
             let ids: Vec<OsdId> = ids.iter().map(|id| id.parse().ok().map(OsdId)).collect::<Option<_>>()?;
             // Build a host that has exactly the OSDs that were queried, including nonexistent ones.
             let host = HostName::from("asked");
-            let osd = || Osd { host: host.clone(), up: true, r#in: true, version: None, class: None };
+            let osd = || Osd { host: host.clone(), up: true, r#in: true, version: None, class: None, up_from: None };
             let view = CephView { osds: ids.iter().map(|id| (*id, osd())).collect(), ..CephView::default() };
             replay.set_outputs(command, [output_of_recorded_call(call)]);
             Some(match replay.new_client().check_host_ok_to_stop(&host, &view, &[].into()).await {

@@ -35,7 +35,14 @@ pub(crate) fn osds_from_tree(tree: &OsdTreeResponse) -> Result<BTreeMap<OsdId, O
         let host = HostName(find_host_bucket(parent, &parents).name.clone());
         osds.insert(
             OsdId(id),
-            Osd { host, up: status == "up", r#in: weight > 0.0, version: None, class: node.device_class.clone() },
+            Osd {
+                host,
+                up: status == "up",
+                r#in: weight > 0.0,
+                version: None,
+                class: node.device_class.clone(),
+                up_from: None,
+            },
         );
     }
     Ok(osds)

@@ -33,7 +33,9 @@ impl CephResponses {
     pub(crate) fn into_view(self) -> Result<CephView, CephError> {
         let mut osds = hosts::osds_from_tree(&self.tree)?;
         let mut osd_devices = BTreeMap::new();
+        let up_from: BTreeMap<i64, u64> = self.dump.osds.iter().filter_map(|o| Some((o.osd, o.up_from?))).collect();
         for (id, osd) in &mut osds {
+            osd.up_from = up_from.get(&i64::from(id.0)).copied();
             let metadata = self.metadata.iter().find(|m| m.id == i64::from(id.0));
             osd.version = metadata.and_then(|m| m.ceph_version_short.clone());
             if let Some(devices) = metadata.map(parse_osd_devices).filter(|devices| !devices.is_empty()) {

@@ -311,7 +311,10 @@ mod tests {
             let mut disk = HardwarePart { path: Some(device.into()), osds: [osd].into(), ..HardwarePart::default() };
             disk.identity.wwn = Some(wwn.to_owned());
             listed.parts.insert(PartKey::new(PartKind::Disk, device), disk);
-            ceph.osds.insert(osd, Osd { host: "pve2".into(), up: true, r#in: true, version: None, class: None });
+            ceph.osds.insert(
+                osd,
+                Osd { host: "pve2".into(), up: true, r#in: true, version: None, class: None, up_from: None },
+            );
         }
         let mut seen = observed_cluster();
         seen.ceph = Seen::known(ceph, at);

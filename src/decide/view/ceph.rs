@@ -308,7 +308,7 @@ mod tests {
     /// holds the node.
     fn flag_owner_on_pve3(flag_age_secs: Option<u64>, is_osd_up: bool, has_case: bool) -> Option<HostFlagOwner> {
         let host = HostName::from("pve3");
-        let osd = Osd { host: host.clone(), up: is_osd_up, r#in: true, version: None, class: None };
+        let osd = Osd { host: host.clone(), up: is_osd_up, r#in: true, version: None, class: None, up_from: None };
         let seen = observed_with_ceph(CephView {
             osds: [(OsdId(4), osd)].into(),
             hosts: [("pve3".into(), host.clone())].into(),

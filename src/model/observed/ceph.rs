@@ -155,6 +155,10 @@ pub struct Osd {
     /// The device class, such as `ssd` or `hdd`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub class: Option<String>,
+    /// The epoch of the OSD map in which it was last marked up. It changes after a restart, and after the monitors have
+    /// marked a running OSD down.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub up_from: Option<u64>,
 }
 
 /// A disk with an OSD's data, database or log.

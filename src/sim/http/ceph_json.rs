@@ -284,7 +284,7 @@ pub(super) fn render_osd_dump(view: &CephView) -> Value {
     let osds = view.osds.iter().map(|(id, osd)| {
         let mut state = vec!["exists"];
         state.extend(osd.up.then_some("up"));
-        json!({ "osd": id, "up": u8::from(osd.up), "in": u8::from(osd.r#in), "up_from": 5, "state": state })
+        json!({ "osd": id, "up": u8::from(osd.up), "in": u8::from(osd.r#in), "up_from": osd.up_from, "state": state })
     });
     json!({
         "epoch": 100, "fsid": FSID, "flags": osd_map_flags(view).join(","), "flags_set": osd_map_flags(view), "crush_version": 3,

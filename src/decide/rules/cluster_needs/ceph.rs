@@ -285,6 +285,7 @@ mod tests {
                 r#in: true,
                 version: None,
                 class: None,
+                up_from: None,
             };
             let pool = CephPool {
                 name: "vm".to_owned(),
@@ -316,6 +317,7 @@ mod tests {
             r#in: true,
             version: None,
             class: class.map(str::to_owned),
+            up_from: None,
         };
         let osds = [(OsdId(0), osd(Some("nvme"))), (OsdId(1), osd(Some("hdd"))), (OsdId(2), osd(None))];
         let ceph = CephView { osds: osds.into(), ..CephView::default() };

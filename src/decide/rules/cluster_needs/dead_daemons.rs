@@ -94,6 +94,7 @@ mod tests {
             r#in: true,
             version: None,
             class: None,
+            up_from: None,
         };
         let ceph = CephView {
             monitors: names.map(str::to_owned).into(),

@@ -30,9 +30,10 @@ impl TestNode {
             disk.path = Some(format!("/dev/{name}"));
             disk.osds.insert(OsdId(id));
             node.devices(id).push(OsdDevice { name: name.into(), id: Some(format!("M_{serial}")), has_data: true });
-            node.ceph
-                .osds
-                .insert(OsdId(id), Osd { host: "pve2".into(), up: true, r#in: true, version: None, class: None });
+            node.ceph.osds.insert(
+                OsdId(id),
+                Osd { host: "pve2".into(), up: true, r#in: true, version: None, class: None, up_from: None },
+            );
         }
         node.devices(0).push(OsdDevice { name: "nvme0n1".into(), id: Some("M_FAST".into()), has_data: false });
         node.disk("FAST").osd_databases_and_logs = Some(1);

@@ -350,8 +350,14 @@ mod tests {
     }
 
     fn ceph_with_one_osd() -> CephView {
-        let osd =
-            pitlane_model::observed::Osd { host: "ceph-2".into(), up: true, r#in: true, version: None, class: None };
+        let osd = pitlane_model::observed::Osd {
+            host: "ceph-2".into(),
+            up: true,
+            r#in: true,
+            version: None,
+            class: None,
+            up_from: None,
+        };
         CephView {
             osds: [(pitlane_model::ids::OsdId(4), osd)].into(),
             hosts: [("pve2".into(), "ceph-2".into())].into(),

@@ -93,6 +93,9 @@ pub struct SimOsd {
     pub failed: bool,
     /// When `up` last changed.
     pub since: Time,
+    /// Grows each time the OSD is marked up, as the epoch of that name does.
+    #[serde(default)]
+    pub(crate) up_from: u64,
     /// The OSD was marked out automatically, so it is marked in again when it comes back.
     pub(crate) auto_out: bool,
     /// When the daemon's true state (up or down) began to differ from its state in the OSD map.
@@ -102,7 +105,7 @@ pub struct SimOsd {
 impl SimOsd {
     /// Returns an OSD that has not started yet.
     pub(super) fn new_down(host: HostName, since: Time) -> Self {
-        Self { host, up: false, r#in: true, failed: false, since, auto_out: false, differs: None }
+        Self { host, up: false, r#in: true, failed: false, since, up_from: 0, auto_out: false, differs: None }
     }
 }
 
@@ -265,6 +268,7 @@ impl SimCluster {
             };
             if waited >= delay_secs {
                 osd.up = lives;
+                osd.up_from += u64::from(lives);
                 osd.since = now;
                 osd.differs = None;
                 if lives && osd.auto_out {

@@ -105,6 +105,7 @@ impl SimCluster {
             r#in: osd.r#in,
             version: Some(version),
             class: Some("ssd".to_owned()),
+            up_from: Some(osd.up_from),
         }
     }
 
