@@ -12,9 +12,11 @@ use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
+use pitlane_model::wait::Wait;
 
 use super::observe::observe_all;
 use super::reader::Reads;
+use super::survey::is_survey_complete;
 use super::{FleetRecords, Ports, StoreCache};
 
 /// The maximum number of ssh processes per turn. Nodes beyond this limit are read in later turns.
@@ -76,6 +78,9 @@ pub(super) async fn preview_round_or_explain_mistake(
     };
     let nothing = Observed::empty_at(Time::MIN);
     let mut seen = observe_all(ports, rules, &ReadPlan::default(), &state, &nothing).await?;
+    if matches!(seen.cluster_read_error(), Some(PortError::TooSlow(_))) {
+        seen = observe_all(ports, rules, &ReadPlan::default(), &state, &nothing).await?;
+    }
     seen.cluster_read_error().map_or(Ok(()), Err)?;
     let mut round = match pitlane_decide::draft_round(file, "pitlane".into(), &state, &seen, rules) {
         Ok(round) => round,
@@ -85,14 +90,25 @@ pub(super) async fn preview_round_or_explain_mistake(
     // Limit the passes of the loop below. Each pass normally plans at least one node. A few extra passes allow for
     // readings that were too old when they arrived.
     let mut passes_left = round.nodes.len() + SLOW_READS_MAX;
+    let mut was_last_pass_late = false;
     loop {
         state.round = Some(round.clone());
         seen = observe_all(ports, rules, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
         seen.precedents.clone_from(&precedents);
-        round = match pitlane_decide::continue_planning(round, &state, &seen, rules) {
+        let (planned, progress) = pitlane_decide::continue_planning(round, &state, &seen, rules);
+        // A busy node may answer late once. If the next answer is late too, the cause is another.
+        let is_late = progress.as_ref().is_err_and(Wait::is_about_late_reading);
+        let may_read_again = is_late && !was_last_pass_late;
+        was_last_pass_late = is_late;
+        if may_read_again {
+            // A late survey would be used again.
+            seen.surveys.retain(|_, survey| is_survey_complete(survey));
+        }
+
+        round = match (planned, progress) {
             (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
             (round, Err(wait)) if wait.needs_detailed_read() && passes_left > 0 => round,
-            (round, Err(wait)) if wait.is_about_stale_reading() && passes_left > 0 => {
+            (round, Err(wait)) if (wait.is_about_stale_reading() || may_read_again) && passes_left > 0 => {
                 Round { wait: Some(wait), ..round }
             }
             (_, Err(wait)) => return Err(PortError::Unreachable(format!("{wait}; {}", wait.remedy()))),

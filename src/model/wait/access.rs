@@ -57,6 +57,12 @@ impl Wait {
         matches!(why, UnseenReason::Unknown(PortError::TooSlow(_)) | UnseenReason::Stale { .. })
     }
 
+    /// Whether checks have failed only because answers came late.
+    pub fn is_refusal_for_late_answers(&self) -> bool {
+        let Wait::Check(check) = self else { return false };
+        !check.reasons().is_empty() && check.reasons().iter().all(Wait::is_about_late_reading)
+    }
+
     /// Whether a reading is under way that has not failed.
     pub fn is_about_pending_reading(&self) -> bool {
         matches!(self, Wait::Access(AccessWait::CannotSee { why, .. }) if why.is_first_read_pending())

@@ -1,11 +1,32 @@
 //! A wait is reported once while its cause lasts. A reading that fails in between hides the cause, but does not end it.
 
+use std::time::Duration;
+
 use pitlane_model::need::{NoticeKind, PageCause};
 use pitlane_model::state::TurnDecision;
+use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
 use crate::features::case_context::CaseContext;
 use crate::features::notices::NoticeText;
+
+/// A late survey is used again for a minute, so one late answer can hold a verdict up for that long.
+const LATE_ANSWER_EXCUSED_FOR: Duration = Duration::from_secs(90);
+
+/// A refusal for late answers is not reported when it is journaled. Returns the case's wait once it has to be: if the
+/// answers stay late, or if a further reason has appeared without a journal entry.
+pub(super) fn find_refusal_after_late_answers<'c>(context: &'c CaseContext) -> Option<&'c Wait> {
+    let case = &context.case;
+    let earlier = context.view.state.cases.iter().find(|stored| stored.id == case.id)?.wait.as_ref()?;
+    let wait = case.wait.as_ref()?;
+    if !earlier.is_refusal_for_late_answers() || wait.notification_key() != earlier.notification_key() {
+        return None;
+    }
+
+    let is_excused =
+        wait.is_refusal_for_late_answers() && age_at(context.view.now, case.phase.since()) < LATE_ANSWER_EXCUSED_FOR;
+    (matches!(wait, Wait::Check(_)) && !wait.needs_detailed_read() && !is_excused).then_some(wait)
+}
 
 /// Whether a newly journaled wait is news, even if a notice with this subject was sent before.
 pub(super) fn may_repeat_notice(wait: &Wait, text: &NoticeText, context: &CaseContext) -> bool {
