@@ -7,6 +7,7 @@
 //! - `daemon pve1 is called a`: renames the node's monitor and manager.
 //! - `ceph-notice CODE "summary"`: a health check with the severity HEALTH_OK.
 //! - `osd 3 on sdc has its database on sdb`
+//! - `osd 3 comes up anew`: it was down so briefly that only its `up_from` shows it.
 //! - `all osds run 20.2.4`
 //! - `osd 0 misses a write of osd 2`: one placement group of that primary OSD lacks a copy, until `writes are recovered`.
 //! - `copies on pve1 come first`: they are never the last of a placement group, as with a CRUSH rule for two sites.
@@ -35,6 +36,10 @@ pub(crate) fn apply_ceph_command(world: &mut SimCluster, words: &[&str]) -> Opti
         ["osd", id, "on", data, "has", "its", "database", "on", database] => ceph_of(world).and_then(|ceph| {
             let device = |name: &str, has_data| OsdDevice { name: name.to_owned(), id: None, has_data };
             ceph.osd_devices.insert(osd(id)?, vec![device(data, true), device(database, false)]);
+            Ok(())
+        }),
+        ["osd", id, "comes", "up", "anew"] => ceph_of(world).and_then(|ceph| {
+            ceph.osds.get_mut(&osd(id)?).ok_or("no such OSD")?.up_from += 1;
             Ok(())
         }),
         ["ceph-notice", code, summary] => {

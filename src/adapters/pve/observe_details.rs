@@ -11,6 +11,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, GuestLiveState, NodeDetail, PveView};
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::time::Time;
 use tokio::sync::OnceCell;
 
 use super::{
@@ -193,7 +194,7 @@ impl ObservationReader<'_> {
         let tasks = TaskFilter { limit: Some(TASKS_MAX), ..TaskFilter::default() };
         // Read the clock first, because the later calls may have to wait for a call slot.
         let time = self.call_before_deadline(calls::node_time(node), &self.route).await?.value;
-        let clock_read = self.pve.clock.now();
+        let clock_read = find_moment_of_clock_reading(time.time.0, at, self.pve.clock.now());
         let read_services = async {
             if !needs_services {
                 return Ok(None);
@@ -313,5 +314,25 @@ fn fail_if_node_offline(node: &NodeName, snapshot: Option<&ClusterSnapshot>) -> 
             Err(PortError::Unreachable(format!("{node} is offline, says {}", snapshot.member)))
         }
         _ => Ok(()),
+    }
+}
+
+/// The node has read its clock at some time between the request and the answer. The time that is closest to the node's
+/// is assumed, so that a late answer does not look like a wrong clock.
+fn find_moment_of_clock_reading(node_secs: i64, asked_at: Time, answered_at: Time) -> Time {
+    Time::from_second(node_secs).unwrap_or(answered_at).max(asked_at).min(answered_at)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_late_answer_is_no_wrong_clock() {
+        let at = |secs| Time::from_second(secs).expect("a time");
+        for (node_secs, ahead_secs) in [(1000, 0), (1004, 0), (1009, 0), (1015, 6), (994, -6)] {
+            let moment = find_moment_of_clock_reading(node_secs, at(1000), at(1009));
+            assert_eq!(node_secs - moment.as_second(), ahead_secs);
+        }
     }
 }

@@ -109,7 +109,9 @@ fn find_scope(case: &Case, patience: Duration, now: Time) -> TimeLimitScope {
         let has_failed = wait.needs_operator_action() && !wait.is_gap_in_readings();
         let is_offline = *wait == Wait::Cluster(ClusterWait::NodeNotBack);
         let is_slow = age_at(now, case.phase.since()) > patience;
-        wait.is_repair_confirmed() || !(has_failed || is_offline || is_slow)
+        // A soak outlasts a missing reading.
+        let is_soaking = matches!(case.phase, Phase::Proving { soaking_since: Some(_), .. });
+        is_soaking || wait.is_repair_confirmed() || !(has_failed || is_offline || is_slow)
     });
     match &case.phase {
         Phase::HandedOver { claim: Some(claim), .. } if age_at(now, claim.at) < BOOT_TIME => TimeLimitScope::Suspended,

@@ -13,6 +13,7 @@ mod phase_name;
 mod revision;
 pub mod rounds;
 pub mod schedule;
+mod soak;
 pub mod time_box;
 mod work_order_text;
 
@@ -26,6 +27,7 @@ pub use phase_name::PhaseName;
 use rounds::{NodeWork, WorkStage};
 use schedule::WorkSchedule;
 use serde::{Deserialize, Serialize};
+pub use soak::SoakProgress;
 pub use work_order_text::{fill_work_order_text, fill_work_order_title};
 
 use super::fault::FaultKey;
@@ -75,6 +77,8 @@ pub struct Case {
     /// The machine's inventory of parts before the work.
     #[serde(default)]
     pub parts: CaseHardware,
+    #[serde(default, skip_serializing_if = "SoakProgress::is_empty")]
+    pub soak: SoakProgress,
     #[serde(default, skip_serializing_if = "WorkSchedule::is_empty")]
     pub schedule: WorkSchedule,
     #[serde(default, skip_serializing_if = "GuestChoices::is_empty")]
@@ -300,6 +304,7 @@ impl Case {
             may_ceph_heal: false,
             in_place: None,
             drain_timer: None,
+            soak: SoakProgress::default(),
             parts: Default::default(),
             last_decision: None,
             proven_claim: None,

@@ -119,6 +119,9 @@ pub enum RepairEvent {
     ProofBegins {
         soak: Period,
     },
+    SoakInterrupted {
+        why: String,
+    },
     ProofBroken {
         check: ProofCheck,
         why: String,
@@ -204,6 +207,7 @@ impl ToMessage for RepairEvent {
                 message!("The network cables of {node} are not checked: {why:stored}.")
             }
             Self::ProofBegins { soak } => message!("All health checks pass; they must keep passing for {soak}."),
+            Self::SoakInterrupted { why } => message!("The soak has to begin again: {why:stored}."),
             Self::ProofBroken { why, .. } => message!("Health checks failed: {why:stored}."),
             Self::Proved { soak } => message!("Verified: all health checks passed for {soak}."),
             Self::ProvedWithoutSoak => message!("Verified: all health checks pass. The node needs no soak."),

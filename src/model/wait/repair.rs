@@ -116,7 +116,8 @@ pub enum ProofDelay {
     AlertEnding,
     /// A pool is being rebuilt onto the new disk.
     Rebuilding,
-    /// The work has just ended. Daemons are starting, and the sensors' samples may be older than the repair.
+    /// The work has just ended. Daemons are starting, and the sensors' samples may be older than the repair. Also a
+    /// reading that has been missing only briefly.
     Starting,
     /// The source for the check does not answer.
     Unreadable,

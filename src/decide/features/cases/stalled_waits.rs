@@ -44,6 +44,10 @@ fn is_phase_overdue(case: &Case, view: &DecisionView) -> bool {
     if !matches!(case.phase, Phase::Draining { .. } | Phase::Proving { .. } | Phase::GivingBack { .. }) {
         return false;
     }
+    // A running soak has an end, even while a reading is missing.
+    if matches!(case.phase, Phase::Proving { soaking_since: Some(_), .. }) {
+        return false;
+    }
     let policy = view.case_policy(case).if_known("the shortest limit applies");
     let usual = policy.map_or(Duration::ZERO, |policy| policy.respond.time_box.0 + case.soak_period(policy).0);
     let announced = case.schedule.date.map_or(Duration::ZERO, |date| age_at(date.ends, date.begins));

@@ -95,7 +95,7 @@ pub struct SimOsd {
     pub since: Time,
     /// Grows each time the OSD is marked up, as the epoch of that name does.
     #[serde(default)]
-    pub(crate) up_from: u64,
+    pub up_from: u64,
     /// The OSD was marked out automatically, so it is marked in again when it comes back.
     pub(crate) auto_out: bool,
     /// When the daemon's true state (up or down) began to differ from its state in the OSD map.

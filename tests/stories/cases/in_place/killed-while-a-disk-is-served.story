@@ -16,7 +16,7 @@ after handed-over 3m pitlane dies for 600
 after handed-over 14m technician inserts 2 on pve2
 after handed-over 15m clears pve2 disk:sdb
 after handed-over 16m ask done "changed"
-after proving 1m pitlane dies for 120
+after proving 1m pitlane dies for 240
 after giving-back 3s restart
 until closed
 expect did open_work_order 1

@@ -9,13 +9,17 @@ use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
 use pitlane_model::ids::OsdId;
 use pitlane_model::journal::{DiskEvent, RepairEvent, ReturnEvent};
 use pitlane_model::rules::ProofCheck;
-use pitlane_model::time::{Period, Time, age_at, time_after};
+use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::{
     AccessWait, ApprovalWait, ClusterWait, DifferenceKind, NodeDifference, ProofDelay, ReadingSource, RepairWait, Wait,
 };
 
 use super::health_checks::{ProofFailure, required_proof_checks, run_proof_check};
 use super::presence::{check_still_member, detect_node_death};
+use super::soak::{
+    interrupt_soak, interrupt_soak_after_gap, interrupt_soak_after_gap_or_reboot, is_lack_of_reading, is_soaking,
+    track_osd_restarts, wait_for_soak,
+};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{is_ticket_open_again, keep_flags_set_after_handover, release_silence};
 use crate::features::cases::in_place::ensure_osds_back_and_list_new;
@@ -31,21 +35,19 @@ const READINGS_LAG: Duration = Duration::from_secs(180);
 
 pub(crate) fn run_proving_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let next = advance_proof(context);
-    if let Err(wait) = &next
-        && !matches!(wait, Wait::Repair(RepairWait::Soaking { .. }))
-    {
-        // The checks must be observed to pass without a gap, so any other wait restarts the soak.
-        reset_soak_timer(&mut context.case);
+    if next.is_err() {
+        interrupt_soak_after_gap(context);
     }
     next
 }
 
-/// Restarts the soak, or the wait for a clean Ceph, after a gap in observation.
-pub(crate) fn reset_soak_timer(case: &mut Case) {
-    if let Phase::Proving { soaking_since: since, .. } | Phase::GivingBack { clean_since: since, .. } = &mut case.phase
-    {
-        *since = None;
+/// Call it in a turn in which the case's phase checks nothing. The few seconds for which Ceph must be clean begin again
+/// at once, and a soak if that lasts.
+pub(crate) fn note_turn_without_checks(context: &mut CaseContext) {
+    if let Phase::GivingBack { clean_since, .. } = &mut context.case.phase {
+        *clean_since = None;
     }
+    interrupt_soak_after_gap(context);
 }
 
 fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
@@ -63,6 +65,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     }
 
     if !context.view.cluster()?.is_online(&node) {
+        interrupt_soak(context, format!("{node} is offline"));
         check_still_member(context)?;
         return Err(ClusterWait::NodeNotBack.into());
     }
@@ -81,12 +84,10 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     ensure_rebooted_since_takeover(&node, context.view)?;
     let policy = context.view.case_policy(&context.case)?;
     // Unreachable: this function runs only in this phase, so any wait will do.
-    let Phase::Proving { cancelled, soaking_since, .. } = &context.case.phase else {
+    let Phase::Proving { cancelled, .. } = &context.case.phase else {
         return Err(ClusterWait::NodeNotBack.into());
     };
     let cancelled = cancelled.clone();
-    // The soak so far does not count if pitlane has had a gap in its observation.
-    let soaking_since = soaking_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since));
 
     if policy.prove.checks.contains(&ProofCheck::Inventory) {
         journal_replaced_parts(context);
@@ -96,22 +97,8 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         track_differences(context);
     }
 
-    let mut ending_alert = None;
-    for check in &checks {
-        let about_the_part = matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
-        // After an abort nothing was repaired, so the part is expected to be faulty still.
-        if cancelled.is_some() && about_the_part {
-            continue;
-        }
-        match run_proof_check(*check, context) {
-            Ok(()) => {}
-            // The technician may leave during this wait, so all other checks come first.
-            Err(why @ ProofFailure::Delayed(ProofDelay::AlertEnding, _)) => ending_alert = Some(why),
-            Err(why) => return handle_failed_check(context, *check, why),
-        }
-    }
-    if let Some(why) = ending_alert {
-        return handle_failed_check(context, ProofCheck::AlertsClear, why);
+    if let Some((check, failure)) = find_failed_check(context, &checks, cancelled.is_some()) {
+        return handle_failed_check(context, check, failure);
     }
 
     // The soak keeps guests off a node that may fail again. It is pointless if they are back already, or if the work
@@ -121,7 +108,17 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     } else {
         let soak = context.case.soak_period(policy);
         let soak = if cancelled.is_some() { Period(soak.0.min(MAX_SOAK_AFTER_ABORT)) } else { soak };
-        wait_for_soak(context, soak, soaking_since, silence)?;
+        interrupt_soak_after_gap_or_reboot(context)?;
+        if !is_soaking(&context.case) {
+            // The soak starts only after the silence has ended, so that alerts during it reach people.
+            silence?;
+        }
+        if checks.contains(&ProofCheck::OsdsUp)
+            && let Err(failure) = track_osd_restarts(context)
+        {
+            return handle_failed_check(context, ProofCheck::OsdsUp, failure);
+        }
+        wait_for_soak(context, soak)?;
     }
 
     if let Phase::Proving { claim, cancelled: None, .. } = &context.case.phase {
@@ -143,25 +140,31 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     Ok(begin_giving_back(context, why))
 }
 
-/// Waits until the checks have passed for `soak`. `silence` is the result of ending the silence in Alertmanager.
-fn wait_for_soak(
-    context: &mut CaseContext,
-    soak: Period,
-    soaking_since: Option<Time>,
-    silence: Result<(), Wait>,
-) -> Result<(), Wait> {
-    let Some(since) = soaking_since else {
-        // The soak starts only after the silence has ended, so that alerts during it reach people.
-        silence?;
-        context.record_event(RepairEvent::ProofBegins { soak });
-        set_soak_start(context, Some(context.view.now));
-        return Err(RepairWait::Soaking { until: time_after(context.view.now, soak.0) }.into());
-    };
-    if age_at(context.view.now, since) < soak.0 {
-        return Err(RepairWait::Soaking { until: time_after(since, soak.0) }.into());
+/// The failure that decides this turn, if any.
+fn find_failed_check(
+    context: &CaseContext,
+    checks: &[ProofCheck],
+    is_aborted: bool,
+) -> Option<(ProofCheck, ProofFailure)> {
+    let mut deferred = None;
+    for check in checks {
+        let about_the_part = matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
+        // After an abort nothing was repaired, so the part is expected to be faulty still.
+        if is_aborted && about_the_part {
+            continue;
+        }
+        let Err(failure) = run_proof_check(*check, context) else { continue };
+
+        // The technician may leave while an alert ends, so all other checks come first.
+        let is_alert_ending = matches!(failure, ProofFailure::Delayed(ProofDelay::AlertEnding, _));
+        // The soak outlasts a missing reading, which therefore must not hide a check that fails.
+        let is_gap_in_soak = is_soaking(&context.case) && is_lack_of_reading(&failure, context);
+        if !is_alert_ending && !is_gap_in_soak {
+            return Some((*check, failure));
+        }
+        deferred.get_or_insert((*check, failure));
     }
-    context.record_event(RepairEvent::Proved { soak });
-    Ok(())
+    deferred
 }
 
 /// Whether the node has run without a reboot since before its drain. A changed disk and installed packages need no
@@ -231,21 +234,16 @@ fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding) -> Phase {
     context.giving_back_phase(ending, handover)
 }
 
-fn set_soak_start(context: &mut CaseContext, since: Option<Time>) {
-    if let Phase::Proving { soaking_since, .. } = &mut context.case.phase {
-        *soaking_since = since;
-    }
-}
-
 /// Handles a check that does not pass. The node goes back to the technician if the check fails after having passed, or
 /// has not passed for too long. After a repair it goes back as soon as a person is needed, because the technician may
 /// still be there.
 fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: ProofFailure) -> Result<Phase, Wait> {
     let now = context.view.now;
     // Unreachable: only the proving phase calls this, so any wait will do.
-    let Phase::Proving { soaking_since, since, .. } = &context.case.phase else {
+    let Phase::Proving { since, .. } = &context.case.phase else {
         return Err(ClusterWait::NodeNotBack.into());
     };
+    let is_gap = is_lack_of_reading(&failure, context);
 
     // The limit counts from the start of this phase, which needs both the "done" and the node online. The technician
     // may have said "done" hours before the node booted.
@@ -267,17 +265,23 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
         ProofFailure::Elsewhere(text) | ProofFailure::Settling(text) | ProofFailure::Delayed(_, text) => (text, false),
         ProofFailure::Differs(differences) => {
             if !differences.iter().any(|difference| has_work_failed(&context.case, difference, patience_over)) {
+                if !is_gap {
+                    interrupt_soak(context, NodeDifference::describe_all(&differences));
+                }
                 return Err(RepairWait::NodeDiffers { node: context.case.node.clone(), differences }.into());
             }
             (NodeDifference::describe_all(&differences), true)
         }
         ProofFailure::NotYet(text) => (text, is_called_back),
         // If the soak had begun, the check has passed before, so the repair did not last.
-        ProofFailure::Bad(text) => (text, is_called_back || soaking_since.is_some()),
+        ProofFailure::Bad(text) => (text, is_called_back || is_soaking(&context.case)),
     };
 
     let wait = Wait::Repair(RepairWait::Unproved { check, why: text.clone(), delay });
     if !goes_back {
+        if !is_gap {
+            interrupt_soak(context, text);
+        }
         return Err(wait);
     }
     context.record_event(RepairEvent::ProofBroken { check, why: text.clone() });
@@ -310,6 +314,8 @@ fn explain_delay(context: &CaseContext, check: ProofCheck, failure: &ProofFailur
         ProofFailure::Unseen(wait) if has_no_sensor(wait) && !is_node_starting(context)? => None,
         _ if may_lag => Some(ProofDelay::Starting),
         ProofFailure::Unseen(wait) if wait.is_about_pending_reading() => Some(ProofDelay::Starting),
+        // Nobody is needed until the gap is so long that it interrupts the soak.
+        ProofFailure::Unseen(_) if is_soaking(case) => Some(ProofDelay::Starting),
         ProofFailure::Unseen(_) => Some(ProofDelay::Unreadable),
         _ => None,
     })

@@ -3,13 +3,16 @@
 //! `owed.recheck` stores how far these checks are: due, passing (in their soak) or passed.
 
 use pitlane_model::case::{CaseEnding, Phase};
-use pitlane_model::journal::RepairEvent;
 use pitlane_model::owed::NodeRecheck;
 use pitlane_model::rules::ProofCheck;
-use pitlane_model::time::{Period, age_at, time_after};
+use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::{ClusterWait, RepairWait, TargetWait, Wait};
 
-use super::health_checks::failing_checks_among;
+use super::health_checks::{failing_checks_among, run_proof_check};
+use super::soak::{
+    interrupt_soak, interrupt_soak_after_gap, interrupt_soak_after_gap_or_reboot, is_lack_of_reading, is_uptime_below,
+    read_uptime_secs, wait_for_soak,
+};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::node_comparison::{is_link_missing, record_guest_bridges, track_differences};
 use crate::rules::targets::why_node_is_being_emptied;
@@ -17,14 +20,16 @@ use crate::rules::time_box::MAX_SOAK_AFTER_ABORT;
 
 /// What a boot can break. Faults stop the return in any case.
 const REPEATED_CHECKS: [ProofCheck; 2] = [ProofCheck::NodeServices, ProofCheck::TimeSync];
-/// Nodes report their uptime every ten seconds.
-const UPTIME_LAG_SECS: u64 = 15;
 
 /// Notices an outage of the case's node, and runs the checks that follow it.
 ///
 /// # Errors
 /// Why the node may get no guest yet.
 pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(), Wait> {
+    advance_recheck(context).inspect_err(|_| interrupt_soak_after_gap(context))
+}
+
+fn advance_recheck(context: &mut CaseContext) -> Result<(), Wait> {
     let node = context.case.node.clone();
     let now = context.view.now;
     if matches!(context.case.phase, Phase::GivingBack { why: CaseEnding::Retired { .. }, .. }) {
@@ -36,6 +41,7 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
     };
 
     if !context.view.cluster()?.is_online(&node) {
+        interrupt_soak(context, format!("{node} is offline"));
         // The time is set once, so that the case is not stored again in every turn.
         if !matches!(context.case.owed.recheck, Some(NodeRecheck::DueSince(_))) {
             context.case.owed.recheck = Some(NodeRecheck::DueSince(now));
@@ -43,7 +49,7 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
         return Err(ClusterWait::NodeNotBack.into());
     }
 
-    if has_rebooted_since_last_check(context)? {
+    if has_rebooted_since_checks_passed(context)? {
         context.case.owed.recheck = Some(NodeRecheck::DueSince(now));
     }
     if context.case.is_returning_after_health_checks() {
@@ -57,19 +63,23 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
         return Err(RepairWait::Unproved { check: ProofCheck::NodeServices, why: why.to_owned(), delay: None }.into());
     }
 
-    let due_since = match context.case.owed.recheck {
-        None | Some(NodeRecheck::PassedAt(_)) => return Ok(()),
-        Some(NodeRecheck::DueSince(since)) => since,
-        Some(NodeRecheck::PassingSince(_)) => now,
-    };
+    if matches!(context.case.owed.recheck, None | Some(NodeRecheck::PassedAt(_))) {
+        return Ok(());
+    }
     track_differences(context);
     let Some(failure) = failing_checks_among(&REPEATED_CHECKS, context)?.into_iter().next() else {
-        return wait_for_soak(context);
+        return soak_again(context);
     };
 
-    context.case.owed.recheck = Some(NodeRecheck::DueSince(due_since));
+    let Some(NodeRecheck::DueSince(due_since)) = context.case.owed.recheck else {
+        if let Some(why) = describe_failure_of_node(context)? {
+            interrupt_soak(context, why);
+        }
+        return Err(failure);
+    };
+
     let patience = context.view.rules.limits.proof_patience.0;
-    let is_starting = node_uptime_secs(context)?.is_some_and(|secs| secs < patience.as_secs());
+    let is_starting = read_uptime_secs(context)?.is_some_and(|secs| secs < patience.as_secs());
     let is_overdue = !is_starting && age_at(now, due_since) >= patience;
     match failure {
         // The node has had its time to start, so the wait becomes one that calls an operator.
@@ -81,38 +91,33 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
     }
 }
 
-/// Finds a reboot that no turn saw, for example during a pause.
-fn has_rebooted_since_last_check(context: &CaseContext) -> Result<bool, Wait> {
-    let checked_at = match context.case.owed.recheck {
+/// Finds a reboot that no turn saw, for example during a pause. A soak looks for one itself.
+fn has_rebooted_since_checks_passed(context: &CaseContext) -> Result<bool, Wait> {
+    let passed_at = match context.case.owed.recheck {
         None => context.case.phase.since(),
-        Some(NodeRecheck::PassingSince(at) | NodeRecheck::PassedAt(at)) => at,
-        Some(NodeRecheck::DueSince(_)) => return Ok(false),
+        Some(NodeRecheck::PassedAt(at)) => at,
+        Some(NodeRecheck::DueSince(_) | NodeRecheck::PassingSince(_)) => return Ok(false),
     };
-    let elapsed_secs = age_at(context.view.now, checked_at).as_secs().saturating_sub(UPTIME_LAG_SECS);
-    Ok(node_uptime_secs(context)?.is_some_and(|secs| secs < elapsed_secs))
+    is_uptime_below(context, age_at(context.view.now, passed_at).as_secs())
 }
 
-/// `None` if the node does not report. It then gets no guest, because its size is unknown too.
-fn node_uptime_secs(context: &CaseContext) -> Result<Option<u64>, Wait> {
-    Ok(context.view.cluster()?.nodes.get(&context.case.node).and_then(|row| row.uptime_secs()))
+/// `None` if the checks that do not pass only lack a reading.
+fn describe_failure_of_node(context: &CaseContext) -> Result<Option<String>, Wait> {
+    let has_failed = |check: &ProofCheck| {
+        run_proof_check(*check, context).is_err_and(|failure| !is_lack_of_reading(&failure, context))
+    };
+    let failed: Vec<ProofCheck> = REPEATED_CHECKS.into_iter().filter(has_failed).collect();
+    Ok(failing_checks_among(&failed, context)?.into_iter().next().map(|wait| match wait {
+        Wait::Repair(RepairWait::Unproved { why, .. }) => why,
+        other => other.to_string(),
+    }))
 }
 
-fn wait_for_soak(context: &mut CaseContext) -> Result<(), Wait> {
-    let now = context.view.now;
+fn soak_again(context: &mut CaseContext) -> Result<(), Wait> {
     let policy = context.view.case_policy(&context.case)?;
     let soak = Period(context.case.soak_period(policy).0.min(MAX_SOAK_AFTER_ABORT));
-    let since = match context.case.owed.recheck {
-        Some(NodeRecheck::PassingSince(since)) if context.view.is_cluster_watched_continuously_since(since) => since,
-        _ => {
-            context.record_event(RepairEvent::ProofBegins { soak });
-            context.case.owed.recheck = Some(NodeRecheck::PassingSince(now));
-            now
-        }
-    };
-    if age_at(now, since) < soak.0 {
-        return Err(RepairWait::Soaking { until: time_after(since, soak.0) }.into());
-    }
-    context.record_event(RepairEvent::Proved { soak });
-    context.case.owed.recheck = Some(NodeRecheck::PassedAt(now));
+    interrupt_soak_after_gap_or_reboot(context)?;
+    wait_for_soak(context, soak)?;
+    context.case.owed.recheck = Some(NodeRecheck::PassedAt(context.view.now));
     Ok(())
 }

@@ -10,7 +10,7 @@ use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::wait::Wait;
 
 use super::giving_back::is_nothing_given_back;
-use super::proving::reset_soak_timer;
+use super::proving::note_turn_without_checks;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{restart_evacuated_guests, work_order_status};
 
@@ -68,7 +68,7 @@ pub(super) fn stop_return_if_held(context: &mut CaseContext) -> Result<Option<Ph
 
     // The guests that are still away may stay there for long, so they are looked after as during the work.
     restart_evacuated_guests(context);
-    reset_soak_timer(&mut context.case);
+    note_turn_without_checks(context);
     Err(hold)
 }
 
