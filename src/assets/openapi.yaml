@@ -1061,6 +1061,7 @@ components:
         wait: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Wait"}]}
         has_old_approval: {type: boolean, description: "pitlane was away, so a drain needs a new approval. Omitted if false"}
         is_unread_drbd_accepted: {type: boolean, description: "Its plan warned that DRBD is unread. Omitted if false"}
+        soak: {type: object, additionalProperties: true, description: What a running soak remembers. Omitted otherwise}
         has_dated_ticket_id: {type: boolean, description: "The id in its ticket ends with digits from `opened_at`. Omitted if false"}
         proven_claim: {type: object, additionalProperties: true, description: The report of the work that last passed the checks}
     CustomerLedger:

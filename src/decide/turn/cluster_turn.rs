@@ -19,8 +19,8 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::{
     abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, does_case_rely_on_approval,
     drop_undone_debts, escalate_to_drain_if_required, initial_in_place_state, is_queueable, leaked_silences,
-    observe_arrivals, observe_guests, observe_silence, prepare_phase, record_guests_found_elsewhere,
-    release_noout_for_healing, report_passed_deadlines, reset_soak_timer, run_phase, set_or_escalate_wait,
+    note_turn_without_checks, observe_arrivals, observe_guests, observe_silence, prepare_phase,
+    record_guests_found_elsewhere, release_noout_for_healing, report_passed_deadlines, run_phase, set_or_escalate_wait,
     warn_of_missed_backups, withdraw_approval_from_trial, withdraw_case_approval_if_old,
 };
 use crate::features::customers::inform_customers;
@@ -214,8 +214,7 @@ impl<'a> ClusterTurn<'a> {
             observe_guests(context);
             observe_arrivals(context, paused_by.is_some());
             if let Some(by) = &paused_by {
-                // No health check runs during a pause, so the soak starts again afterwards.
-                reset_soak_timer(&mut context.case);
+                note_turn_without_checks(context);
                 context.set_wait(pause_wait(by, self.view.seen));
             } else if let Some(wait) = wait_if_overtaken(context) {
                 context.set_wait(wait);

@@ -38,7 +38,7 @@ pub(crate) use phases::handed_over::{confirm_disks_safe_to_pull_now, confirm_saf
 pub(super) use phases::presence::check_still_member;
 pub(crate) use phases::work_hold::withdraw_done_claim;
 pub(super) use phases::{failing_health_checks, record_health_baseline, return_to_technician, run_proving_phase};
-pub(crate) use phases::{prepare_new_drain, prepare_phase, proof_check_results, reset_soak_timer, run_phase};
+pub(crate) use phases::{note_turn_without_checks, prepare_new_drain, prepare_phase, proof_check_results, run_phase};
 pub(crate) use queue::{is_queueable, is_queued};
 pub(crate) use schedule::confirming_policy;
 pub(super) use schedule::{ensure_date_reached, escalate_faults_and_ensure_date_holds};

@@ -10,6 +10,7 @@ mod preparing;
 pub(crate) mod presence;
 mod proving;
 pub(crate) mod recheck;
+mod soak;
 mod stranded;
 #[cfg(test)]
 mod tests;
@@ -20,7 +21,7 @@ pub(crate) use health_checks::{failing_health_checks, proof_check_results};
 use pitlane_model::case::Phase;
 use pitlane_model::wait::Wait;
 pub(crate) use preparing::record_health_baseline;
-pub(crate) use proving::{reset_soak_timer, return_to_technician, run_proving_phase};
+pub(crate) use proving::{note_turn_without_checks, return_to_technician, run_proving_phase};
 
 use super::effects::{restart_evacuated_guests, shut_down_guests_started_by_boot};
 use super::inventory::adopt_new_part_names;
@@ -29,6 +30,7 @@ use crate::features::case_context::CaseContext;
 
 /// Does what is due before any phase runs, whoever works on the node.
 pub(crate) fn prepare_phase(context: &mut CaseContext) {
+    soak::forget_abandoned_soak(&mut context.case);
     adopt_new_part_names(context);
     note_outage_before_drain(context);
     if matches!(context.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. }) {
