@@ -47,7 +47,7 @@ pub enum CephWait {
 
     #[serde(rename = "mons-after")]
     #[says("without the node {left} of {monitors} monitors stay, which is no majority")]
-    #[remedy(BRING_MONITORS_BACK)]
+    #[remedy(monitor_quorum_remedy(*left, *monitors))]
     #[prevents(HARM_OF_LOST_MONITORS)]
     #[wait(by = Operator, obstacle = Redundancy, warning = MustEndFirst)]
     MonQuorumAtRisk { left: usize, monitors: usize },
@@ -139,6 +139,14 @@ const HARM_OF_LOST_MONITORS: &str =
     "Ceph's monitors would have lost their majority, and all disk I/O would have stalled";
 
 const HARM_TO_DEGRADED_DATA: &str = "data that was already degraded would have lost this node's copies too";
+
+fn monitor_quorum_remedy(left: usize, monitors: usize) -> Message {
+    match (left, monitors) {
+        (0, 1) => message!("add two monitors: [$ pveceph mon create] on two other nodes"),
+        (1, 2) => message!("add a third monitor: [$ pveceph mon create] on another node"),
+        _ => BRING_MONITORS_BACK.into(),
+    }
+}
 
 fn describe_lack_of_spare_copy(pool: &str, have: u32) -> Message {
     match have {

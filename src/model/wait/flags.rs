@@ -6,6 +6,7 @@ use super::reason::Reason;
 use super::shared_texts::{HARM_OF_OVERLAPPING_WORK, NOTHING_TO_DO};
 use crate::ids::{HostName, NodeName};
 use crate::text::words::{format_count, format_list};
+use crate::time::Time;
 
 /// A reason to wait that concerns `noout` and Ceph's other flags.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Reason)]
@@ -55,6 +56,12 @@ pub enum FlagWait {
     #[remedy(NOTHING_TO_DO)]
     #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, journaled = false)]
     NooutStillSet { host: HostName },
+
+    /// `flag` is `noout` or HA maintenance. A call of a process that has ended may still be running.
+    #[says("{flag} is off, but an earlier request to set it may still arrive; that request expires at {until}")]
+    #[remedy(NOTHING_TO_DO)]
+    #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, key = "{flag}/{until}", journaled = false)]
+    EarlierRequestMayArrive { flag: String, until: Time },
 
     /// A flag on the node's own OSDs keeps them from being marked down or from coming up again.
     #[says(

@@ -311,7 +311,7 @@ pub(crate) fn release_noout_for_healing(context: &mut CaseContext) -> Result<(),
         return Ok(());
     }
     match release_noout(context) {
-        Err(Wait::Flag(FlagWait::NooutStillSet { .. })) => Ok(()),
+        Err(Wait::Flag(FlagWait::NooutStillSet { .. } | FlagWait::EarlierRequestMayArrive { .. })) => Ok(()),
         released => released,
     }
 }
@@ -320,9 +320,7 @@ pub(crate) fn release_noout_for_healing(context: &mut CaseContext) -> Result<(),
 pub(crate) fn release_noout(context: &mut CaseContext) -> Result<(), Wait> {
     let Some((host, debt)) = context.case.owed.noout.clone() else { return Ok(()) };
     if !context.view.ceph_status()?.has_noout(&host) {
-        if may_step_still_take_effect(context, &debt, &SET_NOOUT) {
-            return Err(FlagWait::NooutStillSet { host }.into());
-        }
+        ensure_request_has_expired(context, &debt, &SET_NOOUT, "noout")?;
         context.case.owed.noout = None;
         context.record_event(HoldEvent::NooutGone { host });
         return Ok(());
@@ -393,9 +391,7 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
 
 /// Checks that pitlane's request to begin maintenance cannot take effect after the debt is dropped.
 fn ensure_maintenance_cannot_begin_late(context: &CaseContext, debt: &Debt, ha: &HaView) -> Result<(), Wait> {
-    if may_step_still_take_effect(context, debt, &SET_MAINTENANCE) {
-        return Err(MaintenanceWait::MaintenanceStillOn.into());
-    }
+    ensure_request_has_expired(context, debt, &SET_MAINTENANCE, "HA maintenance")?;
 
     // The request stays in HA's queue until the next manager takes over.
     let may_be_queued = !debt.seen && may_flag_be_set_by_pitlane(context, debt, &SET_MAINTENANCE);
@@ -404,6 +400,15 @@ fn ensure_maintenance_cannot_begin_late(context: &CaseContext, debt: &Debt, ha: 
         return Err(HaWait::HaDead { who: "HA's manager (CRM)".to_owned() }.into());
     }
     Ok(())
+}
+
+/// For a flag that is seen to be off: checks that `set_step` cannot set it any more.
+fn ensure_request_has_expired(context: &CaseContext, debt: &Debt, set_step: &StepKey, flag: &str) -> Result<(), Wait> {
+    if !may_step_still_take_effect(context, debt, set_step) {
+        return Ok(());
+    }
+    let until = calls_of_step(context, debt, set_step).latest_landing(context.view);
+    Err(FlagWait::EarlierRequestMayArrive { flag: flag.to_owned(), until }.into())
 }
 
 /// Takes what the case holds over for new work, whose time limit counts from now.
