@@ -7,7 +7,7 @@ vm 101 on pve2 ha
 at 0s spoil HelperMaintenance slow times 1
 at 1m ask drain pve2 yes
 after draining 2s pitlane dies for 2
-after draining 3s ask cancel "wrong node"
+after draining 3s ask abort "wrong node"
 after giving-back 20s status
 until closed
 expect says "HA maintenance is off, but an earlier request to set it may still arrive; that request expires at"
