@@ -70,8 +70,20 @@ def readings(node):
     check("looking leaves no file", files == sorted(node.root.rglob("*")))
     node.write({STATUS: installed("tool", "hold ok installed") + installed("gone", "deinstall ok config-files"),
                 "var/lib/dkms/nvidia/1/source": "", "var/lib/dkms/mok.pub": ""})
-    look = node.sees("held and removed packages, DKMS", held=["tool"], packages={"tool": "1"}, broken=[], dkms=["nvidia"])
+    look = node.sees("held and removed packages, DKMS", held=["tool"], packages={"tool": "1"}, broken=[], dkms=["nvidia"],
+                     dkms_kernels={"nvidia": []})
     check("a held package stays", look["upgrade"]["installs"] == {}, look)
+
+
+def dkms(node):
+    """The tree is that of DKMS 3.4.3."""
+    tree = node.root / "var/lib/dkms/r8168"
+    node.write({"var/lib/dkms/r8168/8.055/%s/x86_64/module/r8168.ko" % kernel: "" for kernel in (OLD, NEW)})
+    for kernel in (OLD, "6.8.12-1-pve"):
+        (tree / ("kernel-%s-x86_64" % kernel)).symlink_to("8.055/%s/x86_64" % kernel)
+    node.sees("neither a module that is only built nor a dead link counts", dkms=["r8168"], dkms_kernels={"r8168": [OLD]})
+    (tree / ("kernel-%s-x86_64" % NEW)).symlink_to("8.055/%s/x86_64" % NEW)
+    node.sees("a module of two kernels", dkms_kernels={"r8168": [NEW, OLD]})
 
 
 def kept_back(node):
@@ -239,5 +251,5 @@ def scripts(node):
         place.chmod(0o755)
 
 
-TESTS = (requests, readings, kept_back, kernels, sources, network, state_of_the_node, upgrades, configuration_files,
+TESTS = (requests, readings, dkms, kept_back, kernels, sources, network, state_of_the_node, upgrades, configuration_files,
          efi_partitions, scripts)

@@ -77,6 +77,7 @@ const SCHEDULE_EXAMPLE: &str = include_str!("../../assets/schedule.example.yaml"
 const WORK_SCRIPT: &str = work_script_with_modules!(
     "Boot",
     "DiskSpace",
+    "Dkms",
     "Files",
     "InPlace",
     "InPlaceRules",

@@ -46,6 +46,9 @@ pub struct NodeSoftware {
     /// The bridges that are up and have an uplink.
     pub bridges: BTreeSet<String>,
     pub dkms: BTreeSet<String>,
+    /// The kernels for which each DKMS module is installed. Of a module without an entry, that is unknown.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub dkms_kernels: BTreeMap<String, BTreeSet<String>>,
     /// The names of the network cards are pinned, so a new kernel does not change them.
     pub names_pinned: bool,
     /// The SHA-256 of each script, by name.
@@ -113,6 +116,10 @@ impl NodeSoftware {
         let installed =
             HYPERVISOR_PACKAGES.iter().filter_map(|name| Some(((*name).to_owned(), self.packages.get(*name)?.clone())));
         (self.upgrade.is_some() && self.broken.is_empty()).then(|| installed.collect())
+    }
+
+    pub fn list_dkms_modules_of(&self, kernel: &str) -> BTreeSet<String> {
+        self.dkms_kernels.iter().filter(|(_, kernels)| kernels.contains(kernel)).map(|(name, _)| name.clone()).collect()
     }
 
     /// Why the node needs a reboot, if it does.

@@ -71,7 +71,9 @@ impl Case {
             }
             Some(Wait::Work(WorkWait::WorkFailed { why, .. } | WorkWait::UpdateInPlaceFailed { why, .. })) => {
                 let cause = self.work.as_ref().and_then(|work| find_cause_in_output(&work.result.lines));
-                message!("the update of {node} failed: {:stored}", cause.unwrap_or_else(|| join_into_one_line(why)))
+                // A title is cut, which must not leave half a command. So the advice after a semicolon is left out.
+                let finding = why.split_once("; ").map_or(why.as_str(), |(finding, _)| finding);
+                message!("the update of {node} failed: {:stored}", cause.unwrap_or_else(|| join_into_one_line(finding)))
             }
             Some(Wait::Work(wait @ WorkWait::WentDownInWork { .. })) => message!("{wait}"),
             Some(Wait::Work(WorkWait::NotBackAfterReboot { is_off: true, .. })) => {

@@ -67,6 +67,8 @@ pub enum UpdateFault {
     StaysDown,
     BootsOldKernel,
     LosesBridges,
+    /// DKMS builds nothing for a new kernel, and the upgrade succeeds.
+    LacksHeaders,
     RepositoryFails,
 }
 
@@ -120,6 +122,19 @@ impl SimOperatingSystem {
     pub fn offer_kernel(&mut self, release: &str) {
         let (package, version) = kernel_package_and_version(release);
         self.offer_package(&package, version);
+    }
+
+    /// Simulates `dkms install` for the running kernel.
+    pub fn add_dkms_module(&mut self, module: &str) {
+        self.software.dkms.insert(module.to_owned());
+        self.software.dkms_kernels.insert(module.to_owned(), [self.software.kernel.clone()].into());
+    }
+
+    /// Simulates `dkms autoinstall` for the kernel that boots next.
+    pub fn build_dkms_modules(&mut self) {
+        for kernels in self.software.dkms_kernels.values_mut() {
+            kernels.extend(self.software.next_kernel.clone());
+        }
     }
 
     pub fn put_script(&mut self, name: &str, text: &str) {
@@ -335,8 +350,15 @@ impl SimCluster {
         if let Some(version) = installs.get(PROXMOX_PACKAGE) {
             node.version.clone_from(version);
         }
+        // The package of a module's new version first removes the old one from every kernel.
+        for (module, kernels) in &mut software.dkms_kernels {
+            kernels.retain(|_| !installs.contains_key(&format!("{module}-dkms")));
+        }
         software.packages.extend(installs);
         software.broken.clear();
+        if !node.system.quirks.contains(&UpdateFault::LacksHeaders) {
+            node.system.build_dkms_modules();
+        }
     }
 
     /// Simulates a person restarting Ceph's services through Proxmox. The node shows a `srvrestart` task for `secs`

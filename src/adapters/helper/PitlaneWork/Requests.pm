@@ -5,7 +5,8 @@ use Fcntl qw(:mode);
 use List::Util qw(any);
 
 use PitlaneWork::Boot qw(describe_next_boot);
-use PitlaneWork::Files qw($NAME $ROOT encode_json list_directory);
+use PitlaneWork::Dkms qw(describe_dkms_modules);
+use PitlaneWork::Files qw($NAME encode_json);
 use PitlaneWork::JobRecords qw(is_exclusive_kind list_newest_jobs report_job);
 use PitlaneWork::JobRunner qw(list_job_kinds run_prepared_job);
 use PitlaneWork::JobStart qw(begin_job);
@@ -55,8 +56,7 @@ sub describe_node() {
     return {
         work => 1, job_kinds => [list_job_kinds()], node => read_node_name(), boot_id => read_boot_id(), uptime => read_uptime(),
         kernel => read_running_kernel(), describe_next_boot(), %dpkg, describe_repositories(),
-        guests => scalar list_running_guests(), describe_network(),
-        dkms => [grep { -d "$ROOT/var/lib/dkms/$_" } list_directory("$ROOT/var/lib/dkms")],
+        guests => scalar list_running_guests(), describe_network(), describe_dkms_modules(),
         scripts => list_script_hashes('script'), checks => list_script_hashes('check'),
         works => \%reports, upgrade => $is_changing ? undef : describe_upgrade(\%dpkg),
     };

@@ -16,6 +16,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{DrainWait, Wait, WorkWait};
 
+use super::dkms_modules::reason_to_refuse_reboot;
 use super::gate::wait_if_proxmox_services_restart;
 use super::in_place_update::{ensure_node_may_install, running_guests_with_uptimes};
 use super::overdue::{
@@ -166,6 +167,9 @@ impl NodeWorker<'_, '_> {
             return self.enter_stage(WorkStage::Back);
         }
         self.context.reason_not_to_start.clone().map_or(Ok(()), Err)?;
+        if let Some(reason) = reason_to_refuse_reboot(self.work, software) {
+            return self.fail_job(&HelperJob::Reboot, reason);
+        }
         self.ensure_no_network_changes_staged()?;
         let stage = WorkStage::Rebooting { boot_id: software.boot_id.clone(), kernel: software.next_kernel.clone() };
         self.start_job(&HelperJob::Reboot, stage, due.unwrap_or_default())

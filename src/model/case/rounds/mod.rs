@@ -33,6 +33,9 @@ pub struct NodeWork {
     pub since: Time,
     /// The kernel that was running before the work.
     pub old_kernel: String,
+    /// The DKMS modules that this kernel had when the work began.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub dkms_modules: BTreeSet<String>,
     /// The bridges that had a link when the case opened. The health checks use them if no later reading was saved.
     pub bridges: BTreeSet<String>,
     /// The nodes that already have the round's QEMU version.
