@@ -7,6 +7,8 @@
 //!   `keeps-back PACKAGE dependency` (or `phasing`), `repository LINE`, `only-repository LINE` and `reboot due since 9d`.
 //! - `system all check storage TEXT`: installs a check; `lacks check storage` removes it. `checks pass`, `checks fail`,
 //!   `checks fail for 5m`, `checks fail after boot for 5m` and `checks hang` say what it answers.
+//! - `system all dkms module r8168`: the running kernel has it, and an upgrade builds it unless the node `lacks-headers`.
+//!   `dkms builds` does that by hand. After `dkms is unreported`, the node lists only the modules' names.
 //! - `system pve2 stays-down`: makes the node misbehave, as does `repository-fails`; `mended` clears all such
 //!   quirks. `forgets jobs` ends its job and loses the records of all jobs.
 //! - `at 10s round start "soak: 2m"`: the arguments are keys of the round file. `begin` also approves the plan, and
@@ -85,6 +87,9 @@ pub(crate) fn apply_system_command(world: &mut SimCluster, which: &str, words: &
             ["repository", line] => drop(system.software.repositories.insert(line.into())),
             ["lists", "aged", days] => system.software.lists_age = Some(parse_number(days)? * 86_400),
             ["forgets", "jobs"] => system.forget_jobs(),
+            ["dkms", "builds"] => system.build_dkms_modules(),
+            ["dkms", "is", "unreported"] => system.software.dkms_kernels.clear(),
+            ["dkms", "module", module] => system.add_dkms_module(module),
             ["pinned"] => system.software.pinned_kernel = Some(system.software.kernel.clone()),
             ["boots", "in", secs] => system.boot_secs = parse_number(secs)?,
             ["works", "for", secs] => system.job_secs = parse_number(secs)?,

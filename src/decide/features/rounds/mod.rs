@@ -8,6 +8,7 @@ mod announcement;
 mod announcement_notices;
 mod ceph_order;
 mod dates;
+mod dkms_modules;
 mod drain_obstacles;
 mod gate;
 mod in_place_update;
@@ -196,6 +197,7 @@ fn new_node_work(
         attempt: 1,
         stage: WorkStage::NotBegun,
         old_kernel: software.kernel.clone(),
+        dkms_modules: software.list_dkms_modules_of(&software.kernel),
         bridges: software.bridges.clone(),
         since,
         nodes_with_new_hypervisor: versions::nodes_with_new_hypervisor(round),

@@ -9,6 +9,7 @@ use pitlane_model::rounds::RoundPlan;
 use pitlane_model::rules::rounds::{RebootMode, RoundFile, RoundWork};
 use pitlane_model::text::words::format_list;
 
+use super::dkms_modules::reason_to_refuse_planned_reboot;
 use super::warnings::RoundWarning;
 use crate::rules::consent::UpdateWarning;
 use crate::view::{DecisionView, Reading};
@@ -84,6 +85,7 @@ pub(crate) fn reasons_to_refuse_work(file: &RoundFile, software: &NodeSoftware) 
             format!("it has no script {name} that only root can write (docs/reference/permissions.md#the-keys-for-updates-and-restores)")
         })
         .collect();
+    all.extend(reason_to_refuse_planned_reboot(file, software));
 
     let Some(upgrade) = pending_upgrade(file, software) else { return all };
     all.extend(upgrade.refusal.iter().chain(&software.repository_problems).cloned());
@@ -121,10 +123,6 @@ pub(super) fn software_warnings(file: &RoundFile, software: &NodeSoftware, will_
 
     if will_reboot && software.next_kernel.is_none() {
         warn(UpdateWarning::NextKernelUnknown, "it is unknown which kernel boots next".to_owned());
-    }
-    if will_reboot && !software.dkms.is_empty() {
-        let modules = format_list(&software.dkms);
-        warn(UpdateWarning::DkmsModules, format!("DKMS modules may not fit a new kernel: {modules}"));
     }
     all
 }

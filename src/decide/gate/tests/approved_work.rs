@@ -127,6 +127,7 @@ fn begun_case(kind: ActionKind) -> Case {
             stage: WorkStage::NotBegun,
             since,
             old_kernel: Default::default(),
+            dkms_modules: Default::default(),
             bridges: Default::default(),
             nodes_with_new_hypervisor: Default::default(),
             silent_since: Default::default(),

@@ -25,7 +25,6 @@ pub(crate) enum UpdateWarning {
     PinnedKernel,
     PackagesStayBehind,
     NextKernelUnknown,
-    DkmsModules,
     RepositoriesDiffer,
     CephOrder,
     SeveralMetadataServers,
@@ -51,8 +50,6 @@ impl UpdateWarning {
             Self::PinnedKernel | Self::PackagesStayBehind => Harmless,
             // The node is empty, and gets its guests back only after its health checks.
             Self::NextKernelUnknown => Harmless,
-            // The node may boot without its driver for the network or the storage.
-            Self::DkmsModules => NeedsPerson,
             // What they do to the versions of packages is compared, and refuses the plan.
             Self::RepositoriesDiffer => Harmless,
             // A new release of Ceph is refused, and the daemons of one release work together in any order.

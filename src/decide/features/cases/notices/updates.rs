@@ -129,6 +129,8 @@ fn page_for_stuck_update(wait: &Wait, case: &Case, work: &NodeWork, does: &str, 
     let cause = if has_failed { case.describe_stuck_update() } else { wait.message() };
     let title = format!("rolling update {round}: {cause}");
     let output: String = work.result.lines.iter().map(|line| format!("\n> {}", join_into_one_line(line))).collect();
+    // Without the output of a job, only the wait has the whole reason.
+    let output = if has_failed && output.is_empty() { format!("\n> {wait}") } else { output };
     let todo = format!("{todo}. Afterwards, pitlane update show {round} says whether it has to be resumed");
 
     // The round's page has the helper's output, and the buttons that approve, repeat and skip.
