@@ -18,6 +18,8 @@ pub enum HelperJob {
     // The jobs below run while the node has guests.
     /// Fetches the package lists.
     Refresh,
+    /// Fetches the packages of the pending upgrade, and installs nothing.
+    Download,
     /// An upgrade of packages that guests do not depend on.
     InPlace {
         hash: String,
@@ -36,6 +38,7 @@ impl HelperJob {
             Self::Script { .. } => HelperJobKind::Script,
             Self::Reboot => HelperJobKind::Reboot,
             Self::Refresh => HelperJobKind::Refresh,
+            Self::Download => HelperJobKind::Download,
             Self::InPlace { .. } => HelperJobKind::InPlace,
             Self::Check { .. } => HelperJobKind::Check,
         }
@@ -53,13 +56,14 @@ pub enum HelperJobKind {
     Script,
     Reboot,
     Refresh,
+    Download,
     InPlace,
     Check,
 }
 
 impl HelperJobKind {
-    pub(crate) const ALL: [Self; 6] =
-        [Self::Upgrade, Self::Script, Self::Reboot, Self::Refresh, Self::InPlace, Self::Check];
+    pub(crate) const ALL: [Self; 7] =
+        [Self::Upgrade, Self::Script, Self::Reboot, Self::Refresh, Self::Download, Self::InPlace, Self::Check];
 
     /// The job's name, which is part of stored step keys and of metric labels.
     pub(crate) fn name(self) -> &'static str {
@@ -68,6 +72,7 @@ impl HelperJobKind {
             Self::Script => "script",
             Self::Reboot => "reboot",
             Self::Refresh => "refresh",
+            Self::Download => "download",
             Self::InPlace => "installation",
             Self::Check => "check",
         }

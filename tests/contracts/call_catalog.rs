@@ -248,6 +248,7 @@ fn no_call_destroys_anything() {
         "run pitlane-restore restore-begin",
         "run pitlane-restore restore-cancel ID",
         "run pitlane-work work-begin ID check NAME HASH",
+        "run pitlane-work work-begin ID download",
         "run pitlane-work work-begin ID in-place HASH",
         "run pitlane-work work-begin ID reboot",
         "run pitlane-work work-begin ID refresh",

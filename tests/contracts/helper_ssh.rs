@@ -411,11 +411,12 @@ async fn the_jobs_that_run_beside_guests_are_requested_in_the_scripts_words() {
     let hash = "ab".repeat(32);
     let helper = scripted_helper(dir.path(), "exit 0");
     let check = |name: &str| HelperJob::Check { name: name.into(), hash: hash.clone() };
-    for job in [HelperJob::Refresh, HelperJob::InPlace { hash: hash.clone() }, check("storage")] {
+    for job in [HelperJob::Refresh, HelperJob::Download, HelperJob::InPlace { hash: hash.clone() }, check("storage")] {
         helper.begin_job(&node, "a", &job).await.expect("it begins");
     }
     helper.begin_job(&node, "a", &check("../scripts/firmware")).await.expect_err("that is no name");
-    let requests = ["refresh".to_owned(), format!("in-place {hash}"), format!("check storage {hash}")];
+    let requests =
+        ["refresh".to_owned(), "download".to_owned(), format!("in-place {hash}"), format!("check storage {hash}")];
     assert_eq!(logged_calls(dir.path()), requests.map(|job| format!("192.0.2.2: work-begin a {job}")));
 }
 

@@ -53,7 +53,7 @@ def requests(node):
         "work-show a/b", "work-show -a", "work-show *", "work-show $(true)", "work-show ä", "work-show " + "a" * 64, "work-show\ta",
         "work-look" + " " * 1000, "work-begin a reboot --force", "work-begin a poweroff", "work-begin a upgrade",
         "work-begin a upgrade a" + digest, "work-begin a upgrade " + "g" * 64, "work-begin a script ../a " + digest,
-        "work-begin a script b %s c" % digest, "work-begin a refresh now", "work-begin a in-place", "work-begin a check " + digest,
+        "work-begin a script b %s c" % digest, "work-begin a refresh now", "work-begin a download tool", "work-begin a in-place", "work-begin a check " + digest,
         "work-begin a check ../scripts/b " + digest,
     ):
         done = node.ask(request)
@@ -84,6 +84,12 @@ def dkms(node):
     node.sees("neither a module that is only built nor a dead link counts", dkms=["r8168"], dkms_kernels={"r8168": [OLD]})
     (tree / ("kernel-%s-x86_64" % NEW)).symlink_to("8.055/%s/x86_64" % NEW)
     node.sees("a module of two kernels", dkms_kernels={"r8168": [NEW, OLD]})
+
+
+def download_size(node):
+    check("a package that is not cached", node.answer("work-look")["upgrade"]["download_bytes"] == 1000)
+    node.write({"var/cache/apt/archives/tool_2_all.deb": "x" * 1000})
+    check("a cached package", node.answer("work-look")["upgrade"]["download_bytes"] == 0)
 
 
 def kept_back(node):
@@ -251,5 +257,5 @@ def scripts(node):
         place.chmod(0o755)
 
 
-TESTS = (requests, readings, dkms, kept_back, kernels, sources, network, state_of_the_node, upgrades, configuration_files,
+TESTS = (requests, readings, dkms, download_size, kept_back, kernels, sources, network, state_of_the_node, upgrades, configuration_files,
          efi_partitions, scripts)

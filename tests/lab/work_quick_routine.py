@@ -134,7 +134,7 @@ def checks(node):
     work, script = node.script("storage", "true", "check"), node.script("bios", "exit 0")
     node.write({**GUEST, "usr/local/bin/pvecm": PVECM % "No", STATUS: installed("tool", "install ok unpacked")})
     node.sees("checks apart from scripts", checks={"storage": work[-64:]}, scripts={"bios": script[-64:]},
-              job_kinds=["check", "in-place", "reboot", "refresh", "script", "upgrade"])
+              job_kinds=["check", "download", "in-place", "reboot", "refresh", "script", "upgrade"])
     with open(node.root / "var/lib/apt/lists/lock", "w") as lock:
         fcntl.lockf(lock, fcntl.LOCK_EX)
         node.accepts("a check, whatever the node's state", work)

@@ -60,6 +60,38 @@ def refreshes(node):
     node.write({"etc/apt/sources.list.d/vendor.list": None})
 
 
+def downloads(node):
+    mirror = added_repository(node, "mirror", "Origin: Mirror")
+    mirror.add("driver", "1")
+    node.must("apt-get update; apt-get install -y driver")
+    mirror.add("driver", "2")
+    node.must("apt-get update")
+    before = node.answer("work-look")
+    check("what apt's cache lacks is counted", before["upgrade"]["download_bytes"] > 0, before["upgrade"])
+
+    with in_service(node):
+        mirror.error = 404
+        node.answer("work-begin not-found download")
+        node.ends("not-found", 100, "E: Failed to fetch")
+        mirror.error = None
+        mirror.asked.clear()
+        mirror.open.clear()
+        node.answer("work-begin fetches download")
+        check("the mirror is asked", mirror.asked.wait(60))
+        check("a download does not hide the upgrade", node.upgrade() == "upgrade " + before["upgrade"]["hash"])
+        node.refuses("download", "other work runs: fetches")
+        node.refuses("reboot", "other work runs: apt or dpkg holds")
+        mirror.open.set()
+        node.ends("fetches", 0)
+
+    after = node.sees("a download installs nothing", packages=before["packages"])["upgrade"]
+    check("the same upgrade lacks nothing", (after["hash"], after["download_bytes"]) == (before["upgrade"]["hash"], 0), after)
+    mirror.error = 404
+    node.answer("work-begin from-the-cache " + node.upgrade())
+    node.ends("from-the-cache", 0)
+    node.write({"etc/apt/sources.list.d/mirror.list": None})
+
+
 def updates_in_place(node):
     debian = added_repository(node, "debian", "Origin: Debian\nLabel: Debian-Security")
 
@@ -133,4 +165,4 @@ def checks(node):
     check("checks push out only checks", shown == before | {"passes-%d" % number for number in range(1, 9)}, shown)
 
 
-TESTS = (refreshes, updates_in_place, checks)
+TESTS = (refreshes, downloads, updates_in_place, checks)

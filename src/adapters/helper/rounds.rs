@@ -59,6 +59,7 @@ pub(crate) async fn start_job(
             hash: validate_hash(hash)?,
         },
         HelperJob::Refresh => HelperVerb::Refresh { id: validate_name_as_argument(job_id)? },
+        HelperJob::Download => HelperVerb::Download { id: validate_name_as_argument(job_id)? },
         HelperJob::InPlace { hash } => {
             HelperVerb::InPlace { id: validate_name_as_argument(job_id)?, hash: validate_hash(hash)? }
         }

@@ -50,6 +50,9 @@ pub(crate) enum HelperVerb<'a> {
     Refresh {
         id: &'a str,
     },
+    Download {
+        id: &'a str,
+    },
     InPlace {
         id: &'a str,
         hash: &'a str,
@@ -92,6 +95,7 @@ impl<'a> HelperVerb<'a> {
             Self::Script { id, name, hash } => vec!["work-begin", id, "script", name, hash],
             Self::Reboot { id } => vec!["work-begin", id, "reboot"],
             Self::Refresh { id } => vec!["work-begin", id, "refresh"],
+            Self::Download { id } => vec!["work-begin", id, "download"],
             Self::InPlace { id, hash } => vec!["work-begin", id, "in-place", hash],
             Self::Check { id, name, hash } => vec!["work-begin", id, "check", name, hash],
         }
@@ -117,6 +121,7 @@ impl<'a> HelperVerb<'a> {
             | Self::Script { .. }
             | Self::Reboot { .. }
             | Self::Refresh { .. }
+            | Self::Download { .. }
             | Self::InPlace { .. }
             | Self::Check { .. } => true,
         }
@@ -164,6 +169,7 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::Script { id: "ID", name: "NAME", hash: "HASH" },
             HelperVerb::Reboot { id: "ID" },
             HelperVerb::Refresh { id: "ID" },
+            HelperVerb::Download { id: "ID" },
             HelperVerb::InPlace { id: "ID", hash: "HASH" },
             HelperVerb::Check { id: "ID", name: "NAME", hash: "HASH" },
         ];

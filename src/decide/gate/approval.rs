@@ -106,7 +106,7 @@ fn ensure_job_is_part_of_update(intent: &Intent, _: &DecisionView) -> Result<(),
         HelperJob::InPlace { .. } => work.work == RoundWork::Upgrade,
         HelperJob::Script { name, .. } => work.script.as_ref() == Some(name),
         HelperJob::Reboot => is_drained && work.reboot != RebootMode::Never,
-        HelperJob::Refresh | HelperJob::Check { .. } => true,
+        HelperJob::Refresh | HelperJob::Download | HelperJob::Check { .. } => true,
     };
     if is_covered { Ok(()) } else { Err(not_approved()) }
 }

@@ -61,7 +61,7 @@ action_kinds! {
     NodeOff,
     /// Sets noout, a silence or an LED, moves Ceph's manager, or opens a work order.
     Hold,
-    /// A job that no guest notices: a refresh of package lists, a check, the removal of a test copy.
+    /// A job that no guest notices: a refresh of package lists, a download, a check, the removal of a test copy.
     Chore,
     /// Undoes a hold, arms HA, cancels a migration, or writes to an open work order.
     Release,
@@ -75,7 +75,7 @@ impl ActionKind {
             HelperJob::Upgrade { .. } | HelperJob::Script { .. } | HelperJob::Reboot | HelperJob::InPlace { .. } => {
                 Self::NodeJob
             }
-            HelperJob::Refresh | HelperJob::Check { .. } => Self::Chore,
+            HelperJob::Refresh | HelperJob::Download | HelperJob::Check { .. } => Self::Chore,
         }
     }
 }

@@ -84,6 +84,10 @@ pub struct PendingUpgrade {
     /// The newer versions that apt does not install.
     #[serde(default)]
     pub kept_back: KeptBackPackages,
+    /// The size of the packages that are not in apt's cache yet. The installation fetches whatever is missing, so a node
+    /// need not tell.
+    #[serde(default)]
+    pub download_bytes: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -40,6 +40,9 @@ pub struct RoundPreparation {
     /// From when the cluster that the round waits for lets nodes begin. Only the forecast reads it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub precedent: Option<super::PrecedentOutlook>,
+    /// The download of the node that is drained next.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub download: Option<super::PackageDownload>,
 }
 
 /// One attempt to plan a round. It works on its own copy of the nodes, so the round keeps its previous plan meanwhile.

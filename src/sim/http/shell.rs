@@ -78,6 +78,7 @@ fn simulate_pitlane_work_script(world: &mut SimCluster, member: &NodeName, args:
         }
         ["work-begin", id, "reboot"] => begin(id, HelperJob::Reboot),
         ["work-begin", id, "refresh"] => begin(id, HelperJob::Refresh),
+        ["work-begin", id, "download"] => begin(id, HelperJob::Download),
         ["work-begin", id, "in-place", hash] => begin(id, HelperJob::InPlace { hash: hash.into() }),
         ["work-begin", id, "check", name, hash] => begin(id, HelperJob::Check { name: name.into(), hash: hash.into() }),
         ["work-look"] => world.read_software(member).map(|software| json!(software).to_string()),

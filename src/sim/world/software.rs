@@ -17,6 +17,7 @@ use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use super::downloads::{DOWNLOAD_FAILURE_LINES, SimPackageCache};
 use super::node::BOOT_SECS;
 use super::own_checks::SimChecks;
 use super::repositories::{REFRESH_FAILURE_LINES, SimRepositories, find_channel, kernel_package_and_version};
@@ -26,7 +27,7 @@ use super::{SimActor, SimCluster, SimNodeState};
 pub(crate) const DEFAULT_KERNEL: &str = "6.17.2-1-pve";
 /// The QEMU machine version that a node supports once its `qemu-server` package is upgraded.
 const NEW_REVISION: &str = "pc-q35-11.0+pve2";
-/// How many refreshes, and how many checks, a node remembers.
+/// How many refreshes, downloads and checks a node remembers, of each kind.
 const FREQUENT_JOBS_KEPT: usize = 8;
 const REFRESH_SECS: u64 = 5;
 
@@ -43,6 +44,8 @@ pub struct SimOperatingSystem {
     pub repositories: SimRepositories,
     #[serde(default)]
     pub checks: SimChecks,
+    #[serde(default)]
+    pub cache: SimPackageCache,
     /// When the kernel or microcode that awaits a reboot was installed.
     #[serde(default)]
     pub reboot_due_since: Option<Time>,
@@ -70,6 +73,7 @@ pub enum UpdateFault {
     /// DKMS builds nothing for a new kernel, and the upgrade succeeds.
     LacksHeaders,
     RepositoryFails,
+    DownloadFails,
 }
 
 impl Default for SimOperatingSystem {
@@ -98,6 +102,7 @@ impl Default for SimOperatingSystem {
             kept_back: BTreeMap::new(),
             repositories: SimRepositories::default(),
             checks: SimChecks::default(),
+            cache: SimPackageCache::default(),
             reboot_due_since: None,
             linked_ports: None,
             job_order: Vec::new(),
@@ -148,7 +153,7 @@ impl SimOperatingSystem {
         self.software.jobs.clear();
     }
 
-    fn pending_upgrade(&self) -> PendingUpgrade {
+    pub(super) fn pending_upgrade(&self) -> PendingUpgrade {
         let mut upgrade = self.offered.clone();
         upgrade.installs.retain(|name, version| self.software.packages.get(name) != Some(version));
         let kept_back = self.find_kept_back(&upgrade.installs);
@@ -164,6 +169,7 @@ impl SimOperatingSystem {
         upgrade.security = upgrade.installs.keys().filter(is_security_update).cloned().collect();
         upgrade.needs_drain = Some(self.repositories.find_drain_reasons(&upgrade));
         upgrade.kept_back = kept_back;
+        upgrade.download_bytes = self.cache.count_missing_bytes(&upgrade.installs);
         upgrade
     }
 
@@ -188,6 +194,11 @@ impl SimOperatingSystem {
         }
     }
 
+    fn has_to_download_for(&self, job: &HelperJob) -> bool {
+        matches!(job, HelperJob::Upgrade { .. } | HelperJob::InPlace { .. })
+            && self.pending_upgrade().download_bytes > 0
+    }
+
     /// The packages that make this job unsafe while guests run.
     fn packages_needing_drain(&self, job: &HelperJob) -> Vec<String> {
         let upgrade = self.pending_upgrade();
@@ -205,6 +216,7 @@ impl SimOperatingSystem {
         let text = match job {
             _ if self.running.is_some() => "other work runs",
             HelperJob::Refresh => return None,
+            _ if self.cache.is_downloading() => "other work runs: apt or dpkg holds its lock",
             _ if !self.software.broken.is_empty() => "dpkg was interrupted",
             HelperJob::Upgrade { hash } | HelperJob::InPlace { hash } if *hash != self.pending_upgrade().hash => {
                 "the upgrade has changed"
@@ -219,13 +231,13 @@ impl SimOperatingSystem {
         Some(text.to_owned())
     }
 
-    /// Lists the job as running. Like the script, it forgets the oldest refreshes and checks.
+    /// Lists the job as running. Like the script, it forgets the oldest refreshes, downloads and checks.
     pub(super) fn record_job_start(&mut self, job_id: &str, kind: &str) {
         let has_kind = |(other, _): &(String, String)| other == kind;
         let is_full = self.job_order.iter().filter(|job| has_kind(job)).count() >= FREQUENT_JOBS_KEPT;
         if let Some(oldest) = self.job_order.iter().position(has_kind)
             && is_full
-            && ["refresh", "check"].contains(&kind)
+            && ["refresh", "download", "check"].contains(&kind)
         {
             self.software.jobs.remove(&self.job_order.remove(oldest).1);
         }
@@ -296,6 +308,7 @@ impl SimCluster {
         self.assert_kill_switch_not_pulled("beginning a job");
         match job {
             HelperJob::Check { name, hash } => return self.begin_check(node, job_id, name, hash),
+            HelperJob::Download => return self.begin_download(node, job_id),
             HelperJob::Refresh => {}
             HelperJob::InPlace { .. } => self.assert_in_place_update_is_safe(node, job),
             HelperJob::Upgrade { .. } | HelperJob::Script { .. } | HelperJob::Reboot => {
@@ -309,6 +322,7 @@ impl SimCluster {
         let ends = self.secs_from_now(match job {
             HelperJob::Reboot => 2,
             HelperJob::Refresh => REFRESH_SECS,
+            _ if system.has_to_download_for(job) => system.cache.download_secs + system.job_secs,
             _ => system.job_secs,
         });
         self.record_effect(SimActor::Pitlane, job.name(), node);
@@ -373,11 +387,14 @@ impl SimCluster {
     }
 
     pub(super) fn tick_software(&mut self) {
-        let busy =
-            self.nodes.iter().filter(|(_, node)| node.system.running.is_some() || node.system.checks.is_running());
+        let is_busy = |system: &SimOperatingSystem| {
+            system.running.is_some() || system.checks.is_running() || system.cache.is_downloading()
+        };
+        let busy = self.nodes.iter().filter(|(_, node)| is_busy(&node.system));
         for name in busy.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
             self.mark_changed();
             self.end_check_if_due(&name);
+            self.end_download_if_due(&name);
             self.end_job_if_due(&name);
         }
     }
@@ -404,6 +421,9 @@ impl SimCluster {
                 system.record_job_report(&id, JobState::Ended, Some(100), &REFRESH_FAILURE_LINES);
             }
             HelperJob::Refresh => system.refresh_package_lists(),
+            _ if system.quirks.contains(&UpdateFault::DownloadFails) && system.has_to_download_for(&job) => {
+                system.record_job_report(&id, JobState::Ended, Some(100), &DOWNLOAD_FAILURE_LINES);
+            }
             HelperJob::InPlace { .. } if !system.packages_needing_drain(&job).is_empty() => {
                 let line = "pitlane-work: refused after the download, nothing is installed: the upgrade needs a drain";
                 system.record_job_report(&id, JobState::Ended, Some(3), &[line]);
@@ -418,7 +438,7 @@ impl SimCluster {
                 );
             }
             HelperJob::Upgrade { .. } | HelperJob::InPlace { .. } => self.install_upgrades(name),
-            HelperJob::Script { .. } | HelperJob::Check { .. } => {}
+            HelperJob::Script { .. } | HelperJob::Check { .. } | HelperJob::Download => {}
         }
     }
 

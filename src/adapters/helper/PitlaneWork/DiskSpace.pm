@@ -12,9 +12,9 @@ our @EXPORT_OK = qw(space_refusal);
 
 my $MB = 1024 * 1024;
 
-sub space_refusal($offers, $installed) {
+sub space_refusal($offers, $installed, $download) {
     return '' if !%$offers;
-    my ($unpacked, $download) = map { my $field = $_; sum0 map { ($_->{$field} // '') =~ /^(\d+)/ } values %$offers } qw(Installed-Size Size);
+    my $unpacked = sum0 map { ($_->{'Installed-Size'} // '') =~ /^(\d+)/ } values %$offers;
     # A new kernel is taken to be a quarter larger than the largest here. Any package may have an initrd written beside the old one.
     my ($image, $initrd) = map { 1.25 * max 16 * $MB, map { -s || 0 } glob "$ROOT/boot/$_-*" } qw(vmlinuz initrd.img);
     my $kernels = ($image + $initrd) * grep { /$KERNEL_PACKAGE/ && !$installed->{$_} } keys %$offers;

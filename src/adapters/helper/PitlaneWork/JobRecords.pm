@@ -17,10 +17,10 @@ my $JOBS_SHOWN = 8;
 my $LOG_END_BYTES = 65_536;
 
 # These kinds install nothing and run often. Their records are pruned, and do not count among the newest of the other kinds.
-sub is_frequent_kind($kind) { return $kind eq 'refresh' || $kind eq 'check' }
+sub is_frequent_kind($kind) { return $kind eq 'refresh' || $kind eq 'download' || $kind eq 'check' }
 
-# Only one job of these kinds runs at a time.
-sub is_exclusive_kind($kind) { return $kind ne 'check' }
+# Only one job of these kinds runs at a time. During a download, apt's lock keeps any installation from beginning.
+sub is_exclusive_kind($kind) { return $kind ne 'check' && $kind ne 'download' }
 
 sub read_job($id) { return { kind => '', name => '', number => 0, %{ read_json_object("$STATE/works/$id/request") // {} }, id => $id } }
 sub list_jobs() { return @{ [sort { $a->{number} <=> $b->{number} } map { read_job($_) } list_directory("$STATE/works")] } }

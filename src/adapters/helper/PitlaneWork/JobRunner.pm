@@ -9,14 +9,14 @@ use PitlaneWork::JobRecords qw(read_job);
 use PitlaneWork::Messages qw(print_error write_to_journal);
 use PitlaneWork::Refresh qw(refresh_package_lists);
 use PitlaneWork::Tools qw($KILLED run_into_log run_into_log_for);
-use PitlaneWork::Upgrade qw(install_upgrade);
+use PitlaneWork::Upgrade qw(download_upgrade install_upgrade);
 
 our @EXPORT_OK = qw(list_job_kinds run_prepared_job);
 
 my $CHECK_MINUTES = 5;
 # Each takes the job and returns its exit code.
 my %RUNNERS = (upgrade => \&install_upgrade, 'in-place' => \&install_upgrade, reboot => \&reboot_node, script => \&run_script,
-    check => \&run_check, refresh => \&refresh_package_lists);
+    check => \&run_check, refresh => \&refresh_package_lists, download => \&download_upgrade);
 
 sub list_job_kinds() { return @{ [sort keys %RUNNERS] } }
 

@@ -68,7 +68,7 @@ sub withdraw_prepared_jobs() {
 sub refuse_if($reason) { return $reason && exit_with_message(3, "refused: $reason") }
 
 sub other_job_refusal($job, @others) {
-    # A check stands only in the way of another run of itself, so that one that hangs does not pile up.
+    # A check or a download stands only in the way of another run of itself, so that one that hangs does not pile up.
     my @rivals = is_exclusive_kind($job->{kind}) ? grep { is_exclusive_kind($_->{kind}) } @others
         : grep { $_->{kind} eq $job->{kind} && $_->{name} eq $job->{name} } @others;
     for my $other (@rivals) {
@@ -83,7 +83,7 @@ sub other_job_refusal($job, @others) {
 
 sub state_refusal($job) {
     my $kind = $job->{kind};
-    # Neither kind changes what guests use, and a refresh waits for apt's lock by itself.
+    # These kinds change nothing that guests use, and wait for apt's lock by themselves.
     return '' if is_frequent_kind($kind);
     my %dpkg = read_dpkg_state();
     my $refusal = apt_lock_refusal() || quorum_refusal() || $kind ne 'in-place' && drain_refusal() || dpkg_refusal(\%dpkg);

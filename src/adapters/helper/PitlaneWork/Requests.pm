@@ -20,9 +20,9 @@ use PitlaneWork::Tools qw(seconds_left set_deadline);
 use PitlaneWork::Upgrade qw(describe_upgrade);
 
 my $HASH = qr/[0-9a-fA-F]{64}/;
-my $JOB = qr/reboot|refresh|(?:upgrade|in-place) $HASH|(?:script|check) $NAME $HASH/;
+my $JOB = qr/reboot|refresh|download|(?:upgrade|in-place) $HASH|(?:script|check) $NAME $HASH/;
 my $USAGE = 'usage: work-look | work-show ID | work-begin ID upgrade HASH | work-begin ID reboot | work-begin ID script NAME HASH'
-    . ' | work-begin ID refresh | work-begin ID in-place HASH | work-begin ID check NAME HASH';
+    . ' | work-begin ID refresh | work-begin ID download | work-begin ID in-place HASH | work-begin ID check NAME HASH';
 
 # Returns the exit code.
 sub serve_request(@arguments) {

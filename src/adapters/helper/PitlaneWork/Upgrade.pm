@@ -1,4 +1,4 @@
-# Simulates and installs the pending upgrade, on a drained node or in place.
+# Simulates, downloads and installs the pending upgrade, on a drained node or in place.
 package PitlaneWork::Upgrade;
 use v5.36;
 use Digest::SHA qw(sha256_hex);
@@ -13,10 +13,11 @@ use PitlaneWork::Messages qw(print_error printable_line);
 use PitlaneWork::Node qw(drain_refusal quorum_refusal read_running_kernel);
 use PitlaneWork::Origins qw(list_security_updates read_origins);
 use PitlaneWork::Packages qw($KERNEL_PACKAGE dpkg_refusal is_lock_held lock_package_lists read_dpkg_state read_offers run_apt_query);
-use PitlaneWork::Tools qw(run_into_log set_deadline wait_until);
+use PitlaneWork::Tools qw($KILLED run_into_log run_into_log_for set_deadline wait_until);
 
-our @EXPORT_OK = qw(describe_upgrade hash_refusal in_place_refusal install_upgrade);
+our @EXPORT_OK = qw(describe_upgrade download_upgrade hash_refusal in_place_refusal install_upgrade);
 
+my $DOWNLOAD_MINUTES = 60;
 my @UPGRADE = (qw(apt-get dist-upgrade -q -y -o DPkg::Lock::Timeout=600 -o Acquire::Retries=3 -o Dpkg::Use-Pty=0),
     qw(-o APT::Get::AutomaticRemove=false), map { ('-o', "Dpkg::Options::=--force-$_") } qw(confdef confold));
 
@@ -27,7 +28,7 @@ sub describe_upgrade($dpkg) {
     my ($kept_offers) = read_offers(keys %{ $upgrade->{kept_back} });
     my $origins = read_origins(keys %$installs);
     my $refusal = dpkg_refusal($dpkg) || $upgrade->{refusal} || removal_refusal(@{ $upgrade->{removals} })
-        || $errors && "the sizes of the packages are unknown: $errors" || space_refusal($offers, $installed);
+        || $errors && "the sizes of the packages are unknown: $errors" || space_refusal($offers, $installed, $upgrade->{download_bytes});
     return {
         %$upgrade, refusal => $refusal ? printable_line($refusal) : undef, security => [list_security_updates($installs, $installed, $origins)],
         # After a failed simulation, an empty answer would wrongly say that no drain is needed.
@@ -46,10 +47,18 @@ sub simulate_upgrade() {
     my @counts = $output =~ /\b(\d+) (?:upgraded,|newly installed,|downgraded,|to remove)/g;
     ($code, $errors) = (1, "apt's lists do not match its counts") if !$code && (!@counts || sum0(@counts) != @removals + keys %installs);
     my %changes = (installs => \%installs, removals => [sort @removals]);
+    # apt lists what its cache lacks. It reads the packages of a local repository where they are.
+    my $download_bytes = sum0 $output =~ /^'(?!file:)\S+' \S+ (\d+)/mg;
     return {
-        %changes, kept_back => parse_kept_back($output),
+        %changes, download_bytes => $download_bytes, kept_back => parse_kept_back($output),
         hash => sha256_hex(encode_json(\%changes)), refusal => $code ? "the simulation failed: $errors" : '',
     };
+}
+
+# apt resumes a download that was cut off.
+sub download_upgrade($) {
+    my $code = run_into_log_for(60 * $DOWNLOAD_MINUTES, @UPGRADE, '--download-only');
+    return $code == $KILLED ? print_error(124, "the download was killed; its time limit is $DOWNLOAD_MINUTES minutes") : $code;
 }
 
 sub install_upgrade($job) {

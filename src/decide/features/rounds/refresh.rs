@@ -85,7 +85,7 @@ fn follow_refresh_job(context: &mut RoundContext, node: &NodeName, job_id: &str)
 }
 
 /// apt's first error, which names the repository; else the last line.
-fn pick_error_line(lines: &[String]) -> String {
+pub(super) fn pick_error_line(lines: &[String]) -> String {
     let line = lines.iter().find(|line| line.starts_with("E: ")).or(lines.last());
     line.map(|line| join_into_one_line(line.trim_end_matches('.')).to_string()).unwrap_or_default()
 }

@@ -24,6 +24,9 @@ impl JobLimits {
     pub(crate) const OWN_CHECK: Self =
         Self { resend_after: Duration::from_secs(30), ..Self::for_repeatable_job(Duration::from_secs(120)) };
 
+    /// A download installs nothing, and is requested and refused like a check. The node's script limits its time.
+    pub(crate) const DOWNLOAD: Self = Self::OWN_CHECK;
+
     /// Guests are down, so operators are paged early and offered the printed commands instead.
     pub(crate) const RECOVERY: Self = Self::for_job_that_runs_once(Duration::from_secs(60));
 
