@@ -9,6 +9,7 @@
 //!   `checks fail for 5m`, `checks fail after boot for 5m` and `checks hang` say what it answers.
 //! - `system all dkms module r8168`: the running kernel has it, and an upgrade builds it unless the node `lacks-headers`.
 //!   `dkms builds` does that by hand. After `dkms is unreported`, the node lists only the modules' names.
+//! - `system all downloads for 60`: the offered packages are not cached, and take 60 s to fetch, unless `download-fails`.
 //! - `system pve2 stays-down`: makes the node misbehave, as does `repository-fails`; `mended` clears all such
 //!   quirks. `forgets jobs` ends its job and loses the records of all jobs.
 //! - `at 10s round start "soak: 2m"`: the arguments are keys of the round file. `begin` also approves the plan, and
@@ -92,6 +93,7 @@ pub(crate) fn apply_system_command(world: &mut SimCluster, which: &str, words: &
             ["dkms", "module", module] => system.add_dkms_module(module),
             ["pinned"] => system.software.pinned_kernel = Some(system.software.kernel.clone()),
             ["boots", "in", secs] => system.boot_secs = parse_number(secs)?,
+            ["downloads", "for", secs] => system.cache.download_secs = parse_number(secs)?,
             ["works", "for", secs] => system.job_secs = parse_number(secs)?,
             ["mended"] => {
                 system.quirks.clear();

@@ -4,6 +4,7 @@
 mod announcement;
 mod cephfs;
 mod date;
+mod download;
 mod event;
 mod forecast;
 mod halts;
@@ -26,6 +27,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use announcement::RoundAnnouncement;
 pub use cephfs::MultiMdsFilesystems;
 pub use date::{PlanningPass, RoundDate, RoundPreparation};
+pub use download::{DownloadStage, PackageDownload};
 pub use event::RoundEvent;
 pub use forecast::NodeSlot;
 pub use halts::RoundHalt;

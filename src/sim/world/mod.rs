@@ -13,6 +13,7 @@ mod bmc_power;
 pub mod build;
 mod disk;
 pub mod disk_health;
+mod downloads;
 pub mod drbd;
 pub mod effects;
 pub mod guest;

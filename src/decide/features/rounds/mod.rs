@@ -9,6 +9,7 @@ mod announcement_notices;
 mod ceph_order;
 mod dates;
 mod dkms_modules;
+mod download;
 mod drain_obstacles;
 mod gate;
 mod in_place_update;
@@ -69,6 +70,7 @@ fn advance_round<'a>(context: &mut RoundContext<'a>, cases: &mut Vec<CaseContext
     let own = cases.iter().position(|case| case.case.belongs_to_round());
     outcome::halt_on_cluster_changes(context, cases);
     own_check::forget_results_during_work(&mut context.round, cases);
+    download::download_ahead(context, cases);
     let result = match own {
         Some(own) => {
             let result = own_case::continue_or_withdraw_round_case(context, cases, own);

@@ -9,6 +9,7 @@ use pitlane_model::rules::{AutomationMode, FaultResponse};
 use pitlane_model::wait::{AlarmWait, Wait};
 
 use super::dates::reason_to_withdraw_case;
+use super::download::ensure_packages_are_downloaded;
 use super::gate::{
     ensure_no_guest_is_left_down, ensure_no_other_case_has_priority, ensure_node_may_begin_now, ensure_not_halted,
     ensure_software_fits_approved_plan, wait_if_proxmox_services_restart,
@@ -62,6 +63,7 @@ pub(crate) fn continue_or_withdraw_round_case(
     ensure_no_boot_is_in_doubt(context)?;
     ensure_no_guest_is_left_down(context, &case.node)?;
     wait_if_proxmox_services_restart(context.view)?;
+    ensure_packages_are_downloaded(context, &case.node)?;
     ensure_checks_pass_before_work(context, case)
 }
 

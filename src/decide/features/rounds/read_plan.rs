@@ -9,6 +9,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
 
+use super::download::plan_download_reads;
 use super::own_check::plan_check_reads;
 use super::planning::NODES_PER_READ;
 
@@ -28,6 +29,7 @@ pub(crate) fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     if let Some(round) = state.round.as_ref().filter(|round| round.latest_plan().is_some()) {
         plan_reads_for_work(round, state, read_plan);
     }
+    plan_download_reads(state, read_plan);
     plan_check_reads(state, read_plan);
     let in_doubt = state.round.iter().flat_map(|round| &round.nodes).filter(|entry| entry.is_boot_in_doubt());
     read_plan.software.extend(in_doubt.map(|entry| (entry.node.clone(), MAX_AGE_WORKING)));
