@@ -14,6 +14,7 @@ pub(crate) mod disks;
 pub(crate) mod drain_plan;
 pub(crate) mod emptiness;
 pub(crate) mod guest_locks;
+pub(crate) mod guest_stops;
 pub(crate) mod ha;
 mod ha_targets;
 pub(crate) mod maintenance_route;

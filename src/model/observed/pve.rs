@@ -254,6 +254,42 @@ impl PveTask {
         self.ended.is_none()
     }
 
+    pub fn has_succeeded(&self) -> bool {
+        self.ended.as_ref().is_some_and(TaskEnd::is_success)
+    }
+
+    pub fn was_running_at(&self, time: Time) -> bool {
+        self.started <= time && self.ended.as_ref().is_none_or(|end| end.at >= time)
+    }
+
+    pub fn starts_guest(&self) -> bool {
+        matches!(self.kind.as_str(), "qmstart" | "vzstart")
+    }
+
+    /// Whether it asks the guest to switch itself off.
+    pub fn shuts_guest_down(&self) -> bool {
+        matches!(self.kind.as_str(), "qmshutdown" | "vzshutdown")
+    }
+
+    /// Whether it is a shutdown or a forced stop.
+    pub fn stops_guest(&self) -> bool {
+        self.shuts_guest_down() || matches!(self.kind.as_str(), "qmstop" | "vzstop")
+    }
+
+    pub fn reboots_guest(&self) -> bool {
+        matches!(self.kind.as_str(), "qmreboot" | "vzreboot")
+    }
+
+    /// A rollback or a restore. The guest is off before either can fail halfway.
+    pub fn replaces_guest_disks(&self) -> bool {
+        matches!(self.kind.as_str(), "qmrollback" | "vzrollback" | "qmrestore" | "vzrestore")
+    }
+
+    /// `qmsuspend` hibernates a VM; the task that only pauses it is `qmpause`.
+    pub fn leaves_guest_off(&self) -> bool {
+        self.stops_guest() || self.replaces_guest_disks() || matches!(self.kind.as_str(), "qmsuspend" | "vzsuspend")
+    }
+
     pub fn is_running_backup(&self) -> bool {
         self.is_running() && self.kind == "vzdump"
     }
