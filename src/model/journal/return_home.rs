@@ -55,6 +55,9 @@ pub enum ReturnEvent {
         guest: GuestId,
         name: String,
         node: NodeName,
+        /// It was shut down from inside, or has crashed, long after its move.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        has_no_task: bool,
     },
     StaysDown {
         guest: GuestId,
@@ -80,7 +83,13 @@ impl ToMessage for ReturnEvent {
             }
             Self::StaysAway { guest, name, why } => message!("Guest {guest} ({name}) stays where it is: {why}."),
             Self::LeftThere { guest, name, why } => message!("Guest {guest} ({name}) is left where it is: {why}."),
-            Self::StoppedByOwner { guest, name, node } => {
+            Self::StoppedByOwner { guest, name, node, has_no_task: true } => {
+                message!(
+                    "Guest {guest} ({name}) has shut itself down or crashed on {node}; it is moved back and stays \
+                     stopped."
+                )
+            }
+            Self::StoppedByOwner { guest, name, node, has_no_task: false } => {
                 message!(
                     "Guest {guest} ({name}) was stopped on {node} by somebody else; it is moved back and stays \
                      stopped."

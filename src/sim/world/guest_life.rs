@@ -8,7 +8,8 @@ use pitlane_model::observed::{GuestKind, GuestVitals};
 use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
-use super::{SimCluster, SimGuest, SimRunState};
+use super::task::{TaskEndAction, TimedTask};
+use super::{SimActor, SimCluster, SimGuest, SimRunState};
 
 const HEARTBEAT_SECS: i64 = 2;
 const BUSY_BYTES_PER_SEC: u64 = 4096;
@@ -63,6 +64,16 @@ impl SimCluster {
             SimGuestMishap::Hangs => self.set_run_state(id, SimRunState::InternalError),
             SimGuestMishap::Panics | SimGuestMishap::RebootsForSecs(_) => {}
         }
+    }
+
+    /// The snapshot has no memory, so the guest is off afterwards.
+    pub fn human_rolls_guest_back(&mut self, id: GuestId) {
+        self.safety.stop_judge.record_stop_by_person(id);
+        let Some(guest) = self.guests.get(&id) else { return };
+        let node = guest.node.clone();
+        let kind = if guest.kind == GuestKind::Qemu { "qmrollback" } else { "vzrollback" };
+        let task = TimedTask { kind, secs: 3, status: "OK", then: TaskEndAction::Stop };
+        self.start_timed_task(SimActor::Human, &node, Some(id), task);
     }
 
     pub(super) fn record_guest_arrival(&mut self, id: GuestId) {

@@ -4,17 +4,15 @@
 use std::time::Duration;
 
 use pitlane_model::guest_watch::{ArrivalWatch, GuestTrouble, SignOfLife, WatchedGuest};
-use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{Guest, GuestKind, NodeDetail, PowerState, PveTask, is_task_time_at_or_after};
+use pitlane_model::observed::{Guest, GuestKind, NodeDetail, PowerState, PveTask};
 use pitlane_model::time::{Time, age_at};
 
 use super::findings::Finding;
 use super::signs_of_life::{begin_trouble, end_trouble, record_sign};
 use super::{GuestTurn, WATCHED_FOR};
+use crate::rules::guest_stops::{StopCause, find_stop_cause, was_restarted_on_purpose};
 use crate::view::Reading;
 
-/// The endings of the tasks that stop a guest on purpose, such as `qmstop` and `vzshutdown`.
-const STOP_TASK_ENDINGS: [&str; 6] = ["stop", "shutdown", "reboot", "suspend", "rollback", "restore"];
 /// Longer than HA takes to start a guest, or a container's migration on a busy node.
 const START_TAKES: Duration = Duration::from_secs(60);
 /// A container is off for a moment when it reboots from inside.
@@ -25,26 +23,56 @@ const UPTIME_TOLERANCE_SECS: u64 = 3;
 const LAST_READING_WITHIN: Duration = Duration::from_secs(60);
 
 pub(super) fn judge_power(turn: &mut GuestTurn, listed: &Guest) {
+    let is_seen_running = is_running_by_details(turn);
+    if is_seen_running {
+        end_stop(turn);
+    }
+
+    let view = turn.view;
     let has_short_uptime = has_short_uptime(turn.guest);
-    let detail = turn.view.node_detail(&turn.guest.node).if_known("the next turn reads the node");
+    let detail = view.node_detail(&listed.node).if_known("the next turn reads the node");
     let Some(arrival) = &mut turn.guest.arrival else { return };
     arrival.needs_tasks |= has_short_uptime;
 
     let Some((detail, power)) = detail.and_then(|detail| Some((detail, *detail.live.get(&turn.id)?))) else { return };
     arrival.needs_tasks = false;
-    let is_off = power == PowerState::Stopped;
-    if !is_off {
-        arrival.stopped_since = None;
+    let why_safe = "the node's tasks have just been read";
+
+    if power == PowerState::Stopped && !is_seen_running {
+        match find_stop_cause(turn.id, &listed.node, arrival.since, view).or_assume(StopCause::Undecided, why_safe) {
+            StopCause::Owner | StopCause::Maintenance | StopCause::NodeWentDown => end_watch(turn),
+            cause @ (StopCause::Undecided | StopCause::Unexplained) => judge_stopped_guest(turn, listed, detail, cause),
+        }
+        return;
     }
 
-    if listed.template || ((is_off || has_short_uptime) && was_stopped_on_purpose(turn.id, detail, arrival.since)) {
-        end_trouble(turn);
-        turn.findings.clear();
-        turn.guest.arrival = None;
-    } else if is_off {
-        judge_stopped_guest(turn, listed, detail);
-    } else if has_short_uptime {
+    arrival.stopped_since = None;
+    if !has_short_uptime {
+        return;
+    }
+    if was_restarted_on_purpose(turn.id, &listed.node, arrival.since, view).or_assume(false, why_safe) {
+        end_watch(turn);
+    } else {
         judge_restart(turn, detail);
+    }
+}
+
+/// A case goes by the guest's details, which are read after its node's list and beside its status. If the watch did not,
+/// it would call a guest off that the case has just seen running.
+fn is_running_by_details(turn: &GuestTurn) -> bool {
+    let detail = turn.view.guest_detail(turn.id).if_known("the guest's status and its node's list count");
+    let live = detail.and_then(|detail| detail.live.as_ref());
+    !turn.view.seen.reused_guests.contains(&turn.id) && live.is_some_and(|live| live.power == PowerState::Running)
+}
+
+fn end_stop(turn: &mut GuestTurn) {
+    if turn.guest.trouble().is_none_or(|trouble| trouble.kind != GuestTrouble::Off) {
+        return;
+    }
+    end_trouble(turn);
+    if let Some(arrival) = &mut turn.guest.arrival {
+        arrival.quiet_since = turn.view.now;
+        arrival.running_since = Some(turn.view.now);
     }
 }
 
@@ -57,28 +85,22 @@ fn has_short_uptime(guest: &WatchedGuest) -> bool {
     })
 }
 
-fn was_stopped_on_purpose(id: GuestId, detail: &NodeDetail, since: Time) -> bool {
-    let stops_guest = |task: &PveTask| match task.guest {
-        Some(guest) => guest == id && STOP_TASK_ENDINGS.iter().any(|ending| task.kind.ends_with(ending)),
-        None => task.kind == "stopall",
-    };
-    detail.tasks.iter().any(|task| is_task_time_at_or_after(task.started, since) && stops_guest(task))
+fn end_watch(turn: &mut GuestTurn) {
+    end_trouble(turn);
+    turn.findings.clear();
+    turn.guest.arrival = None;
 }
 
-fn judge_stopped_guest(turn: &mut GuestTurn, listed: &Guest, detail: &NodeDetail) {
+fn judge_stopped_guest(turn: &mut GuestTurn, listed: &Guest, detail: &NodeDetail, cause: StopCause) {
     let now = turn.view.now;
     let id = turn.id;
-    let is_kept_off_by_ha = listed.ha
-        && turn.view.ha_rules().is_known_and("HA's own task shows a stop that a person asked for", |rules| {
-            rules.resources.get(&id).is_some_and(|resource| resource.requested != "started")
-        });
     let Some(arrival) = &mut turn.guest.arrival else { return };
     if arrival.trouble.as_ref().is_some_and(|trouble| trouble.kind == GuestTrouble::Off) {
         return;
     }
 
     let stopped_since = *arrival.stopped_since.get_or_insert(now);
-    if is_kept_off_by_ha || (arrival.trouble.is_none() && !is_within_watch(stopped_since, arrival)) {
+    if arrival.trouble.is_none() && !is_within_watch(stopped_since, arrival) {
         turn.guest.arrival = None;
         return;
     }
@@ -89,7 +111,8 @@ fn judge_stopped_guest(turn: &mut GuestTurn, listed: &Guest, detail: &NodeDetail
         GuestKind::Qemu => Duration::ZERO,
     };
     let has_task = detail.tasks.iter().any(|task| task.guest == Some(id) && task.is_running() && !task.is_console());
-    if has_task || listed.lock.is_some() || age_at(now, stopped_since) < may_be_off_for {
+    if cause == StopCause::Undecided || has_task || listed.lock.is_some() || age_at(now, stopped_since) < may_be_off_for
+    {
         arrival.needs_tasks = true;
         return;
     }
@@ -104,7 +127,7 @@ fn judge_restart(turn: &mut GuestTurn, detail: &NodeDetail) {
 
     let is_restart = |task: &PveTask| {
         task.guest == Some(turn.id)
-            && matches!(task.kind.as_str(), "qmstart" | "vzstart")
+            && task.starts_guest()
             && Some(task.started) > running_since
             && is_within_watch(task.started, arrival)
     };

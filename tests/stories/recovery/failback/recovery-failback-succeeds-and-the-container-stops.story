@@ -14,6 +14,6 @@ at 6m recovery approve pve2
 at 8m boots pve2
 at 10m ask done "changed the board"
 at 13m recovery failback pve2
-at 13m32s human stops 101
+at 13m32s guest 101 crashes
 until 17m
 expect says "page to pager: pve2 works, but a failback went wrong: 1 guest down" after 13m

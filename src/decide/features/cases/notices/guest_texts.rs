@@ -2,7 +2,7 @@
 
 use pitlane_model::guest_watch::{GuestWatch, MoveSummary, MovedGuest};
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::{DrainEvent, JournalEvent};
+use pitlane_model::journal::{DrainEvent, JournalEvent, ReturnEvent};
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeId;
@@ -18,6 +18,13 @@ pub(super) fn notice_for_guest(event: &JournalEvent, context: &CaseContext) -> O
         JournalEvent::Drain(DrainEvent::RunsAgain { guest, .. }) if was_paged_as_down(*guest, context) => {
             let title = format!("{}: guest {guest} runs again", context.case.node);
             Some(notice_text(Tell, &format!("recovered-{guest}"), title, "goes on.", "nothing".to_owned()))
+        }
+        JournalEvent::Return(ReturnEvent::StoppedByOwner { guest, node, has_no_task: true, .. }) => {
+            let title = format!("{}: guest {guest} is off on {node}, and stays off", context.case.node);
+            let does =
+                "does not start it. It went off long after its move, so its owner may have shut it down from inside.";
+            let todo = format!("if it should run, start it, and read the journal of {node} to see why it stopped");
+            Some(notice_text(Tell, &format!("stays-off-{guest}"), title, does, todo))
         }
         _ => None,
     }

@@ -12,7 +12,7 @@ use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::wait::{DrainWait, HaWait, Wait};
 
 use super::automatic::MigrationEnd;
-use super::stopped_guests::{POWER_STATE_LAG, was_guest_stopped};
+use super::stopped_guests::{POWER_STATE_LAG, was_guest_stopped, was_stopped_by_owner};
 use crate::gate::{ClearedActions, is_refusal_final};
 use crate::rules::ha::{commands_to_clear_ha_error, ha_lets_guest_stay};
 use crate::rules::migratability::failback_method;
@@ -210,9 +210,13 @@ fn start_container_if_left_stopped(
     let guest = view.listed_guest(job.guest)?;
     let was_restarted = job.kind == GuestKind::Lxc && !guest.ha && !was_guest_stopped(job);
     let is_left_stopped = guest.node == job.node && guest.power == PowerState::Stopped && guest.lock.is_none();
+    if !was_restarted || !is_left_stopped || was_stopped_by_owner(migration, &guest.node, view)? {
+        return Ok(());
+    }
+
     let requests = migration.via_api.get_or_insert_default();
     let is_due = requests.start_at.is_none_or(|at| !is_within_last(view.now, at, SHOWS_WITHIN / 2));
-    if was_restarted && is_left_stopped && is_due {
+    if is_due {
         actions.start_container_after_failback(job, home, view)?;
         requests.start_at = Some(view.now);
     }

@@ -49,6 +49,10 @@ pub(crate) fn plan_failback_reads(outage: &Outage, state: &StoredState, read_pla
     let source = &migration.job.node;
     // Only a detailed read of its node shows a guest's tasks, and whether a container serves a storage.
     read_plan.nodes.insert(source.clone());
+    // The guest may be off after its move, and then the tasks of its new node say why.
+    if migration.silent_since.is_some() {
+        read_plan.nodes.insert(outage.node.clone());
+    }
     if migration.via_api.is_none() {
         read_plan.restore_jobs.insert(source.clone());
     }

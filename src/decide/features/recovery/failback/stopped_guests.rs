@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::ids::NodeName;
 use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::record::Record as _;
@@ -12,11 +12,14 @@ use pitlane_model::recovery::{
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Time, age_at};
+use pitlane_model::wait::Wait;
 
 use super::automatic::MigrationEnd;
 use crate::features::recovery::notices::record_outage_event;
 use crate::features::recovery::plan::{RecoveryFacts, guest_info_at_outage_start};
+use crate::rules::guest_stops::{StopCause, find_stop_cause};
 use crate::rules::node_jobs::record_silence;
+use crate::view::{DecisionView, Reading};
 
 /// How long a guest may still be listed with its former power state. Nodes report every 10 s.
 pub(super) const POWER_STATE_LAG: Duration = Duration::from_secs(20);
@@ -56,6 +59,19 @@ pub(super) fn is_power_state_in_doubt(job: &RestoreJob, status: &RestoreJobStatu
         })
 }
 
+/// Whether a person has stopped the guest on `node` since its migration was planned.
+///
+/// # Errors
+/// That node's tasks are unread.
+pub(super) fn was_stopped_by_owner(
+    migration: &FailbackMigration,
+    node: &NodeName,
+    view: &DecisionView,
+) -> Result<bool, Wait> {
+    let since = migration.planned_at.unwrap_or(view.now);
+    Ok(find_stop_cause(migration.job.guest, node, since, view)? == StopCause::Owner)
+}
+
 /// Call it after the failbacks have advanced.
 pub(crate) fn report_guests_left_stopped(
     outages: &mut Vec<Outage>,
@@ -65,11 +81,16 @@ pub(crate) fn report_guests_left_stopped(
 ) {
     let view = facts.view;
     for stored in &view.state.outages {
-        let Some(guest) = running_guest_whose_migration_ended(stored, outages) else { continue };
+        let Some(migration) = find_ended_migration_of_running_guest(stored, outages) else { continue };
+        let guest = migration.job.guest;
         let Some(listed) = cluster.guests.get(&guest) else { continue };
         let node = &listed.node;
         // The guests of an offline node join its outage anyway.
         if listed.power == PowerState::Running || !cluster.is_online(node) {
+            continue;
+        }
+        if was_stopped_by_owner(migration, node, view).or_assume(false, "the guest is reported, and nothing starts it")
+        {
             continue;
         }
 
@@ -91,11 +112,11 @@ pub(crate) fn report_guests_left_stopped(
     }
 }
 
-/// The guest whose migration has ended in this turn, if it ran before.
-fn running_guest_whose_migration_ended(stored: &Outage, outages: &[Outage]) -> Option<GuestId> {
+/// The migration that has ended in this turn, if its guest ran before.
+fn find_ended_migration_of_running_guest<'a>(stored: &'a Outage, outages: &[Outage]) -> Option<&'a FailbackMigration> {
     let migration = stored.failback.current.as_ref()?;
     let job = &migration.job;
     let failback = &outages.iter().find(|outage| outage.key() == stored.key())?.failback;
     let was_unsent = migration.via_api.as_ref().is_some_and(|requests| requests.last_migration_at.is_none());
-    (!was_unsent && !was_guest_stopped(job) && failback.current.is_none()).then_some(job.guest)
+    (!was_unsent && !was_guest_stopped(job) && failback.current.is_none()).then_some(migration)
 }

@@ -24,10 +24,12 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{GuestWait, Wait};
 use stop_cause::{
-    guest_down_wait, has_running_task, is_on_evacuation_target, is_stop_caused_by_case, should_be_running,
+    find_stop_cause_in_case, guest_down_wait, has_running_task, is_on_evacuation_target, is_stop_caused_by_case,
+    should_be_running,
 };
 
 use crate::features::case_context::CaseContext;
+use crate::rules::guest_stops::StopCause;
 use crate::view::{LastReading, Reading};
 
 /// How long a guest may be frozen before it is reported. A successful migration freezes it for two seconds at the end.
@@ -144,8 +146,8 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
     }
 }
 
-/// Accepts that the guest is off on purpose. If its owner stopped it, it will return to its home node stopped. If it
-/// shut itself down, that is recorded, so that it is not reported as down again.
+/// Accepts that the guest is off on purpose. It will return to its home node stopped. Until the reason is known, the
+/// stop is recorded, so that the guest is not reported as down again.
 fn accept_intended_stop(
     context: &mut CaseContext,
     id: GuestId,
@@ -215,7 +217,8 @@ fn assess_health(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
         // The guest's node is offline. That failure is reported separately.
         (_, PowerState::Stopped) if !is_online => GuestHealth::Unclear,
         (_, PowerState::Stopped)
-            if !(debt.ha && guest.ha) && owner_stops::was_stopped_by_person(context, id, &guest.node).is_none() =>
+            if !(debt.ha && guest.ha)
+                && find_stop_cause_in_case(context, id, &guest.node) == Ok(StopCause::Undecided) =>
         {
             GuestHealth::Unclear
         }

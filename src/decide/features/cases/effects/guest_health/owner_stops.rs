@@ -1,32 +1,28 @@
 //! A guest that its owner stops while the case is open stays stopped: it returns stopped and is not restarted.
 //!
-//! Only a stop with a Proxmox task counts; a guest that is off because its host or its own system went down is
-//! restarted. An orderly node shutdown stops each guest with a task that looks like the owner's, and has to be told
-//! apart. HA guests are not checked here, because HA's requested state says what is wanted.
+//! A guest that is off because of its move, or because its node went down, is restarted. HA guests are not checked
+//! here, because HA's requested state says what is wanted.
 
 use std::time::Duration;
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::ReturnEvent;
-use pitlane_model::observed::{Guest, GuestKind, NodeDetail, PowerState, PveTask, is_task_time_at_or_after};
+use pitlane_model::observed::{Guest, NodeDetail, PowerState, PveTask, is_task_time_at_or_after};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{DrainWait, Wait};
 
+use super::is_recorded_as_down;
+use super::stop_cause::{find_stop_cause_in_case, is_stop_caused_by_case};
 use crate::features::case_context::CaseContext;
 use crate::rules::guest_locks::may_run_only_for_backup;
+use crate::rules::guest_stops::StopCause;
 use crate::view::Reading;
-
-const STOP_TASK_KINDS: [&str; 4] = ["qmstop", "qmshutdown", "vzstop", "vzshutdown"];
-const START_TASK_KINDS: [&str; 2] = ["qmstart", "vzstart"];
 
 /// Proxmox gives a guest 180 s to shut down, and would refuse a second request within that time.
 pub(crate) const SHUTDOWN_SETTLE_TIME: Duration = Duration::from_secs(200);
-
-/// If a node is still up this long after stopping all its guests, a person stopped them on purpose.
-const NODE_SHUTDOWN_MAX: Duration = Duration::from_secs(300);
 
 /// Records once that the owner stopped the guest, while it is still on the node where that happened. This case
 /// stops guests only on their home node.
@@ -40,39 +36,46 @@ pub(crate) fn record_owner_stop(
     if debt.power_to_restore != PowerState::Running || guest.power != PowerState::Stopped || guest.node == debt.home {
         return Ok(());
     }
-    // A guest that was converted to a template cannot be started.
-    if guest.template {
-        keep_guest_stopped(context, id, debt, &guest.node);
+
+    let cause = find_stop_cause_in_case(context, id, &guest.node)?;
+    if cause == StopCause::Unexplained && has_shut_itself_down(context, id, guest, debt)? {
+        keep_guest_stopped(context, id, debt, &guest.node, cause);
         return Ok(());
     }
-    context.view.node_detail(&guest.node)?;
-    keep_stopped_if_person_stopped_it(context, id, debt, &guest.node)
+    keep_stopped_if_owner_stopped_it(context, id, debt, &guest.node)
 }
 
-fn keep_stopped_if_person_stopped_it(
+/// Whether the guest ran on this node, and went off when its move could no longer be the reason. That may have been a
+/// crash too, but starting a server that its owner has retired does more harm than reporting one that is off.
+fn has_shut_itself_down(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<bool, Wait> {
+    let watched = context.watched_guest(id);
+    let is_blamed_on_move = watched.is_some_and(|watched| watched.arrival.is_some())
+        || is_recorded_as_down(context, id)
+        || is_stop_caused_by_case(context, id, guest, debt);
+    if is_blamed_on_move || guest.lock.is_some() {
+        return Ok(false);
+    }
+
+    // A busy node's list of tasks reaches back only some hours.
+    let has_run_here = match last_start_or_stop(context, context.view.node_detail(&guest.node)?, id) {
+        Some(task) if task.starts_guest() => task.has_succeeded(),
+        _ => watched.and_then(|watched| watched.moves.last()).is_some_and(|last| last.to == guest.node),
+    };
+    Ok(has_run_here && context.view.guest_detail(id)?.current_power(guest.power) == PowerState::Stopped)
+}
+
+fn keep_stopped_if_owner_stopped_it(
     context: &mut CaseContext,
     id: GuestId,
     debt: &GuestDebt,
     node: &NodeName,
 ) -> Result<(), Wait> {
-    if is_shut_down_by_other_case(context, id, node) {
-        return Ok(());
-    }
-
-    match was_stopped_by_person(context, id, node) {
-        Some(true) => keep_guest_stopped(context, id, debt, node),
-        Some(false) => {}
-        // It is not clear yet whether the whole node is shutting down.
-        None => return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into()),
+    match find_stop_cause_in_case(context, id, node)? {
+        StopCause::Owner => keep_guest_stopped(context, id, debt, node, StopCause::Owner),
+        StopCause::Undecided => return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into()),
+        StopCause::Maintenance | StopCause::NodeWentDown | StopCause::Unexplained => {}
     }
     Ok(())
-}
-
-/// Whether the drain of the node that the guest visits has shut it down. That task looks like the owner's.
-fn is_shut_down_by_other_case(context: &CaseContext, id: GuestId, node: &NodeName) -> bool {
-    let others = context.view.active_cases.iter().filter(|case| case.id != context.case.id && case.node == *node);
-    let mut debts = others.filter_map(|case| case.owed.guests.get(&id));
-    debts.any(|debt| debt.at.is_shut_down_by_plan() && debt.power_to_restore == PowerState::Running)
 }
 
 /// Records that the owner stopped the guest on the node where it was last seen, before somebody moved it.
@@ -108,39 +111,30 @@ pub(crate) fn record_owner_stop_on_previous_node(
     }
 
     let previous_detail = view.node_detail(previous)?;
-    let Some(last) = last_start_or_stop(context, previous_detail, id) else { return Ok(()) };
-    // The migration of a running container stops it with a task of its own.
-    if guest.kind == GuestKind::Lxc && was_migrating_when_task_began(id, last, previous_detail) {
-        return Ok(());
-    }
+    let last_there = last_start_or_stop(context, previous_detail, id).map(|task| task.started);
     let was_started_later = view.node_detail(&guest.node).is_known_and("a guest that is off stays off", |here| {
-        last_start_or_stop(context, here, id).is_some_and(|task| is_start_task(task) && task.started >= last.started)
+        last_start_or_stop(context, here, id)
+            .is_some_and(|task| task.starts_guest() && Some(task.started) >= last_there)
     });
     if was_started_later {
         return Ok(());
     }
 
-    keep_stopped_if_person_stopped_it(context, id, debt, previous)
-}
-
-fn was_migrating_when_task_began(id: GuestId, task: &PveTask, detail: &NodeDetail) -> bool {
-    let mut migrations = detail.tasks.iter().filter(|other| other.is_migration_of(id));
-    migrations.any(|migration| {
-        migration.started <= task.started && migration.ended.as_ref().is_none_or(|end| end.at >= task.started)
-    })
+    keep_stopped_if_owner_stopped_it(context, id, debt, previous)
 }
 
 /// Whether the shutdown requested at that time has finished on the case's node, and the guest was started after it.
 pub(crate) fn was_shut_down_and_started_since(context: &CaseContext, id: GuestId, requested_at: Time) -> bool {
     // If unknown, the shutdown may still take effect.
     let Ok(detail) = context.view.node_detail(&context.case.node) else { return false };
-    let Some(start) = last_start_or_stop(context, detail, id).filter(|task| is_start_task(task) && has_succeeded(task))
+    let Some(start) =
+        last_start_or_stop(context, detail, id).filter(|task| task.starts_guest() && task.has_succeeded())
     else {
         return false;
     };
     detail.tasks.iter().any(|task| {
         task.guest == Some(id)
-            && STOP_TASK_KINDS.contains(&task.kind.as_str())
+            && task.stops_guest()
             && is_task_time_at_or_after(task.started, requested_at)
             && task.ended.as_ref().is_some_and(|end| end.is_success() && end.at <= start.started)
     })
@@ -165,48 +159,28 @@ pub(super) fn track_owner_power_changes(context: &mut CaseContext, id: GuestId, 
         .map(|live| live.power);
     match (debt.power_to_restore, live) {
         (PowerState::Running, Some(PowerState::Stopped))
-            if was_stopped_by_person(context, id, &guest.node) == Some(true) =>
+            if find_stop_cause_in_case(context, id, &guest.node) == Ok(StopCause::Owner) =>
         {
-            keep_guest_stopped(context, id, debt, &guest.node);
+            keep_guest_stopped(context, id, debt, &guest.node, StopCause::Owner);
         }
         (PowerState::Stopped, Some(PowerState::Running)) => set_power_to_restore(context, id, PowerState::Running),
         _ => {}
     }
 }
 
-fn keep_guest_stopped(context: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName) {
+fn keep_guest_stopped(context: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName, cause: StopCause) {
     set_power_to_restore(context, id, PowerState::Stopped);
-    context.record_event(ReturnEvent::StoppedByOwner { guest: id, name: debt.name.clone(), node: node.clone() });
+    context.record_event(ReturnEvent::StoppedByOwner {
+        guest: id,
+        name: debt.name.clone(),
+        node: node.clone(),
+        has_no_task: cause == StopCause::Unexplained,
+    });
 }
 
 fn set_power_to_restore(context: &mut CaseContext, id: GuestId, power: PowerState) {
     if let Some(owed) = context.case.owed.guests.get_mut(&id) {
         owed.power_to_restore = power;
-    }
-}
-
-/// Whether a person stopped the guest, judged by its last start or stop task on the node. `Some(false)` if the node was
-/// not read. `None` if all guests of the node were just stopped, and it is not yet clear whether the node is shutting
-/// down.
-pub(super) fn was_stopped_by_person(context: &CaseContext, id: GuestId, node: &NodeName) -> Option<bool> {
-    // If unknown, the guest is reported as down. A restart requires this reading.
-    let Ok(detail) = context.view.node_detail(node) else { return Some(false) };
-    let Some(stop) = last_start_or_stop(context, detail, id).filter(|task| !is_start_task(task) && has_succeeded(task))
-    else {
-        return Some(false);
-    };
-    let around = |all: &PveTask| {
-        all.kind == "stopall"
-            && all.started <= stop.started
-            && all.ended.as_ref().is_none_or(|end| end.at >= stop.started)
-    };
-    let Some(all) = detail.tasks.iter().find(|task| around(task)) else { return Some(true) };
-    match (node_uptime_secs(context, node), &all.ended) {
-        // The node has rebooted since, so the stop was part of its shutdown.
-        (Some(up), _) if up < age_at(context.view.now, stop.started).as_secs() => Some(false),
-        (None, _) | (_, None) => None,
-        (_, Some(end)) if age_at(context.view.now, end.at) < NODE_SHUTDOWN_MAX => None,
-        _ => Some(true),
     }
 }
 
@@ -226,14 +200,14 @@ pub(super) fn was_started_since_boot(context: &CaseContext, id: GuestId, node: &
     let (Ok(detail), Some(up)) = (context.view.node_detail(node), node_uptime_secs(context, node)) else {
         return false;
     };
-    let good = |task: &&PveTask| task.guest == Some(id) && is_start_task(task) && has_succeeded(task);
+    let good = |task: &&PveTask| task.guest == Some(id) && task.starts_guest() && task.has_succeeded();
     detail.tasks.iter().filter(good).any(|task| age_at(context.view.now, task.started).as_secs() <= up)
 }
 
 /// The error of the guest's last shutdown task, if it failed.
 pub(crate) fn last_shutdown_error(context: &CaseContext, id: GuestId, node: &NodeName) -> Option<String> {
     let task = last_start_or_stop(context, context.view.node_detail(node).for_display()?, id)
-        .filter(|task| !is_start_task(task))?;
+        .filter(|task| task.stops_guest())?;
     task.ended.as_ref().filter(|end| !end.is_success()).map(|end| end.status.clone())
 }
 
@@ -242,83 +216,7 @@ pub(super) fn last_start_or_stop<'a>(
     detail: &'a NodeDetail,
     id: GuestId,
 ) -> Option<&'a PveTask> {
-    let is_start_or_stop = |task: &&PveTask| STOP_TASK_KINDS.contains(&task.kind.as_str()) || is_start_task(task);
+    let is_start_or_stop = |task: &&PveTask| task.stops_guest() || task.starts_guest();
     let ours = detail.tasks.iter().filter(|task| task.guest == Some(id) && task.started >= context.case.active_since());
     ours.filter(is_start_or_stop).max_by_key(|task| task.started)
-}
-
-fn has_succeeded(task: &PveTask) -> bool {
-    task.ended.as_ref().is_some_and(|end| end.is_success())
-}
-
-pub(super) fn is_start_task(task: &PveTask) -> bool {
-    START_TASK_KINDS.contains(&task.kind.as_str())
-}
-
-#[cfg(test)]
-mod tests {
-    use pitlane_model::ids::Upid;
-    use pitlane_model::observed::{NodeCapacity, TaskEnd};
-    use pitlane_model::seen::Seen;
-    use pitlane_model::state::StoredState;
-
-    use super::*;
-    use crate::fixture::{
-        NOW, case_in_phase, change_snapshots, draining_phase, empty_test_plan, node_detail_with_tasks,
-        observed_cluster, secs_after_noon, test_rules,
-    };
-    use crate::view::DecisionView;
-
-    const GUEST: GuestId = GuestId(7);
-
-    fn task_started_secs_ago(
-        kind: &str,
-        guest: Option<GuestId>,
-        started_secs_ago: u64,
-        ended_secs_ago: Option<u64>,
-    ) -> PveTask {
-        let ended_secs_ago = ended_secs_ago
-            .map(|ended_secs_ago| TaskEnd { at: secs_after_noon(NOW - ended_secs_ago), status: "OK".to_owned() });
-        let upid = Upid(format!("{kind}-{started_secs_ago}"));
-        PveTask {
-            upid,
-            node: "pve2".into(),
-            kind: kind.to_owned(),
-            guest,
-            started: secs_after_noon(NOW - started_secs_ago),
-            ended: ended_secs_ago,
-        }
-    }
-
-    /// Whether a guest's shutdown 400 s ago counts as done by a person, given the node's uptime and its other tasks.
-    fn does_shutdown_count_as_manual(uptime_secs: u64, other_tasks: Vec<PveTask>) -> Option<bool> {
-        let mut seen = observed_cluster();
-        change_snapshots(&mut seen, |snapshot| {
-            let figures = NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, cpu_used: 0, uptime: uptime_secs };
-            snapshot.nodes.get_mut(&NodeName::from("pve2")).expect("a member").capacity = Some(figures);
-        });
-        let tasks = [vec![task_started_secs_ago("qmshutdown", Some(GUEST), 400, Some(395))], other_tasks].concat();
-        seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with_tasks(tasks), secs_after_noon(NOW)));
-        let state = StoredState::default();
-        let rules = test_rules();
-        let view = DecisionView::new(&state, &seen, &rules);
-        let context = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));
-        was_stopped_by_person(&context, GUEST, &"pve2".into())
-    }
-
-    #[test]
-    fn a_node_shutdown_does_not_count_as_an_owner_stop() {
-        let all = |ended| vec![task_started_secs_ago("stopall", None, 401, ended)];
-        assert_eq!(does_shutdown_count_as_manual(9_000, Vec::new()), Some(true), "one guest alone");
-        assert_eq!(does_shutdown_count_as_manual(9_000, all(None)), None, "others still take their time");
-        assert_eq!(does_shutdown_count_as_manual(9_000, all(Some(20))), None, "it is about to go off");
-        assert_eq!(
-            does_shutdown_count_as_manual(9_000, all(Some(350))),
-            Some(true),
-            "it stays on: somebody stopped them all"
-        );
-        assert_eq!(does_shutdown_count_as_manual(100, all(Some(350))), Some(false), "it was started since");
-        let again = vec![task_started_secs_ago("qmstart", Some(GUEST), 50, Some(49))];
-        assert_eq!(does_shutdown_count_as_manual(100, again), Some(false), "its last word is a start");
-    }
 }

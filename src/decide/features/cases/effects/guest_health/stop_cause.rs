@@ -9,9 +9,10 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
 
 use super::hung_guests::find_hung_state;
-use super::owner_stops::{is_start_task, node_uptime_secs, was_started_since_boot, was_stopped_by_person};
+use super::owner_stops::{node_uptime_secs, was_started_since_boot};
 use super::watched_guests::is_down_after_move;
 use crate::features::case_context::CaseContext;
+use crate::rules::guest_stops::{StopCause, find_stop_cause};
 use crate::view::{DecisionView, Reading};
 
 /// The wait for a guest that is down, with the most specific reason known.
@@ -23,7 +24,7 @@ pub(super) fn guest_down_wait(context: &CaseContext, id: GuestId, guest: &Guest)
     let tasks =
         context.view.node_detail(&guest.node).for_display().map(|detail| detail.tasks.as_slice()).unwrap_or_default();
     let starts =
-        |task: &&PveTask| task.guest == Some(id) && is_start_task(task) && task.started >= context.case.active_since();
+        |task: &&PveTask| task.guest == Some(id) && task.starts_guest() && task.started >= context.case.active_since();
     let failed = tasks.iter().filter(starts).max_by_key(|task| task.started).and_then(|task| task.ended.as_ref());
     let program = guest.kind.cli_command();
     let why = match (&guest.lock, failed.filter(|end| !end.is_success())) {
@@ -46,7 +47,17 @@ pub(super) fn should_be_running(context: &CaseContext, id: GuestId, guest: &Gues
     debt.power_to_restore == PowerState::Running
         && !ours
         && wanted
-        && (debt.ha && guest.ha || was_stopped_by_person(context, id, &guest.node) == Some(false))
+        && (debt.ha && guest.ha || is_off_by_accident(context, id, &guest.node))
+}
+
+fn is_off_by_accident(context: &CaseContext, id: GuestId, node: &NodeName) -> bool {
+    let cause = find_stop_cause_in_case(context, id, node)
+        .or_assume(StopCause::Unexplained, "the guest is reported as down, and a restart requires this reading");
+    matches!(cause, StopCause::Unexplained | StopCause::NodeWentDown)
+}
+
+pub(super) fn find_stop_cause_in_case(context: &CaseContext, id: GuestId, node: &NodeName) -> Result<StopCause, Wait> {
+    find_stop_cause(id, node, context.case.active_since(), context.view)
 }
 
 /// Whether the guest's stop can be attributed to this case. A guest may also shut down by itself, which is its owner's

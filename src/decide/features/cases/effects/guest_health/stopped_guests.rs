@@ -10,9 +10,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{DrainWait, GuestWait, Wait};
 
-use super::owner_stops::{
-    SHUTDOWN_SETTLE_TIME, is_start_task, last_shutdown_error, last_start_or_stop, node_uptime_secs,
-};
+use super::owner_stops::{SHUTDOWN_SETTLE_TIME, last_shutdown_error, last_start_or_stop, node_uptime_secs};
 use crate::features::case_context::CaseContext;
 use crate::rules::ha::is_ignored_by_ha;
 
@@ -78,14 +76,10 @@ enum Starter {
 }
 
 fn find_starter(context: &CaseContext, id: GuestId, detail: &NodeDetail) -> Starter {
-    let Some(start) = last_start_or_stop(context, detail, id).filter(|task| is_start_task(task)) else {
+    let Some(start) = last_start_or_stop(context, detail, id).filter(|task| task.starts_guest()) else {
         return Starter::Unknown;
     };
-    let is_around_start = |task: &PveTask| {
-        task.kind == BOOT_TASK
-            && task.started <= start.started
-            && task.ended.as_ref().is_none_or(|end| end.at >= start.started)
-    };
+    let is_around_start = |task: &PveTask| task.kind == BOOT_TASK && task.was_running_at(start.started);
     // A person's "Bulk Start" has the same task.
     let case_age_secs = age_at(context.view.now, context.case.active_since()).as_secs();
     let has_booted = node_uptime_secs(context, &context.case.node).is_none_or(|secs| secs <= case_age_secs);
