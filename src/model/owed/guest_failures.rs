@@ -31,6 +31,9 @@ pub struct FailedArrival {
     pub node: NodeName,
     /// A person has asked for a retry, so the node gets guests again.
     pub retried: bool,
+    /// The guest was seen running on that node before it failed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_run_there: bool,
 }
 
 /// A guest that was running before the case and is not running now.

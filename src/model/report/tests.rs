@@ -73,7 +73,7 @@ fn waits_are_summed_and_a_remark_does_not_end_one() {
 #[test]
 fn a_failed_arrival_blocks_until_it_is_retried() {
     let guest = GuestId(3);
-    let wait = Wait::Guest(GuestWait::ArrivalFailed { guest, node: "pve2".into() });
+    let wait = Wait::Guest(GuestWait::ArrivalFailed { guest, node: "pve2".into(), has_run_there: false });
     let entries = [
         journal_entry(10, DrainEvent::GuestUnhealthy { wait }),
         journal_entry(12, DrainEvent::RunsAgain { guest, name: "c".into() }),

@@ -61,11 +61,16 @@ pub enum GuestWait {
     #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{guest}")]
     GuestDown { guest: GuestId, kind: GuestKind, node: NodeName, why: GuestDownCause },
 
-    /// The guest crashed or hung in its move to `node`, which gets no further guest until a person retries.
-    #[says("guest {guest} did not arrive running on {node}, so no further guest is sent there")]
+    /// The guest crashed or hung in or just after its move to `node`, which gets no further guest until a person retries.
+    #[says(describe_failed_arrival(*guest, node, *has_run_there))]
     #[remedy("read the task logs of guest {guest} and fix the cause, then [pitlane retry {case}]")]
     #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{guest}")]
-    ArrivalFailed { guest: GuestId, node: NodeName },
+    ArrivalFailed {
+        guest: GuestId,
+        node: NodeName,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        has_run_there: bool,
+    },
 
     /// The VM has lost its heartbeat after its move to `node`. It stays there, and no other guest follows it.
     #[says("guest {guest} shows no sign of life on {node}, so it stays, and no further guest is sent there")]
@@ -174,6 +179,14 @@ fn describe_down_guest(guest: GuestId, node: &NodeName, why: &GuestDownCause) ->
     match why {
         GuestDownCause::Hung(_) => message!("guest {guest} ran before and hangs on {node}: {why}"),
         _ => message!("guest {guest} ran before and is off on {node}: {why}"),
+    }
+}
+
+fn describe_failed_arrival(guest: GuestId, node: &NodeName, has_run_there: bool) -> Message {
+    if has_run_there {
+        message!("guest {guest} stopped running on {node} soon after its move, so no further guest is sent there")
+    } else {
+        message!("guest {guest} did not arrive running on {node}, so no further guest is sent there")
     }
 }
 

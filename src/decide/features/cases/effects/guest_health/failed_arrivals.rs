@@ -12,7 +12,7 @@ use pitlane_model::wait::{GuestWait, Wait};
 use super::hung_guests::find_hung_state;
 use super::last_migration_failed;
 use super::stop_cause::has_node_rebooted;
-use super::watched_guests::{ensure_no_guest_is_silent_on, has_brought_trouble_along};
+use super::watched_guests::{ensure_no_guest_is_silent_on, has_brought_trouble_along, has_run_on};
 use crate::features::case_context::CaseContext;
 
 /// # Errors
@@ -20,7 +20,8 @@ use crate::features::case_context::CaseContext;
 pub(crate) fn ensure_no_arrival_failed(context: &CaseContext, target: &NodeName) -> Result<(), Wait> {
     let owed = &context.case.owed;
     if let Some((guest, _)) = owed.unanswered_failed_arrivals().find(|(_, node)| *node == target) {
-        return Err(GuestWait::ArrivalFailed { guest, node: target.clone() }.into());
+        let has_run_there = owed.failed_arrivals[&guest].has_run_there;
+        return Err(GuestWait::ArrivalFailed { guest, node: target.clone(), has_run_there }.into());
     }
     ensure_no_guest_is_silent_on(context, target)?;
 
@@ -36,8 +37,9 @@ pub(crate) fn record_failed_arrival(context: &mut CaseContext, id: GuestId, targ
     if context.case.owed.failed_arrivals.get(&id).is_some_and(|arrival| arrival.node == *target) {
         return;
     }
-    context.case.owed.failed_arrivals.insert(id, FailedArrival { node: target.clone(), retried: false });
-    let wait = Wait::Guest(GuestWait::ArrivalFailed { guest: id, node: target.clone() });
+    let has_run_there = has_run_on(context, id, target);
+    context.case.owed.failed_arrivals.insert(id, FailedArrival { node: target.clone(), retried: false, has_run_there });
+    let wait = Wait::Guest(GuestWait::ArrivalFailed { guest: id, node: target.clone(), has_run_there });
     context.record_event(DrainEvent::GuestUnhealthy { wait });
 }
 

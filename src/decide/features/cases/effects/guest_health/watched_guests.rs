@@ -25,6 +25,14 @@ pub(super) fn is_down_after_move(context: &CaseContext, id: GuestId) -> bool {
     context.watched_guest(id).is_some_and(WatchedGuest::is_down)
 }
 
+/// Whether the guest was seen running on `node` since its move there, by the case or by the watch.
+pub(super) fn has_run_on(context: &CaseContext, id: GuestId, node: &NodeName) -> bool {
+    let has_returned = context.case.owed.guests.get(&id).is_some_and(|debt| debt.at == GuestLocation::Home);
+    context.watched_guest(id).is_some_and(|guest| {
+        guest.node == *node && guest.arrival.is_some() && (has_returned || guest.last_reading.is_some())
+    })
+}
+
 /// Whether the guest's trouble began on another node, so that this one is not to blame.
 pub(super) fn has_brought_trouble_along(context: &CaseContext, id: GuestId, node: &NodeName) -> bool {
     context.watched_guest(id).and_then(WatchedGuest::trouble).is_some_and(|trouble| trouble.node != *node)
