@@ -322,12 +322,25 @@ pub struct ReadPlan {
     pub whole_cluster: Option<WholeClusterReads>,
 }
 
+impl ReadPlan {
+    /// The urgent readings, then the longest overdue. A turn may not get to the last ones, which lead in the next.
+    pub fn list_due_statuses(&self, now: Time) -> Vec<(GuestId, &StatusRead)> {
+        let due = self.guest_statuses.iter().filter(|(_, read)| read.due <= now);
+        let mut due: Vec<_> = due.map(|(id, read)| (*id, read)).collect();
+        due.sort_by_key(|(_, read)| (!read.is_urgent, read.due));
+        due
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StatusRead {
     pub node: NodeName,
     pub kind: GuestKind,
     /// An earlier observation leaves the guest out.
     pub due: Time,
+    /// A case may be waiting for this reading, so it goes before those that are due for longer.
+    #[serde(default)]
+    pub is_urgent: bool,
 }
 
 /// What is read besides the activity of each node.

@@ -1,6 +1,5 @@
 //! Reads the status of the watched guests that are due, beside the other readings of a turn.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -18,16 +17,11 @@ const GUESTS_AT_ONCE: usize = 4;
 const LAST_CALL_BEGINS_WITHIN: Duration = Duration::from_secs(2);
 
 pub(super) async fn read_due_statuses(ports: &Ports, read_plan: &ReadPlan) -> BTreeMap<GuestId, Seen<GuestLiveState>> {
-    let now = ports.clock.now();
-    let mut due: Vec<_> = read_plan.guest_statuses.iter().filter(|(_, read)| read.due <= now).collect();
-    // A reading that something waits for has only just become due.
-    due.sort_by_key(|(_, read)| Reverse(read.due));
-
     let reader = ports.reader_with(TimeLimit::EachCall(SOURCE_TIMEOUT - LAST_CALL_BEGINS_WITHIN));
     let mut reads = Reads::at_once(GUESTS_AT_ONCE).begun_by(Instant::now() + LAST_CALL_BEGINS_WITHIN);
-    for (id, read) in due {
-        let call = ports.pve.read_guest_status(*id, read.kind, &read.node, &read_plan.avoided_members);
-        reads.add(*id, reader.read("Proxmox", call));
+    for (id, read) in read_plan.list_due_statuses(ports.clock.now()) {
+        let call = ports.pve.read_guest_status(id, read.kind, &read.node, &read_plan.avoided_members);
+        reads.add(id, reader.read("Proxmox", call));
     }
     reads.collect().await
 }

@@ -86,6 +86,11 @@ impl<'a> ObservationReader<'a> {
         route: &MemberRoute,
     ) -> Result<PveResponse<T>, PveError> {
         let late = || PveError::TooSlow { call: call.to_string(), deadline: self.pve.observation_timeout };
+        // A timeout would still begin the call. Doing that for hundreds of guests can take so long that the loop drops
+        // all that was read.
+        if Instant::now() >= self.until {
+            return Err(late());
+        }
         timeout_at(self.until, self.pve.client.send_call(&call, route)).await.unwrap_or_else(|_| Err(late()))
     }
 

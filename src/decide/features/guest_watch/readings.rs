@@ -28,7 +28,10 @@ pub(crate) fn plan_watch_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     for watch in &state.guest_watches {
         for (id, guest) in &watch.guests {
             if let Some(due) = guest.next_reading_at {
-                read_plan.guest_statuses.insert(*id, StatusRead { node: guest.node.clone(), kind: guest.kind, due });
+                let is_urgent =
+                    guest.asked_at.map_or(guest.arrival.is_some(), |at| age_at(due, at) <= HEARTBEAT_INTERVAL);
+                let read = StatusRead { node: guest.node.clone(), kind: guest.kind, due, is_urgent };
+                read_plan.guest_statuses.insert(*id, read);
             }
             if guest.needs_tasks() {
                 read_plan.nodes.insert(guest.node.clone());
@@ -143,7 +146,10 @@ pub(super) fn schedule_readings(
         let is_about_to_move =
             guest.asked_at.is_none() && case.is_some_and(|case| is_vm_about_to_move(*id, guest, case));
 
-        pace.first_urgent = pace.first_urgent.into_iter().chain(urgent).min();
+        // The turn had no time left for this guest.
+        let overdue = matches!(view.seen.guest_statuses.get(id), Some(Seen::NotAsked)).then_some(view.now);
+
+        pace.first_urgent = pace.first_urgent.into_iter().chain(urgent).chain(overdue).min();
         pace.last_regular = pace.last_regular.max(regular);
         guest.next_reading_at = urgent.or(regular).or(is_about_to_move.then_some(watch.since));
     }
