@@ -3,6 +3,7 @@
 //! - `guest 101 has heartbeat`: its balloon driver reports. With `guest 101 is busy` it sends and writes.
 //! - `guest 101 crashes`; also `hangs` (QEMU stops it), `panics` (QEMU goes on) and `reboots for 60`.
 //! - `guest 101 after move 2 by 5s panics`: any of these, so long after its second arrival.
+//! - `guest 101 has a busy monitor`: Proxmox gets neither its heartbeat nor the counters of its disks.
 //! - `guest 101 is rolled back`: its owner does that, which leaves it off.
 
 use pitlane_model::ids::GuestId;
@@ -17,6 +18,7 @@ pub(crate) fn apply_guest_life_command(world: &mut SimCluster, id: GuestId, word
     match words {
         ["has", "heartbeat"] => life.has_balloon_driver = true,
         ["is", "busy"] => life.is_busy = true,
+        ["has", "a", "busy", "monitor"] => life.is_monitor_busy = true,
         ["is", "rolled", "back"] => world.human_rolls_guest_back(id),
         ["after", "move", nth, "by", delay, mishap @ ..] => {
             let planned = (parse_period(delay)?.0.as_secs(), parse_mishap(mishap)?);

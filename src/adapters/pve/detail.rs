@@ -110,6 +110,7 @@ pub(crate) fn read_vitals(row: &wire::GuestRow) -> GuestVitals {
         uptime_secs: count(row.uptime).unwrap_or(0),
         // QEMU has zero until the first report.
         heartbeat: row.ballooninfo.as_ref().and_then(|info| count(*info.get("last_update")?)).filter(|secs| *secs > 0),
+        is_balloon_read: row.ballooninfo.is_some(),
         sent_bytes: count(row.netout),
         written_bytes: count(row.diskwrite),
     }

@@ -374,6 +374,9 @@ pub struct GuestVitals {
     /// The host's clock at the last report of the VM's balloon driver, which comes every two seconds. It is missing
     /// without that driver, and when QEMU answers late.
     pub heartbeat: Option<u64>,
+    /// QEMU has answered about the balloon, so a missing heartbeat is the guest's doing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_balloon_read: bool,
     pub sent_bytes: Option<u64>,
     pub written_bytes: Option<u64>,
 }

@@ -19,6 +19,8 @@ pub struct SimGuestLife {
     pub has_balloon_driver: bool,
     /// It sends and writes all the time.
     pub is_busy: bool,
+    /// QEMU's monitor does not answer, so Proxmox has only the counters of the host's kernel.
+    pub is_monitor_busy: bool,
     /// By the number of a move, counted from 1: what happens how many seconds after it.
     pub after_moves: BTreeMap<u64, (u64, SimGuestMishap)>,
     move_count: u64,
@@ -117,11 +119,13 @@ impl SimCluster {
         let clock_ahead = self.nodes.get(&guest.node).map_or(0, |node| node.clock_ahead);
         let stamp = last_report.max(process_since.as_second()) + clock_ahead;
         let bytes = if life.is_busy { age_at(last_moved_at, process_since).as_secs() * BUSY_BYTES_PER_SEC } else { 0 };
+        let is_balloon_read = life.has_balloon_driver && guest.kind == GuestKind::Qemu && !life.is_monitor_busy;
         GuestVitals {
             uptime_secs: age_at(self.now, process_since).as_secs(),
-            heartbeat: u64::try_from(stamp).ok().filter(|_| life.has_balloon_driver && guest.kind == GuestKind::Qemu),
+            heartbeat: u64::try_from(stamp).ok().filter(|_| is_balloon_read),
+            is_balloon_read,
             sent_bytes: Some(bytes),
-            written_bytes: Some(bytes),
+            written_bytes: (!life.is_monitor_busy).then_some(bytes),
         }
     }
 }

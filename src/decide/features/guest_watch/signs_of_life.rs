@@ -44,6 +44,7 @@ fn judge_vitals(turn: &mut GuestTurn, vitals: GuestVitals, at: Time) {
     let merged = GuestVitals {
         uptime_secs: vitals.uptime_secs,
         heartbeat: vitals.heartbeat.or(before.heartbeat),
+        is_balloon_read: vitals.is_balloon_read,
         sent_bytes: vitals.sent_bytes.or(before.sent_bytes),
         written_bytes: vitals.written_bytes.or(before.written_bytes),
     };
@@ -62,7 +63,8 @@ fn judge_vitals(turn: &mut GuestTurn, vitals: GuestVitals, at: Time) {
         arrival.running_since = Some(at);
     }
 
-    let is_silent = turn.guest.has_heartbeat && age_at(at, arrival.quiet_since) >= SILENT_AFTER;
+    let is_heartbeat_missed = turn.guest.has_heartbeat && vitals.is_balloon_read;
+    let is_silent = is_heartbeat_missed && age_at(at, arrival.quiet_since) >= SILENT_AFTER;
     if is_alive || was_down {
         end_trouble(turn);
     }
