@@ -58,7 +58,8 @@ pub struct ObservedMove {
     pub from: NodeName,
     pub to: NodeName,
     pub arrived_at: Time,
-    /// From the log of the migration's task; for a container, the time that it was off. `None` if it is unknown.
+    /// From the log of the migration's task: a lower bound for a VM, and for a container the time that it was off. `None`
+    /// if it is unknown.
     pub pause_ms: Option<u64>,
     pub sign_of_life: SignOfLife,
 }

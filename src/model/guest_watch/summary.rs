@@ -56,10 +56,10 @@ impl MovedGuest {
         Some(format!("guest {} {}", self.guest, self.trouble.as_ref()?.describe_on(&self.moves.last()?.to)))
     }
 
-    /// For example: `to pve2: paused for 87 ms, seen alive`.
+    /// For example: `to pve2: paused for at least 87 ms, seen alive`.
     pub fn describe_move(&self, one: &ObservedMove) -> String {
         let pause = match (self.kind, one.pause_ms) {
-            (GuestKind::Qemu, Some(millis)) => format!("paused for {}", format_pause(millis)),
+            (GuestKind::Qemu, Some(millis)) => format!("paused for at least {}", format_pause(millis)),
             (GuestKind::Qemu, None) => "pause unknown".to_owned(),
             (GuestKind::Lxc, Some(millis)) => format!("off for {}", format_pause(millis)),
             (GuestKind::Lxc, None) => "off for an unknown time".to_owned(),
@@ -162,8 +162,8 @@ impl MoveSummary {
             return None;
         }
         let mut clauses = vec![self.describe_count()];
-        clauses.extend(self.vms.describe("pause"));
-        clauses.extend(self.containers.describe("stop of a container"));
+        clauses.extend(self.vms.describe("pause", "at least "));
+        clauses.extend(self.containers.describe("stop of a container", ""));
         clauses.push(self.describe_signs_of_life());
         Some(clauses.join("; ") + ".")
     }
@@ -191,19 +191,21 @@ impl MoveSummary {
 }
 
 impl PauseSummary {
-    fn describe(&self, noun: &str) -> Option<String> {
+    fn describe(&self, noun: &str, qualifier: &str) -> Option<String> {
         Some(match (self.longest_ms.map(format_pause), self.unknown) {
             (None, 0) => return None,
             (None, _) => format!("the longest {noun} is unknown"),
-            (Some(longest), 0) => format!("the longest {noun} was {longest}"),
-            (Some(longest), unknown) => format!("the longest known {noun} was {longest} ({unknown} unknown)"),
+            (Some(longest), 0) => format!("the longest {noun} was {qualifier}{longest}"),
+            (Some(longest), unknown) => {
+                format!("the longest known {noun} was {qualifier}{longest} ({unknown} unknown)")
+            }
         })
     }
 }
 
-/// As exact as the task's log, which has milliseconds for a VM and whole seconds for a container.
+/// A pause of a second or more comes from the timestamps of the task's log, which have whole seconds.
 fn format_pause(millis: u64) -> String {
-    if millis > 0 && millis.is_multiple_of(1000) { format!("{} s", millis / 1000) } else { format!("{millis} ms") }
+    if millis >= 1000 { format!("{} s", millis / 1000) } else { format!("{millis} ms") }
 }
 
 #[cfg(test)]
@@ -233,13 +235,13 @@ mod tests {
         for (guests, expected) in [
             (
                 vec![&good, &unseen],
-                "2 guests moved twice; the longest pause was 87 ms; 1 was seen alive, and 1 could not be observed.",
+                "2 guests moved twice; the longest pause was at least 87 ms; 1 was seen alive, and 1 could not be observed.",
             ),
             (vec![&unknown], "1 guest moved twice; the longest pause is unknown; 1 FAILED after a move."),
             (vec![&container], "1 guest moved once; the longest stop of a container was 12 s; 1 was seen alive."),
             (
                 vec![&good, &unknown, &container],
-                "3 guests moved 5 times in all; the longest known pause was 87 ms (2 unknown); the longest stop of a \
+                "3 guests moved 5 times in all; the longest known pause was at least 87 ms (2 unknown); the longest stop of a \
                  container was 12 s; 1 FAILED after a move, and 2 were seen alive.",
             ),
         ] {

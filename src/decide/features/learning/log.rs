@@ -55,6 +55,8 @@ struct LogParser {
     /// The timestamp and the bytes of memory sent: at the start, at each progress line and at the end.
     flow: Vec<(i64, u64)>,
     completed: Option<i64>,
+    /// When the mirrors of local disks had ended. Proxmox resumes the VM only after that.
+    mirrors_ended: Option<i64>,
     live: bool,
     shut_down: Option<i64>,
     /// Whether disks were copied by a method whose duration is not logged.
@@ -93,6 +95,8 @@ impl LogParser {
             self.completed = self.completed.or(timestamp_secs);
         } else if text.starts_with("migration status: completed") {
             self.completed = self.completed.or(timestamp_secs);
+        } else if text.starts_with("stopping NBD storage migration server") {
+            self.mirrors_ended = timestamp_secs;
         } else if text.starts_with("shutdown CT") {
             self.shut_down = timestamp_secs;
         } else if text.starts_with("copying local disk images") || text.starts_with("found local volume") {
@@ -157,11 +161,18 @@ impl LogParser {
             dirty: median_dirty_rate,
             downtime_ms: match self.shut_down {
                 Some(down) => millis_between(down, finished),
-                None => self.downtime_ms,
+                None => self.pause_of_vm_ms(),
             },
             fixed_ms,
             to: self.to?,
         })
+    }
+
+    /// QEMU's downtime ends when the memory has arrived, but the VM stands still until Proxmox resumes it. No line has that
+    /// moment, so this is a lower bound.
+    fn pause_of_vm_ms(&self) -> Option<u64> {
+        let after_memory_ms = self.completed.zip(self.mirrors_ended).and_then(|(from, to)| millis_between(from, to));
+        Some(self.downtime_ms?.saturating_add(after_memory_ms.unwrap_or(0)))
     }
 
     fn memory_transfer(&self) -> Option<MeasuredTransfer> {

@@ -60,6 +60,21 @@ fn a_recorded_live_migration_is_read() {
 }
 
 #[test]
+fn a_pause_lasts_until_the_mirrors_of_local_disks_have_ended() {
+    let lines = [
+        "2026-11-21 23:00:00 starting migration of VM 101 to node 'pve2' (192.0.2.12)",
+        "2026-11-21 23:00:03 starting online/live migration on unix:/run/qemu-server/101.migrate",
+        "2026-11-21 23:00:06 average migration speed: 688.3 MiB/s - downtime 41 ms",
+        "2026-11-21 23:00:06 migration status: completed",
+        "mirror-scsi0: mirror-job finished",
+        "2026-11-21 23:00:09 stopping NBD storage migration server on target.",
+        "2026-11-21 23:00:14 migration finished successfully (duration 00:00:14)",
+    ];
+    let log = TaskLog { lines: lines.map(str::to_owned).to_vec(), cut: false };
+    assert_eq!(parse_log(&log).expect("it went well").downtime_ms, Some(3_041));
+}
+
+#[test]
 fn a_migration_too_short_for_a_rate_still_gives_the_other_figures() {
     let measured = parse_log(&recording!("get-nodes-tasks-log-migrate-online")).expect("it went well");
     assert_eq!(measured.memory, Some(MeasuredTransfer { bytes: 2_306_867, millis: 1_000, rate: None }));
