@@ -1,17 +1,14 @@
-//! Journals what the watch has found, and tells operators.
+//! Journals what the watch has found.
 
 use pitlane_model::case::Case;
 use pitlane_model::guest_watch::{GuestTrouble, GuestWatch, TroubleState, WatchedGuest};
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{DrainEvent, JournalEntry};
-use pitlane_model::notice::NoticeId;
-use pitlane_model::rules::AutomationMode;
 use pitlane_model::state::TurnDecision;
 
-use super::notices::write_notice;
-use crate::features::notices::{NoticeDraft, NoticeText, add_notice, format_line};
 use crate::view::DecisionView;
 
+#[derive(PartialEq)]
 pub(super) enum Finding {
     Trouble(GuestTrouble),
     Restarted,
@@ -44,7 +41,7 @@ pub(super) fn take_new_troubles(watch: &mut GuestWatch, case: Option<&Case>) -> 
 }
 
 /// Returns the journal's event, or `None` if the case has reported the same already.
-pub(super) fn report_finding(
+pub(super) fn journal_finding(
     watch: &GuestWatch,
     case: Option<&Case>,
     id: GuestId,
@@ -52,27 +49,13 @@ pub(super) fn report_finding(
     view: &DecisionView,
     decision: &mut TurnDecision,
 ) -> Option<DrainEvent> {
-    let guest = watch.guests.get(&id)?;
     let has_case_reported = case.is_some_and(|case| case.owed.failed_arrivals.contains_key(&id));
     if matches!(finding, Finding::Restarted) && has_case_reported {
         return None;
     }
 
-    let event = to_journal_event(id, guest, finding)?;
+    let event = to_journal_event(id, watch.guests.get(&id)?, finding)?;
     decision.notes.push(JournalEntry { at: view.now, case: Some(watch.case), what: event.clone().into() });
-
-    let text = write_notice(watch, id, guest, finding, &event);
-    let subject = NoticeId::for_case(watch.case, &text.subject).0;
-    let facts = vec![format_line("Reason", &format!("it was moved for the maintenance of {}", watch.node))];
-    let draft = NoticeDraft::new(NoticeText { subject, facts, ..text }, view);
-    let draft = draft.under_policy(view.rules.find_policy(&watch.policy), view);
-
-    // The guest was moved, even if the mode has changed to `observe` since.
-    let mode = draft.mode.max(AutomationMode::Approve);
-    // The case's own closing notice has been sent, and cannot end this incident.
-    let over = case.is_none() && !finding.is_failure() && !watch.has_reported_trouble();
-    let draft = NoticeDraft { node: Some(watch.node.clone()), case: Some(watch.case), mode, over, ..draft };
-    add_notice(draft, true, view, decision);
     Some(event)
 }
 

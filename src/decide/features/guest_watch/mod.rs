@@ -103,13 +103,18 @@ impl<'a> GuestWatches<'a> {
             let mut found: Vec<(GuestId, Finding)> = earlier.map(|(_, id, finding)| (id, finding)).collect();
             found.extend(findings::take_new_troubles(watch, case));
 
+            let mut groups = Vec::new();
             for (guest, finding) in found {
-                let Some(event) = findings::report_finding(watch, case, guest, &finding, self.view, decision) else {
+                let Some(event) = findings::journal_finding(watch, case, guest, &finding, self.view, decision) else {
                     continue;
                 };
                 if let Some(round) = watch.round.clone().filter(|_| finding.is_failure()) {
-                    failures.push(FailureInRound { round, case: watch.case, guest, event });
+                    failures.push(FailureInRound { round, case: watch.case, guest, event: event.clone() });
                 }
+                notices::add_to_group(&mut groups, guest, &watch.guests[&guest], finding, event);
+            }
+            for group in groups {
+                notices::notify_of_group(watch, group, case.is_some(), self.view, decision);
             }
         }
         failures

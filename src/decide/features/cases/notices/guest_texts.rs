@@ -1,20 +1,28 @@
 //! Notices about a guest that is down or frozen while its case is open, and what the closing notice says of the guests.
 
+use std::time::Duration;
+
 use pitlane_model::guest_watch::{GuestWatch, MoveSummary, MovedGuest};
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{DrainEvent, JournalEvent, ReturnEvent};
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeId;
-use pitlane_model::text::words::format_list;
+use pitlane_model::text::words::{format_guest_ids, format_list};
+use pitlane_model::time::is_within_last;
 use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::notices::{NoticeText, format_line, notice_text};
 
+/// A guest that fails later than this after another one pages again: the operator may have gone back to sleep.
+const SAME_INCIDENT_WITHIN: Duration = Duration::from_secs(600);
+
 pub(super) fn notice_for_guest(event: &JournalEvent, context: &CaseContext) -> Option<NoticeText> {
     match event {
-        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) => page_for_unhealthy_guest(wait, context),
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) => {
+            page_for_unhealthy_guest(wait, context).map(|page| share_page_with_neighbours(page, wait, context))
+        }
         JournalEvent::Drain(DrainEvent::RunsAgain { guest, .. }) if was_paged_as_down(*guest, context) => {
             let title = format!("{}: guest {guest} runs again", context.case.node);
             Some(notice_text(Tell, &format!("recovered-{guest}"), title, "goes on.", "nothing".to_owned()))
@@ -31,9 +39,69 @@ pub(super) fn notice_for_guest(event: &JournalEvent, context: &CaseContext) -> O
 }
 
 fn was_paged_as_down(guest: GuestId, context: &CaseContext) -> bool {
-    let is_issued =
-        |subject: &String| context.view.state.issued_notices.contains(&NoticeId::for_case(context.case.id, subject));
-    [subject_for_down_guest(guest), subject_for_frozen_guest(guest)].iter().any(is_issued)
+    [subject_for_down_guest(guest), subject_for_frozen_guest(guest)].iter().any(|subject| is_issued(subject, context))
+}
+
+fn is_issued(subject: &str, context: &CaseContext) -> bool {
+    context.view.state.issued_notices.contains(&NoticeId::for_case(context.case.id, subject))
+}
+
+/// Of the guests of one node that fail alike, the first pages and names the others. Each of those has a notice too,
+/// with its own commands, which wakes nobody.
+fn share_page_with_neighbours(mut page: NoticeText, wait: &Wait, context: &CaseContext) -> NoticeText {
+    let Some((guest, trouble)) = find_shared_trouble(wait) else { return page };
+    let reported = context.journal.iter().filter_map(|entry| match &entry.what {
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) => find_shared_trouble(wait),
+        _ => None,
+    });
+    let alike: Vec<GuestId> = reported.filter(|(_, other)| *other == trouble).map(|(id, _)| id).collect();
+
+    if alike.first().is_some_and(|first| *first != guest) || has_open_page(guest, &trouble, context) {
+        page.kind = Tell;
+    } else if let [_, others @ ..] = alike.as_slice()
+        && !others.is_empty()
+    {
+        page.title = format!("{}. The same holds for {}", page.title, format_guest_ids(others));
+    }
+    page
+}
+
+#[derive(PartialEq)]
+enum SharedTrouble<'a> {
+    Down(&'a NodeName, &'a GuestDownCause),
+    FailedArrival(&'a NodeName),
+}
+
+/// A lock or a failed start concerns its guest alone.
+fn find_shared_trouble(wait: &Wait) -> Option<(GuestId, SharedTrouble<'_>)> {
+    match wait {
+        Wait::Guest(GuestWait::GuestDown {
+            guest,
+            node,
+            why: why @ (GuestDownCause::Hung(_) | GuestDownCause::NotStarted),
+            ..
+        }) => Some((*guest, SharedTrouble::Down(node, why))),
+        Wait::Guest(GuestWait::ArrivalFailed { guest, node, .. }) => Some((*guest, SharedTrouble::FailedArrival(node))),
+        _ => None,
+    }
+}
+
+/// Whether an earlier turn has paged for another guest, which still has this trouble.
+fn has_open_page(guest: GuestId, trouble: &SharedTrouble, context: &CaseContext) -> bool {
+    let owed = &context.case.owed;
+    match *trouble {
+        SharedTrouble::Down(node, _) => owed.unhealthy.iter().any(|(id, other)| {
+            let is_alike = other.node == *node && is_within_last(context.view.now, other.since, SAME_INCIDENT_WITHIN);
+            *id != guest && other.is_reported && is_alike && is_issued(&subject_for_down_guest(*id), context)
+        }),
+        SharedTrouble::FailedArrival(node) => owed
+            .unanswered_failed_arrivals()
+            .any(|(id, on)| id != guest && on == node && is_issued(&subject_for_failed_arrival(id), context)),
+    }
+}
+
+fn subject_for_failed_arrival(guest: GuestId) -> String {
+    format!("arrival-failed-{guest}")
 }
 
 fn subject_for_down_guest(guest: GuestId) -> String {
@@ -72,7 +140,7 @@ fn page_for_unhealthy_guest(wait: &Wait, context: &CaseContext) -> Option<Notice
         }
         Wait::Guest(GuestWait::ArrivalFailed { guest, .. }) => {
             let does = "starts that guest if it is off. Guests that were to follow it stay where they run.";
-            page(PageCause::MoveGivenUp, format!("arrival-failed-{guest}"), does)
+            page(PageCause::MoveGivenUp, subject_for_failed_arrival(*guest), does)
         }
         _ => return None,
     })
