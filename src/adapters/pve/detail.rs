@@ -111,6 +111,7 @@ pub(crate) fn read_vitals(row: &wire::GuestRow) -> GuestVitals {
         // QEMU has zero until the first report.
         heartbeat: row.ballooninfo.as_ref().and_then(|info| count(*info.get("last_update")?)).filter(|secs| *secs > 0),
         is_balloon_read: row.ballooninfo.is_some(),
+        received_bytes: count(row.netin),
         sent_bytes: count(row.netout),
         written_bytes: count(row.diskwrite),
     }

@@ -1,11 +1,13 @@
 //! What pitlane saw of the guests that a case has moved: the pause of each move, and whether the guest lived on.
 
 mod summary;
+mod traffic;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 pub use summary::{MoveSummary, MovedGuest};
+pub use traffic::{GuestTraffic, Inflow, TrafficReading};
 
 use crate::ids::{CaseId, GuestId, NodeName, PolicyName};
 use crate::observed::{GuestKind, GuestVitals};
@@ -44,6 +46,8 @@ pub struct WatchedGuest {
     pub asked_at: Option<Time>,
     pub last_reading: Option<VitalsReading>,
     pub next_reading_at: Option<Time>,
+    #[serde(default, skip_serializing_if = "GuestTraffic::is_unread")]
+    pub traffic: GuestTraffic,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,6 +74,7 @@ pub struct ObservedMove {
 pub enum SignOfLife {
     NotObserved,
     SeenAlive,
+    CutOff,
     Silent,
     Hung,
     Stopped,
@@ -114,6 +119,8 @@ pub enum TroubleState {
 pub enum GuestTrouble {
     /// QEMU runs it, but its heartbeat has ended, and it neither sends nor writes.
     Silent,
+    /// It runs, but the traffic that it received before its move does not reach it.
+    CutOff,
     /// QEMU has stopped it, and reports this state.
     Hung(String),
     Off,
@@ -163,13 +170,12 @@ impl WatchedGuest {
 
     /// Whether it has stopped or hung since its move, and has not run since.
     pub fn is_down(&self) -> bool {
-        self.trouble().is_some_and(|trouble| trouble.kind != GuestTrouble::Silent)
+        self.trouble().is_some_and(|trouble| trouble.kind.is_down())
     }
 
-    /// The node on which it fell silent, until it answers or a person decides.
-    pub fn find_node_closed_by_silence(&self) -> Option<&NodeName> {
-        let trouble = self.trouble()?;
-        (trouble.kind == GuestTrouble::Silent && trouble.state != TroubleState::Accepted).then_some(&trouble.node)
+    /// Its silence or its lack of traffic, which closes the trouble's node until it ends or a person decides.
+    pub fn find_undecided_trouble(&self) -> Option<&OpenTrouble> {
+        self.trouble().filter(|trouble| !trouble.kind.is_down() && trouble.state != TroubleState::Accepted)
     }
 
     /// Whether it is watched, and nothing has been seen of it yet.
@@ -180,9 +186,14 @@ impl WatchedGuest {
 }
 
 impl GuestTrouble {
+    pub fn is_down(&self) -> bool {
+        matches!(self, Self::Hung(_) | Self::Off)
+    }
+
     pub fn sign_of_life(&self) -> SignOfLife {
         match self {
             Self::Silent => SignOfLife::Silent,
+            Self::CutOff => SignOfLife::CutOff,
             Self::Hung(_) => SignOfLife::Hung,
             Self::Off => SignOfLife::Stopped,
         }
@@ -192,6 +203,7 @@ impl GuestTrouble {
     pub fn describe_on(&self, node: &NodeName) -> String {
         match self {
             Self::Silent => format!("shows no sign of life on {node}"),
+            Self::CutOff => format!("receives no traffic on {node}"),
             Self::Hung(state) => format!("hangs on {node} in QEMU's state {state}"),
             Self::Off => format!("is off on {node}"),
         }

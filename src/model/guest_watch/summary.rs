@@ -41,7 +41,7 @@ impl MovedGuest {
         worst.or(signs.next_back()).unwrap_or(SignOfLife::NotObserved)
     }
 
-    /// Whether it fell silent, hung or stopped after a move, even if it has recovered since.
+    /// Whether it was cut off, fell silent, hung or stopped after a move, even if it has recovered since.
     pub fn has_failed(&self) -> bool {
         self.sign_of_life() > SignOfLife::SeenAlive
     }
@@ -80,6 +80,7 @@ impl fmt::Display for SignOfLife {
         f.write_str(match self {
             Self::NotObserved => "not observed",
             Self::SeenAlive => "seen alive",
+            Self::CutOff => "was cut off afterwards",
             Self::Silent => "fell silent afterwards",
             Self::Hung => "hung afterwards",
             Self::Stopped => "stopped afterwards",
@@ -98,7 +99,7 @@ pub struct MoveSummary {
     pub containers: PauseSummary,
     pub seen_alive: usize,
     pub not_observed: usize,
-    /// The guests that fell silent, hung or stopped after a move.
+    /// The guests that were cut off, fell silent, hung or stopped after a move.
     pub failed: usize,
 }
 
@@ -129,7 +130,7 @@ impl MoveSummary {
         match guest.sign_of_life() {
             SignOfLife::SeenAlive => summary.seen_alive = 1,
             SignOfLife::NotObserved => summary.not_observed = 1,
-            SignOfLife::Silent | SignOfLife::Hung | SignOfLife::Stopped => summary.failed = 1,
+            SignOfLife::CutOff | SignOfLife::Silent | SignOfLife::Hung | SignOfLife::Stopped => summary.failed = 1,
         }
         summary
     }

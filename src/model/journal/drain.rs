@@ -107,13 +107,18 @@ pub enum DrainEvent {
         from: NodeName,
         to: NodeName,
     },
-    /// The work goes on although these guests are silent.
+    /// The work goes on although these guests are silent or cut off.
     SilenceAccepted {
         by: Person,
         guests: Vec<GuestId>,
     },
     /// A guest that was silent shows signs of life.
     AnswersAgain {
+        guest: GuestId,
+        name: String,
+    },
+    /// A guest that was cut off receives traffic.
+    ReceivesAgain {
         guest: GuestId,
         name: String,
     },
@@ -237,6 +242,7 @@ impl ToMessage for DrainEvent {
                 message!("{by} lets the work go on without a sign of life of {}.", format_guest_ids(guests))
             }
             Self::AnswersAgain { guest, name } => message!("Guest {guest} ({name}) shows signs of life again."),
+            Self::ReceivesAgain { guest, name } => message!("Guest {guest} ({name}) receives traffic again."),
             Self::GuestResumed { guest, name, node } => {
                 message!("Guest {guest} ({name}) is paused on {node} and not locked; it is resumed.")
             }

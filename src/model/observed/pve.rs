@@ -377,6 +377,7 @@ pub struct GuestVitals {
     /// QEMU has answered about the balloon, so a missing heartbeat is the guest's doing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_balloon_read: bool,
+    pub received_bytes: Option<u64>,
     pub sent_bytes: Option<u64>,
     pub written_bytes: Option<u64>,
 }

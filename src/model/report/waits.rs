@@ -86,13 +86,15 @@ fn is_end_of_wait(event: &JournalEvent, wait: &Wait) -> bool {
     // Other guests arrive, and other parts are compared, while these waits last.
     if matches!(
         wait,
-        Wait::Guest(GuestWait::GuestSilent { .. })
+        Wait::Guest(GuestWait::GuestSilent { .. } | GuestWait::GuestCutOff { .. })
             | Wait::Repair(RepairWait::Unproved { .. } | RepairWait::NodeDiffers { .. })
     ) {
         return matches!(
             event,
             JournalEvent::Case(CaseEvent::Waits { .. } | CaseEvent::Closed { .. })
-                | JournalEvent::Drain(DrainEvent::Retried { .. } | DrainEvent::AnswersAgain { .. })
+                | JournalEvent::Drain(
+                    DrainEvent::Retried { .. } | DrainEvent::AnswersAgain { .. } | DrainEvent::ReceivesAgain { .. }
+                )
                 | JournalEvent::Repair(RepairEvent::ProofBegins { .. })
         ) || phase_started_by(event).is_some();
     }

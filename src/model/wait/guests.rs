@@ -78,6 +78,12 @@ pub enum GuestWait {
     #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{guest}")]
     GuestSilent { guest: GuestId, node: NodeName },
 
+    /// The guest's traffic has ended with its move to `node`, and no other guest follows it.
+    #[says("guest {guest} receives no traffic on {node}, so no further guest is sent there")]
+    #[remedy("check the guest's bridge and VLAN on {node} and on its switch ports; or go on: [pitlane retry {case}]")]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{guest}")]
+    GuestCutOff { guest: GuestId, node: NodeName },
+
     /// The guest has just moved, and is read a second time.
     #[says("pitlane looks for a sign of life of guest {guest}")]
     #[remedy(NOTHING_TO_DO)]

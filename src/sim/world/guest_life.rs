@@ -13,16 +13,22 @@ use super::{SimActor, SimCluster, SimGuest, SimRunState};
 
 const HEARTBEAT_SECS: i64 = 2;
 const BUSY_BYTES_PER_SEC: u64 = 4096;
+/// One ARP request for its gateway.
+const ASKING_BYTES_PER_SEC: u64 = 42;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SimGuestLife {
     pub has_balloon_driver: bool,
-    /// It sends and writes all the time.
+    /// It receives, sends and writes all the time.
     pub is_busy: bool,
     /// QEMU's monitor does not answer, so Proxmox has only the counters of the host's kernel.
     pub is_monitor_busy: bool,
     /// By the number of a move, counted from 1: what happens how many seconds after it.
     pub after_moves: BTreeMap<u64, (u64, SimGuestMishap)>,
+    /// The same for the traffic of a busy guest.
+    pub traffic_after_moves: BTreeMap<u64, (u64, SimTraffic)>,
+    /// Oldest first. The last one may be still to come.
+    traffic_changes: Vec<(Time, SimTraffic)>,
     move_count: u64,
     /// What has happened to it, and when.
     pub mishaps: Vec<(Time, SimGuestMishap)>,
@@ -44,7 +50,40 @@ pub enum SimGuestMishap {
     RebootsForSecs(u64),
 }
 
+/// What a busy guest receives and sends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SimTraffic {
+    Flows,
+    /// Its job is done, or it is a server that no request reaches. The counters do not tell these apart.
+    Ended,
+    /// No packet reaches it on its present node, and it keeps asking for its gateway.
+    CutOff,
+}
+
 impl SimGuestLife {
+    pub fn change_traffic(&mut self, at: Time, traffic: SimTraffic) {
+        self.traffic_changes.retain(|(since, _)| *since < at);
+        self.traffic_changes.push((at, traffic));
+    }
+
+    /// The bytes that it has received and sent between these times.
+    fn count_traffic(&self, from: Time, until: Time) -> (u64, u64) {
+        if !self.is_busy {
+            return (0, 0);
+        }
+        let changes = std::iter::once((from, SimTraffic::Flows)).chain(self.traffic_changes.iter().copied());
+        let ends = self.traffic_changes.iter().map(|(at, _)| *at).chain([until]);
+
+        changes.zip(ends).fold((0, 0), |(received, sent), ((since, traffic), end)| {
+            let secs = age_at(end.min(until), since.max(from)).as_secs();
+            match traffic {
+                SimTraffic::Flows => (received + secs * BUSY_BYTES_PER_SEC, sent + secs * BUSY_BYTES_PER_SEC),
+                SimTraffic::Ended => (received, sent),
+                SimTraffic::CutOff => (received, sent + secs * ASKING_BYTES_PER_SEC),
+            }
+        })
+    }
+
     pub(super) fn record_start(&mut self) {
         self.arrived_at = None;
         self.stands_still = None;
@@ -86,6 +125,13 @@ impl SimCluster {
         life.move_count += 1;
         let next = life.after_moves.remove(&life.move_count);
         life.due_mishap = next.map(|(secs, mishap)| (now + Duration::from_secs(secs), mishap));
+
+        if life.traffic_changes.last().is_some_and(|(_, traffic)| *traffic == SimTraffic::CutOff) {
+            life.change_traffic(now, SimTraffic::Flows);
+        }
+        if let Some((secs, traffic)) = life.traffic_after_moves.remove(&life.move_count) {
+            life.change_traffic(now + Duration::from_secs(secs), traffic);
+        }
     }
 
     pub(super) fn tick_guest_mishaps(&mut self) {
@@ -109,7 +155,12 @@ impl SimCluster {
         let life = &guest.life;
         let Some(process_since) = guest.started.max(life.arrived_at).filter(|_| guest.is_active()) else {
             let written_bytes = (guest.kind == GuestKind::Lxc).then_some(0);
-            return GuestVitals { sent_bytes: Some(0), written_bytes, ..GuestVitals::default() };
+            return GuestVitals {
+                received_bytes: Some(0),
+                sent_bytes: Some(0),
+                written_bytes,
+                ..GuestVitals::default()
+            };
         };
         let pause = life.stands_still.filter(|(_, until)| self.now < *until);
         let last_moved_at = pause.map_or(self.now, |(since, _)| since);
@@ -119,12 +170,14 @@ impl SimCluster {
         let clock_ahead = self.nodes.get(&guest.node).map_or(0, |node| node.clock_ahead);
         let stamp = last_report.max(process_since.as_second()) + clock_ahead;
         let bytes = if life.is_busy { age_at(last_moved_at, process_since).as_secs() * BUSY_BYTES_PER_SEC } else { 0 };
+        let (received_bytes, sent_bytes) = life.count_traffic(process_since, last_moved_at);
         let is_balloon_read = life.has_balloon_driver && guest.kind == GuestKind::Qemu && !life.is_monitor_busy;
         GuestVitals {
             uptime_secs: age_at(self.now, process_since).as_secs(),
             heartbeat: u64::try_from(stamp).ok().filter(|_| is_balloon_read),
             is_balloon_read,
-            sent_bytes: Some(bytes),
+            received_bytes: Some(received_bytes),
+            sent_bytes: Some(sent_bytes),
             written_bytes: (!life.is_monitor_busy).then_some(bytes),
         }
     }

@@ -116,6 +116,7 @@ pub(crate) fn describe_troubled_guests(case: &Case) -> BTreeMap<GuestId, &str> {
     let crashed = case.owed.unanswered_failed_arrivals().map(|(guest, _)| (guest, "it stopped running in its move"));
     let silent = match &case.wait {
         Some(Wait::Guest(GuestWait::GuestSilent { guest, .. })) => Some((*guest, "it shows no sign of life")),
+        Some(Wait::Guest(GuestWait::GuestCutOff { guest, .. })) => Some((*guest, "it receives no traffic")),
         _ => None,
     };
     crashed

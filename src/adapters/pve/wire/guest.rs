@@ -21,6 +21,8 @@ pub struct GuestRow {
     #[serde(rename = "running-machine")]
     pub running_machine: Option<PerlString>,
     #[serde(default)]
+    pub netin: PerlStat,
+    #[serde(default)]
     pub netout: PerlStat,
     #[serde(default)]
     pub diskwrite: PerlStat,

@@ -30,7 +30,7 @@ pub(super) fn take_new_troubles(watch: &mut GuestWatch, case: Option<&Case>) -> 
         let Some(trouble) = trouble.filter(|trouble| trouble.state == TroubleState::New) else { continue };
 
         let is_owed = case.and_then(|case| case.owed.guests.get(id)).is_some_and(|debt| !debt.is_settled());
-        if is_owed && trouble.kind != GuestTrouble::Silent {
+        if is_owed && trouble.kind.is_down() {
             trouble.state = TroubleState::LeftToCase;
         } else {
             trouble.state = TroubleState::Reported;
@@ -71,6 +71,7 @@ fn to_journal_event(id: GuestId, guest: &WatchedGuest, finding: &Finding) -> Opt
         }
         Finding::Restarted => DrainEvent::RestartedAfterMove { guest: id, name, from, to },
         Finding::Recovered(GuestTrouble::Silent) => DrainEvent::AnswersAgain { guest: id, name },
+        Finding::Recovered(GuestTrouble::CutOff) => DrainEvent::ReceivesAgain { guest: id, name },
         Finding::Recovered(_) => DrainEvent::RunsAgain { guest: id, name },
     })
 }

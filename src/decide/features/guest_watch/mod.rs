@@ -9,6 +9,7 @@ mod notices;
 mod readings;
 mod signs_of_life;
 mod stops;
+mod traffic;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -68,17 +69,22 @@ impl<'a> GuestWatches<'a> {
         self.watches.as_slice().into()
     }
 
-    /// Handles `pitlane retry`: the case's own silent guests, and one that it waits for, hold nothing up any longer.
-    /// Returns those guests.
+    /// Handles `pitlane retry`: the case's own guests that are silent or cut off, and one that it waits for, hold nothing
+    /// up any longer. Returns those guests.
     pub(crate) fn accept_silent_guests(&mut self, case: CaseId, only: Option<GuestId>) -> Vec<GuestId> {
         let wait = self.view.state.cases.iter().find(|open| open.id == case).and_then(|open| open.wait.as_ref());
-        let is_awaited = |id| matches!(wait, Some(Wait::Guest(GuestWait::GuestSilent { guest, .. })) if *guest == id);
+        let awaited = match wait {
+            Some(Wait::Guest(GuestWait::GuestSilent { guest, .. } | GuestWait::GuestCutOff { guest, .. })) => {
+                Some(*guest)
+            }
+            _ => None,
+        };
 
         let mut accepted = Vec::new();
         for watch in &mut self.watches {
             for (id, guest) in &mut watch.guests {
-                let is_meant = only.is_none_or(|only| only == *id) && (watch.case == case || is_awaited(*id));
-                if !is_meant || guest.find_node_closed_by_silence().is_none() {
+                let is_meant = only.is_none_or(|only| only == *id) && (watch.case == case || awaited == Some(*id));
+                if !is_meant || guest.find_undecided_trouble().is_none() {
                     continue;
                 }
                 if let Some(trouble) = guest.arrival.as_mut().and_then(|arrival| arrival.trouble.as_mut()) {

@@ -1,13 +1,13 @@
 //! Notices a guest's move in the cluster's list, whoever made it, and adds the pause from its task's log.
 
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::guest_watch::{ArrivalWatch, GuestWatch, ObservedMove, SignOfLife, WatchedGuest};
+use pitlane_model::guest_watch::{ArrivalWatch, GuestTraffic, GuestWatch, ObservedMove, SignOfLife, WatchedGuest};
 use pitlane_model::observed::{Guest, GuestKind, PowerState, is_task_time_at_or_after};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::time::age_at;
 
-use super::GuestTurn;
-use crate::view::{DecisionView, Reading};
+use super::{GuestTurn, traffic};
+use crate::view::{DecisionView, LastReading, Reading};
 
 pub(super) fn is_moving_guests(case: &Case) -> bool {
     matches!(case.phase, Phase::Preparing { .. } | Phase::Draining { .. } | Phase::GivingBack { .. })
@@ -53,6 +53,7 @@ fn new_watched_guest(debt: &GuestDebt) -> WatchedGuest {
         asked_at: None,
         last_reading: None,
         next_reading_at: None,
+        traffic: GuestTraffic::default(),
     }
 }
 
@@ -73,6 +74,9 @@ pub(super) fn follow_guest(turn: &mut GuestTurn, case: Option<&Case>) {
             record_whether_off(turn, listed, debt);
             end_watch_if_node_rebooted(turn);
             turn.judge_guest(listed);
+            if debt.is_some() {
+                record_first_traffic_of_container(turn);
+            }
         }
     }
 
@@ -84,6 +88,7 @@ pub(super) fn follow_guest(turn: &mut GuestTurn, case: Option<&Case>) {
         turn.guest.has_heartbeat = false;
         turn.guest.asked_at = None;
         turn.guest.last_reading = None;
+        turn.guest.traffic = GuestTraffic::default();
     }
 }
 
@@ -101,8 +106,11 @@ fn record_new_node(turn: &mut GuestTurn, listed: &Guest, debt: Option<&GuestDebt
     });
     if !was_running {
         guest.has_heartbeat = false;
+        guest.traffic = GuestTraffic::default();
         return;
     }
+
+    traffic::record_move(&mut guest.traffic, now);
 
     let to = listed.node.clone();
     guest.moves.push(ObservedMove { from, to, arrived_at: now, pause_ms: None, sign_of_life: SignOfLife::NotObserved });
@@ -125,6 +133,19 @@ fn record_whether_off(turn: &mut GuestTurn, listed: &Guest, debt: Option<&GuestD
     let detail = turn.view.guest_detail(turn.id).if_known("the cluster's list has the power state too");
     turn.guest.was_off =
         detail.map_or(listed.power, |detail| detail.current_power(listed.power)) == PowerState::Stopped;
+}
+
+/// A container goes off as its move begins, too soon for a reading of its own. Its details have the counters.
+fn record_first_traffic_of_container(turn: &mut GuestTurn) {
+    if turn.guest.kind != GuestKind::Lxc || turn.guest.traffic.last.is_some() {
+        return;
+    }
+    let Some(seen) = turn.view.seen.pve.guests.get(&turn.id) else { return };
+    let live = seen.last_known("its time is kept with it").and_then(|detail| detail.live.as_ref());
+    let vitals = live.filter(|live| live.power == PowerState::Running).and_then(|live| live.vitals);
+    if let Some((vitals, at)) = vitals.zip(seen.observed_at()) {
+        traffic::judge_traffic(&mut turn.guest.traffic, vitals, at, None);
+    }
 }
 
 /// What a reboot of the node does to its guests says nothing about their moves.

@@ -142,6 +142,15 @@ fn write_notice(watch: &GuestWatch, group: &FindingGroup, title: String) -> Noti
                 watch.case
             ),
         ),
+        Finding::Trouble(GuestTrouble::CutOff) => page(
+            &format!(
+                "leaves it running, and sends no further guest to {node}. It received traffic before its move, but next to none for 90 s."
+            ),
+            format!(
+                "try to reach it. If that fails, migrate it back, and check its bridge and VLAN on {node} and on that node's switch ports. If it is well, pitlane retry {}",
+                watch.case
+            ),
+        ),
         Finding::Trouble(GuestTrouble::Hung(_)) => page(
             "does not reset it, because that would discard its memory.",
             format!("{find_cause}; then qm resume {id}, or qm stop {id} and qm start {id}, as root on {node}"),

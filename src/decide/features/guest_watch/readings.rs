@@ -1,10 +1,10 @@
-//! When a guest's status is read. That is one call every 30 s after a move. Only a heartbeat that something waits for is
-//! read sooner.
+//! When a guest's status is read. That is one call every 30 s after a move. Only a sign of life that something waits for
+//! is read sooner, and the traffic of a busy VM while it migrates.
 
 use std::time::Duration;
 
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::guest_watch::{GuestWatch, SignOfLife, WatchedGuest};
+use pitlane_model::guest_watch::{GuestWatch, Inflow, SignOfLife, WatchedGuest};
 use pitlane_model::ids::GuestId;
 use pitlane_model::observation::{ReadPlan, StatusRead};
 use pitlane_model::observed::{GuestKind, GuestLiveState, PowerState};
@@ -14,6 +14,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at, time_after};
 
 use super::GuestTurn;
+use super::traffic::FULL_INTERVAL;
 use crate::view::{DecisionView, LastReading, Reading};
 
 const READ_EVERY: Duration = Duration::from_secs(30);
@@ -90,7 +91,7 @@ pub(crate) fn needs_last_look(guest: &WatchedGuest) -> bool {
     let shows_anything = guest.last_reading.is_some_and(|last| {
         last.vitals.heartbeat.is_some() || last.vitals.sent_bytes > Some(0) || last.vitals.written_bytes > Some(0)
     });
-    (guest.has_heartbeat || shows_anything)
+    (guest.has_heartbeat || guest.traffic.is_awaited() || shows_anything)
         && guest.asked_at.is_none_or(|at| age_at(at, arrival.since) < READ_QUICKLY_FOR)
 }
 
@@ -134,7 +135,7 @@ pub(super) fn schedule_readings(
         };
         let after = |interval| guest.asked_at.map_or(watch.since, |at| time_after(at, interval));
 
-        let is_leaving = case.is_some_and(|case| needs_heartbeat_before_move(*id, guest, case));
+        let is_leaving = case.is_some_and(|case| needs_second_reading_before_move(*id, guest, case));
         let needs_stop_confirmed = listed.power == PowerState::Stopped && guest.arrival.is_some() && !guest.is_down();
 
         let urgent = if is_leaving || (awaited.contains(id) && needs_last_look(guest)) {
@@ -143,15 +144,17 @@ pub(super) fn schedule_readings(
             needs_stop_confirmed.then(|| after(LIST_LAG))
         };
         let regular = guest.arrival.as_ref().map(|_| after(READ_EVERY));
-        let is_about_to_move =
-            guest.asked_at.is_none() && case.is_some_and(|case| is_vm_about_to_move(*id, guest, case));
+        let needs_first_reading = guest.asked_at.is_none()
+            && case.is_some_and(|case| guest.kind == GuestKind::Qemu && is_about_to_move(*id, guest, case));
 
         // The turn had no time left for this guest.
         let overdue = matches!(view.seen.guest_statuses.get(id), Some(Seen::NotAsked)).then_some(view.now);
 
         pace.first_urgent = pace.first_urgent.into_iter().chain(urgent).chain(overdue).min();
         pace.last_regular = pace.last_regular.max(regular);
-        guest.next_reading_at = urgent.or(regular).or(is_about_to_move.then_some(watch.since));
+        // The turns of a case that moves guests come often enough for this.
+        let traffic = case.and_then(|case| find_traffic_interval(*id, guest, case)).map(after);
+        guest.next_reading_at = urgent.or(traffic).or(regular).or(needs_first_reading.then_some(watch.since));
     }
 }
 
@@ -172,8 +175,8 @@ fn list_awaited_guests(watch: &GuestWatch, case: &Case) -> Vec<GuestId> {
     }
 }
 
-fn is_vm_about_to_move(id: GuestId, guest: &WatchedGuest, case: &Case) -> bool {
-    let Some(debt) = case.owed.guests.get(&id).filter(|_| guest.kind == GuestKind::Qemu) else { return false };
+fn is_about_to_move(id: GuestId, guest: &WatchedGuest, case: &Case) -> bool {
+    let Some(debt) = case.owed.guests.get(&id) else { return false };
     match case.phase {
         Phase::Draining { .. } => guest.node == debt.home && !debt.at.is_shut_down_by_plan(),
         Phase::GivingBack { .. } => guest.node != debt.home && !debt.is_settled(),
@@ -181,14 +184,34 @@ fn is_vm_about_to_move(id: GuestId, guest: &WatchedGuest, case: &Case) -> bool {
     }
 }
 
-/// Only a heartbeat that has changed before the move can be missed after it.
-fn needs_heartbeat_before_move(id: GuestId, guest: &WatchedGuest, case: &Case) -> bool {
-    let location = case.owed.guests.get(&id).map(|debt| &debt.at);
-    let Some(GuestLocation::Leaving { since, .. } | GuestLocation::Returning { since, .. }) = location else {
-        return false;
-    };
-    !guest.has_heartbeat
-        && is_vm_about_to_move(id, guest, case)
-        && guest.last_reading.is_some_and(|last| last.vitals.heartbeat.is_some())
-        && guest.asked_at.is_some_and(|at| age_at(at, *since) < READ_QUICKLY_FOR)
+/// When the move began that takes the guest from its recorded node.
+fn find_start_of_move(id: GuestId, guest: &WatchedGuest, case: &Case) -> Option<Time> {
+    match case.owed.guests.get(&id)?.at {
+        GuestLocation::Leaving { since, .. } | GuestLocation::Returning { since, .. } => {
+            is_about_to_move(id, guest, case).then_some(since)
+        }
+        _ => None,
+    }
+}
+
+/// Only a heartbeat that has changed before the move can be missed after it, and only traffic that still flowed.
+fn needs_second_reading_before_move(id: GuestId, guest: &WatchedGuest, case: &Case) -> bool {
+    let Some(since) = find_start_of_move(id, guest, case) else { return false };
+    let may_have_heartbeat =
+        !guest.has_heartbeat && guest.last_reading.is_some_and(|last| last.vitals.heartbeat.is_some());
+    let may_have_traffic = guest.kind == GuestKind::Qemu && matches!(guest.traffic.inflow, Inflow::OnAverage(_));
+    (may_have_heartbeat || may_have_traffic) && guest.asked_at.is_some_and(|at| age_at(at, since) < READ_QUICKLY_FOR)
+}
+
+/// A busy guest is read for as long as it runs on its old node, so that a job that ends meanwhile is not blamed on the
+/// move. That is a VM while it migrates, and a container while it waits for its turn.
+fn find_traffic_interval(id: GuestId, guest: &WatchedGuest, case: &Case) -> Option<Duration> {
+    if guest.traffic.inflow == Inflow::Idle || !is_about_to_move(id, guest, case) {
+        return None;
+    }
+    match (guest.kind, find_start_of_move(id, guest, case)) {
+        (GuestKind::Qemu, Some(_)) => Some(FULL_INTERVAL),
+        (GuestKind::Lxc, None) => Some(READ_EVERY),
+        (GuestKind::Qemu, None) | (GuestKind::Lxc, Some(_)) => None,
+    }
 }

@@ -11,6 +11,7 @@ use pitlane_model::time::{Time, age_at};
 
 use super::GuestTurn;
 use super::findings::Finding;
+use super::traffic::{self, FULL_INTERVAL, Reachability};
 
 /// Longer than a guest needs to reboot, unless it writes to its disk meanwhile.
 const SILENT_AFTER: Duration = Duration::from_secs(90);
@@ -27,6 +28,10 @@ pub(super) fn judge_status(turn: &mut GuestTurn, status: &GuestLiveState, at: Ti
             if let Some(arrival) = &mut turn.guest.arrival {
                 arrival.quiet_since = at;
                 arrival.needs_tasks |= status.power == PowerState::Stopped && !is_known_off;
+                // A container has yet to start after its move.
+                if arrival.running_since.is_some() {
+                    traffic::record_interruption(&mut turn.guest.traffic);
+                }
             }
         }
     }
@@ -45,6 +50,7 @@ fn judge_vitals(turn: &mut GuestTurn, vitals: GuestVitals, at: Time) {
         uptime_secs: vitals.uptime_secs,
         heartbeat: vitals.heartbeat.or(before.heartbeat),
         is_balloon_read: vitals.is_balloon_read,
+        received_bytes: vitals.received_bytes.or(before.received_bytes),
         sent_bytes: vitals.sent_bytes.or(before.sent_bytes),
         written_bytes: vitals.written_bytes.or(before.written_bytes),
     };
@@ -52,7 +58,10 @@ fn judge_vitals(turn: &mut GuestTurn, vitals: GuestVitals, at: Time) {
     turn.guest.has_heartbeat |= has_beaten;
 
     let was_down = turn.guest.is_down();
-    let Some(arrival) = &mut turn.guest.arrival else { return };
+    let Some(arrival) = &mut turn.guest.arrival else {
+        traffic::judge_traffic(&mut turn.guest.traffic, vitals, at, None);
+        return;
+    };
     // Neither a first value nor one late answer after a gap says that nothing has moved since the reading before.
     let is_first_value = before.heartbeat.is_none() && vitals.heartbeat.is_some();
     let is_after_gap = vitals.heartbeat.is_none() && last.is_none_or(|last| age_at(at, last.at) >= SILENT_AFTER);
@@ -64,14 +73,27 @@ fn judge_vitals(turn: &mut GuestTurn, vitals: GuestVitals, at: Time) {
     }
 
     let is_heartbeat_missed = turn.guest.has_heartbeat && vitals.is_balloon_read;
-    let is_silent = is_heartbeat_missed && age_at(at, arrival.quiet_since) >= SILENT_AFTER;
-    if is_alive || was_down {
+    let quiet_for = age_at(at, arrival.quiet_since);
+    // A guest that reboots or has crashed takes no packets, whatever its network does.
+    if was_down || (is_heartbeat_missed && quiet_for >= FULL_INTERVAL) {
+        traffic::record_interruption(&mut turn.guest.traffic);
+    }
+    let reachability = traffic::judge_traffic(&mut turn.guest.traffic, vitals, at, arrival.running_since);
+
+    let is_trouble_over = match turn.guest.trouble().map(|trouble| &trouble.kind) {
+        Some(GuestTrouble::CutOff) => reachability == Reachability::Receives,
+        _ => is_alive || was_down,
+    };
+    if is_trouble_over {
         end_trouble(turn);
     }
-    if is_alive {
-        record_sign(turn, SignOfLife::SeenAlive);
-    } else if is_silent {
+
+    if is_heartbeat_missed && quiet_for >= SILENT_AFTER {
         begin_trouble(turn, GuestTrouble::Silent);
+    } else if reachability == Reachability::CutOff && turn.guest.trouble().is_none() {
+        begin_trouble(turn, GuestTrouble::CutOff);
+    } else if is_alive && !turn.guest.traffic.is_awaited() {
+        record_sign(turn, SignOfLife::SeenAlive);
     }
 }
 

@@ -70,7 +70,7 @@ impl SimApiCall<'_> {
         let mut state = json!({
             "vmid": id, "name": guest.name, "status": if up { "running" } else { "stopped" },
             "cpus": guest.cpus, "cpu": if up { 0.1 } else { 0.0 }, "maxmem": guest.memory, "mem": used,
-            "maxdisk": GUEST_DISK_BYTES, "disk": 0, "netin": 0, "netout": vitals.sent_bytes,
+            "maxdisk": GUEST_DISK_BYTES, "disk": 0, "netin": vitals.received_bytes, "netout": vitals.sent_bytes,
             "uptime": vitals.uptime_secs,
         });
         match guest.kind {

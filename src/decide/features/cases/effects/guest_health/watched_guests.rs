@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::case::Phase;
-use pitlane_model::guest_watch::WatchedGuest;
+use pitlane_model::guest_watch::{GuestTrouble, WatchedGuest};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
@@ -57,27 +57,36 @@ pub(super) fn owe_guest_again_if_down(context: &mut CaseContext, id: GuestId, gu
     }
 }
 
-/// The silent guests of other cases count too: a rolling update sends the next node's guests to the same targets.
+/// A guest that is cut off counts as silent here. So do the guests of other cases: a rolling update sends the next node's
+/// guests to the same targets.
 pub(super) fn ensure_no_guest_is_silent_on(context: &CaseContext, target: &NodeName) -> Result<(), Wait> {
-    let mut guests = context.guest_watches.iter().flat_map(|watch| &watch.guests);
-    match guests.find(|(_, guest)| guest.find_node_closed_by_silence() == Some(target)) {
-        Some((id, _)) => Err(GuestWait::GuestSilent { guest: *id, node: target.clone() }.into()),
-        None => Ok(()),
-    }
+    let guests = context.guest_watches.iter().flat_map(|watch| &watch.guests);
+    let mut troubles = guests.filter_map(|(id, guest)| Some((*id, guest.find_undecided_trouble()?)));
+    let Some((guest, trouble)) = troubles.find(|(_, trouble)| trouble.node == *target) else { return Ok(()) };
+
+    let node = target.clone();
+    Err(match trouble.kind {
+        GuestTrouble::CutOff => GuestWait::GuestCutOff { guest, node }.into(),
+        _ => GuestWait::GuestSilent { guest, node }.into(),
+    })
 }
 
-/// A silent guest stays where it is, so that a person can look at it.
+/// A silent guest stays where it is, so that a person can look at it. One that is cut off returns, which may cure it.
 pub(super) fn ensure_guest_is_not_silent(context: &CaseContext, id: GuestId) -> Result<(), Wait> {
-    match context.watched_guest(id).and_then(WatchedGuest::find_node_closed_by_silence) {
-        Some(node) => Err(GuestWait::GuestSilent { guest: id, node: node.clone() }.into()),
-        None => Ok(()),
+    match context.watched_guest(id).and_then(WatchedGuest::find_undecided_trouble) {
+        Some(trouble) if trouble.kind == GuestTrouble::Silent => {
+            Err(GuestWait::GuestSilent { guest: id, node: trouble.node.clone() }.into())
+        }
+        _ => Ok(()),
     }
 }
 
-/// For a VM that has gone first as a trial: whether it had a heartbeat, and has yet to show it on its target.
+/// For a VM that has gone first as a trial: whether it had a heartbeat or steady traffic, and has yet to show that on its
+/// target.
 pub(crate) fn is_trial_undecided(context: &CaseContext, id: GuestId) -> bool {
     context.watched_guest(id).is_some_and(|guest| {
-        guest.has_heartbeat && guest.is_unobserved() && has_arrived_within(context, guest, TRIAL_AWAITED_FOR)
+        let is_sign_expected = guest.has_heartbeat || guest.traffic.is_awaited();
+        is_sign_expected && guest.is_unobserved() && has_arrived_within(context, guest, TRIAL_AWAITED_FOR)
     })
 }
 
