@@ -6,6 +6,7 @@
 //! - `guest 101 traffic is cut off`, until it moves again; also `traffic ends` and `traffic flows`. They are for a busy
 //!   guest, and can follow `after move 2 by 0s` too.
 //! - `guest 101 has a busy monitor`: Proxmox gets neither its heartbeat nor the counters of its disks.
+//! - `guest 101 status takes 3s`: each call for its status alone.
 //! - `guest 101 is rolled back`: its owner does that, which leaves it off.
 
 use pitlane_model::ids::GuestId;
@@ -22,6 +23,7 @@ pub(crate) fn apply_guest_life_command(world: &mut SimCluster, id: GuestId, word
         ["has", "heartbeat"] => life.has_balloon_driver = true,
         ["is", "busy"] => life.is_busy = true,
         ["has", "a", "busy", "monitor"] => life.is_monitor_busy = true,
+        ["status", "takes", period] => life.status_takes = parse_period(period)?.0,
         ["is", "rolled", "back"] => world.human_rolls_guest_back(id),
         ["traffic", change @ ..] => life.change_traffic(now, parse_traffic(change)?),
         ["after", "move", nth, "by", delay, "traffic", change @ ..] => {

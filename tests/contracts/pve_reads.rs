@@ -47,6 +47,28 @@ async fn a_guest_that_moves_during_a_poll_is_not_a_refusal() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn no_guest_is_begun_after_the_deadline() {
+    let ScriptedReply::Data(mut resources) = recorded_reply("get-cluster-resources") else { panic!("a list") };
+    let rows = resources.as_array_mut().expect("a list");
+    let model = rows.iter().find(|row| row["vmid"] == 103).expect("a VM of pve1").clone();
+    for vmid in 1000..1300 {
+        let mut row = model.clone();
+        row["vmid"] = json!(vmid);
+        row["id"] = json!(format!("qemu/{vmid}"));
+        rows.push(row);
+    }
+    let script = healthy_cluster()
+        .with_reply("GET /cluster/resources", ScriptedReply::Data(resources))
+        .with_reply("GET /nodes/pve1/qemu/*", ScriptedReply::Silent);
+
+    let (script, view) = poll_scripted(script, ["pve1"]).await;
+    assert!(view.first.last_value().is_some(), "what was read is kept");
+    assert!(matches!(expect_unknown(&view.guests[&GuestId(1299)]), PortError::TooSlow(_)));
+    let late: Vec<_> = script.logged_requests().into_iter().filter(|line| line.contains("/qemu/12")).collect();
+    assert_eq!(late, Vec::<String>::new());
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_idle_poll_is_four_calls_to_one_member() {
     let (script, view) = poll_scripted(healthy_cluster(), []).await;
     assert_eq!(script.logged_requests().len(), 4, "{:?}", script.logged_requests());

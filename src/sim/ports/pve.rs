@@ -288,6 +288,10 @@ impl PvePort for SimulatedPorts {
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<observed::GuestLiveState, PortError> {
+        let takes = self.lock_cluster().guests.get(&guest).map(|guest| guest.life.status_takes);
+        if let Some(takes) = takes.filter(|takes| !takes.is_zero()) {
+            tokio::time::sleep(takes).await;
+        }
         self.run_query(PortCall::PveGuestStatus, |world| {
             world.proxy_to_node(pick_reachable_member(world, |name| avoid.contains(name))?, node)?;
             Ok(read_live_state(world, world.find_guest_on(node, guest, Some(kind))?))

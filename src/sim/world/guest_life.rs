@@ -23,6 +23,8 @@ pub struct SimGuestLife {
     pub is_busy: bool,
     /// QEMU's monitor does not answer, so Proxmox has only the counters of the host's kernel.
     pub is_monitor_busy: bool,
+    /// How long a call for its status takes. It passes on the runtime's clock, not on the cluster's.
+    pub status_takes: Duration,
     /// By the number of a move, counted from 1: what happens how many seconds after it.
     pub after_moves: BTreeMap<u64, (u64, SimGuestMishap)>,
     /// The same for the traffic of a busy guest.
