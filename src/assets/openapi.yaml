@@ -1194,9 +1194,9 @@ components:
               from: {type: string}
               to: {type: string}
               arrived_at: {$ref: "#/components/schemas/Time"}
-              pause_ms: {type: [integer, "null"], description: "From the task's log; for a container, the time that it was off. Null if it is unknown"}
-              sign_of_life: {type: string, enum: [not-observed, seen-alive, silent, hung, stopped]}
-        trouble: {type: [string, object], description: "What is wrong with it now: silent, off, or hung with QEMU's state"}
+              pause_ms: {type: [integer, "null"], description: "From the task's log: a lower bound for a VM; for a container, the time that it was off. Null if it is unknown"}
+              sign_of_life: {type: string, enum: [not-observed, seen-alive, cut-off, silent, hung, stopped]}
+        trouble: {type: [string, object], description: "What is wrong with it now: silent, cut-off, off, or hung with QEMU's state"}
     MoveSummary:
       description: Left out if no guest has moved. A guest counts once for each case
       type: object
@@ -1208,7 +1208,7 @@ components:
         containers: {$ref: "#/components/schemas/PauseSummary"}
         seen_alive: {type: integer}
         not_observed: {type: integer}
-        failed: {type: integer, description: "The guests that fell silent, hung or stopped after a move"}
+        failed: {type: integer, description: "The guests that were cut off, fell silent, hung or stopped after a move"}
     PauseSummary:
       type: object
       properties:

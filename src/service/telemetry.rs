@@ -156,7 +156,7 @@ impl ServiceMetrics {
         let pause_seconds = HistogramVec::new(
             HistogramOpts::new(
                 "pitlane_guest_pause_seconds",
-                "How long a move paused a VM or stopped a container, by the task's log.",
+                "How long a move stopped a container, or at least paused a VM, by the task's log.",
             )
             .buckets(vec![0.01, 0.03, 0.1, 0.3, 1.0, 3.0, 10.0, 30.0, 100.0, 300.0]),
             &["kind"],
