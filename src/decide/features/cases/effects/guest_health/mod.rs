@@ -90,6 +90,7 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
         }
 
         owner_stops::track_owner_power_changes(context, id, guest, &debt);
+        owner_stops::track_start_while_away(context, id, guest, &debt);
         hung_guests::track_pause_before_return(context, id, guest, &debt);
         failed_arrivals::forget_outdated_failure(context, id, guest);
 
@@ -170,12 +171,14 @@ fn accept_intended_stop(
     }
 }
 
-/// Whether the cluster's list, without a detailed read, suggests that the case left the guest stopped.
+/// Whether the cluster's list, without a detailed read, shows a stop that the case has to explain. While the guest is
+/// watched, the watch does that first.
 fn is_listed_as_down(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    let is_watch_over = context.watched_guest(id).is_some_and(|watched| watched.arrival.is_none());
     debt.power_to_restore == PowerState::Running
         && guest.power == PowerState::Stopped
         && is_on_evacuation_target(context, guest, debt)
-        && is_stop_caused_by_case(context, id, guest, debt)
+        && (is_stop_caused_by_case(context, id, guest, debt) || (is_watch_over && !guest.ha))
 }
 
 fn report_unhealthy_guest(context: &mut CaseContext, id: GuestId, guest: &Guest, problem: GuestProblem) {

@@ -7,15 +7,15 @@ use std::time::Duration;
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::ReturnEvent;
+use pitlane_model::journal::{DrainEvent, ReturnEvent};
 use pitlane_model::observed::{Guest, NodeDetail, PowerState, PveTask, is_task_time_at_or_after};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{DrainWait, Wait};
 
-use super::is_recorded_as_down;
 use super::stop_cause::{find_stop_cause_in_case, is_stop_caused_by_case};
+use super::{REPORT_DOWN_AFTER, is_recorded_as_down};
 use crate::features::case_context::CaseContext;
 use crate::rules::guest_locks::may_run_only_for_backup;
 use crate::rules::guest_stops::StopCause;
@@ -52,7 +52,15 @@ fn has_shut_itself_down(context: &CaseContext, id: GuestId, guest: &Guest, debt:
     let is_blamed_on_move = watched.is_some_and(|watched| watched.arrival.is_some())
         || is_recorded_as_down(context, id)
         || is_stop_caused_by_case(context, id, guest, debt);
-    if is_blamed_on_move || guest.lock.is_some() {
+    // A container is off for a moment when it reboots from inside. The return does not wait for that.
+    let may_be_rebooting = !matches!(context.case.phase, Phase::GivingBack { .. })
+        && context
+            .case
+            .owed
+            .unhealthy
+            .get(&id)
+            .is_some_and(|off| age_at(context.view.now, off.since) < REPORT_DOWN_AFTER);
+    if is_blamed_on_move || may_be_rebooting || guest.lock.is_some() {
         return Ok(false);
     }
 
@@ -165,6 +173,17 @@ pub(super) fn track_owner_power_changes(context: &mut CaseContext, id: GuestId, 
         }
         (PowerState::Stopped, Some(PowerState::Running)) => set_power_to_restore(context, id, PowerState::Running),
         _ => {}
+    }
+}
+
+/// A guest that was to stay stopped, and that somebody has started again, returns running.
+pub(super) fn track_start_while_away(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+    let has_run_in_case = context.watched_guest(id).is_some();
+    let is_away = matches!(debt.at, GuestLocation::Away { .. }) && guest.node != debt.home;
+    let runs = guest.power == PowerState::Running && !may_run_only_for_backup(guest.kind, guest.lock.as_deref());
+    if debt.power_to_restore == PowerState::Stopped && has_run_in_case && is_away && runs {
+        set_power_to_restore(context, id, PowerState::Running);
+        context.record_event(DrainEvent::RunsAgain { guest: id, name: debt.name.clone() });
     }
 }
 
