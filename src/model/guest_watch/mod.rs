@@ -178,6 +178,11 @@ impl WatchedGuest {
         self.trouble().filter(|trouble| !trouble.kind.is_down() && trouble.state != TroubleState::Accepted)
     }
 
+    /// Whether it was cut off on another node, and has yet to receive traffic on this one.
+    pub fn has_left_cut_off_node(&self) -> bool {
+        self.trouble().is_some_and(|trouble| trouble.kind == GuestTrouble::CutOff && trouble.node != self.node)
+    }
+
     /// Whether it is watched, and nothing has been seen of it yet.
     pub fn is_unobserved(&self) -> bool {
         let is_unseen = self.moves.last().is_some_and(|last| last.sign_of_life == SignOfLife::NotObserved);

@@ -30,7 +30,7 @@ impl MovedGuest {
             name: sanitize_name(&guest.name),
             kind: guest.kind,
             moves: guest.moves.clone(),
-            trouble: guest.trouble().map(|trouble| trouble.kind.clone()),
+            trouble: if guest.has_left_cut_off_node() { None } else { guest.trouble().map(|open| open.kind.clone()) },
         }
     }
 

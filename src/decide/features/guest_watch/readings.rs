@@ -87,11 +87,12 @@ fn find_status_in_details<'t>(turn: &GuestTurn<'t>) -> Option<(&'t GuestLiveStat
 
 /// Whether a case waits for one more reading of the guest before it closes, so that its summary has the last guests.
 pub(crate) fn needs_last_look(guest: &WatchedGuest) -> bool {
-    let Some(arrival) = guest.arrival.as_ref().filter(|_| guest.is_unobserved()) else { return false };
+    let Some(arrival) = &guest.arrival else { return false };
     let shows_anything = guest.last_reading.is_some_and(|last| {
         last.vitals.heartbeat.is_some() || last.vitals.sent_bytes > Some(0) || last.vitals.written_bytes > Some(0)
     });
-    (guest.has_heartbeat || guest.traffic.is_awaited() || shows_anything)
+    let may_show_life = guest.is_unobserved() && (guest.has_heartbeat || guest.traffic.is_awaited() || shows_anything);
+    (may_show_life || guest.has_left_cut_off_node())
         && guest.asked_at.is_none_or(|at| age_at(at, arrival.since) < READ_QUICKLY_FOR)
 }
 

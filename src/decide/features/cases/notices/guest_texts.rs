@@ -89,9 +89,12 @@ fn find_shared_trouble(wait: &Wait) -> Option<(GuestId, SharedTrouble<'_>)> {
 /// Whether an earlier turn has paged for another guest, which still has this trouble.
 fn has_open_page(guest: GuestId, trouble: &SharedTrouble, context: &CaseContext) -> bool {
     let owed = &context.case.owed;
+    let find_kind = |id| Some(&context.watched_guest(id)?.trouble()?.kind);
     match *trouble {
         SharedTrouble::Down(node, _) => owed.unhealthy.iter().any(|(id, other)| {
-            let is_alike = other.node == *node && is_within_last(context.view.now, other.since, SAME_INCIDENT_WITHIN);
+            let is_recent = is_within_last(context.view.now, other.since, SAME_INCIDENT_WITHIN);
+            let is_alike =
+                other.node == *node && is_recent && find_kind(*id).is_some_and(|kind| find_kind(guest) == Some(kind));
             *id != guest && other.is_reported && is_alike && is_issued(&subject_for_down_guest(*id), context)
         }),
         SharedTrouble::FailedArrival(node) => owed
