@@ -17,6 +17,6 @@ at 6m ask done
 until 12m
 expect journal trouble-after-move trouble=cut-off 3 before 4m
 expect paged 2
-expect journal receives-again 3 before journal closed
+expect journal receives-again 3 before 450s
 expect case 1 is closed
 expect guests as before
