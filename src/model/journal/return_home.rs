@@ -84,16 +84,10 @@ impl ToMessage for ReturnEvent {
             Self::StaysAway { guest, name, why } => message!("Guest {guest} ({name}) stays where it is: {why}."),
             Self::LeftThere { guest, name, why } => message!("Guest {guest} ({name}) is left where it is: {why}."),
             Self::StoppedByOwner { guest, name, node, has_no_task: true } => {
-                message!(
-                    "Guest {guest} ({name}) has shut itself down or crashed on {node}; it is moved back and stays \
-                     stopped."
-                )
+                message!("Guest {guest} ({name}) has shut itself down or crashed on {node}; it will return stopped.")
             }
             Self::StoppedByOwner { guest, name, node, has_no_task: false } => {
-                message!(
-                    "Guest {guest} ({name}) was stopped on {node} by somebody else; it is moved back and stays \
-                     stopped."
-                )
+                message!("Guest {guest} ({name}) was stopped on {node} by somebody else; it will return stopped.")
             }
             Self::StaysDown { guest, name, why } => {
                 message!("Guest {guest} ({name}) is back on its original node and stays down: {why}.")
