@@ -11,7 +11,6 @@ first: {nodes: 1, soak: 1h}   # they carry their guests for so long before the o
 soak: 10m                     # the checks of each node stay good for so long before its guests come home
 back_within: 30m              # after that, a node that is not back from its reboot calls a person
 stop_on: [failure, alarm, other-packages, stopped-guest]
-at_once: 1
 refresh: false                # true: run apt-get update on every node before the plan is made
 in_place: false               # true: no drain if a node needs no reboot and nothing restarts that guests depend on
 # check: storage              # your own check, which must pass before a node leaves and before the next one does

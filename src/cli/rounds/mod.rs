@@ -34,10 +34,10 @@ const PLANNING_TIMEOUT: Period = Period::mins(5);
 pub enum RoundCommand {
     /// Show what a rolling update would do, and change nothing.
     ///
-    /// Exits with 3 if it would be refused.
+    /// Without a file it shows an upgrade of all nodes. Exits with 3 if it would be refused.
     Plan {
         /// The file that describes the update; `pitlane files round.example.yaml` prints an example.
-        file: PathBuf,
+        file: Option<PathBuf>,
     },
     /// Start a rolling update; it shows its plan and waits for approval.
     ///
@@ -148,21 +148,7 @@ pub enum RoundCommand {
 pub(crate) async fn run_round_command(global: &GlobalArgs, command: &RoundCommand, printer: Printer) -> CliResult {
     let make_client = || ServiceClient::new(global);
     let request = match command.clone() {
-        RoundCommand::Plan { file } => {
-            let path = file.to_string_lossy().into_owned();
-            let (file, is_schedule) = read_round_or_schedule_file(&make_client, &file).await?;
-            let view = fetch_preview(global, &file).await?;
-            let start = if is_schedule {
-                message!("This is what the schedule would do today. Save it: [pitlane update schedule add {path}]\n")
-            } else {
-                // The plan is worth showing even if the advice cannot be read.
-                describe_how_to_start(&make_client()?, &file, &path).await.unwrap_or_default()
-            };
-            printer.print_prose(&view, || {
-                if view.is_refused() { Message::from(&view) } else { Message::from(&view) + start }
-            });
-            return Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done });
-        }
+        RoundCommand::Plan { file } => return show_plan(global, file.as_deref(), printer).await,
         RoundCommand::Start { file: None, yes, at, wait, timeout } => {
             let options = without_file::StartOptions { yes, at, wait, timeout };
             return without_file::start_upgrade_of_all_nodes(global, options, printer).await;
@@ -215,6 +201,26 @@ pub(crate) async fn run_round_command(global: &GlobalArgs, command: &RoundComman
     Ok(CliExit::Done)
 }
 
+async fn show_plan(global: &GlobalArgs, path: Option<&Path>, printer: Printer) -> CliResult {
+    let make_client = || ServiceClient::new(global);
+    let (file, is_schedule) = match path {
+        Some(path) => read_round_or_schedule_file(&make_client, path).await?,
+        None => (without_file::describe_upgrade_of_all_nodes(global)?, false),
+    };
+    let view = fetch_preview(global, &file).await?;
+
+    let path = path.map(|path| path.to_string_lossy().into_owned());
+    let start = match path {
+        Some(path) if is_schedule => {
+            message!("This is what the schedule would do today. Save it: [pitlane update schedule add {path}]\n")
+        }
+        // The plan is worth showing even if the advice cannot be read.
+        path => describe_how_to_start(&make_client()?, &file, path).await.unwrap_or_default(),
+    };
+    printer.print_prose(&view, || if view.is_refused() { Message::from(&view) } else { Message::from(&view) + start });
+    Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done })
+}
+
 async fn fetch_preview(global: &GlobalArgs, file: &RoundFile) -> Result<RoundView, CliError> {
     ServiceClient::new(global)?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", file, "plan").await
 }
@@ -223,17 +229,25 @@ async fn is_observing(client: &ServiceClient) -> Result<bool, CliError> {
     Ok(client.fetch_status().await?.mode == AutomationMode::Observe)
 }
 
-/// Names `update start` only if it would be accepted. `path` is quoted for the shell.
-async fn describe_how_to_start(client: &ServiceClient, file: &RoundFile, path: &str) -> Result<Message, CliError> {
+/// Names `update start` only if it would be accepted.
+async fn describe_how_to_start(
+    client: &ServiceClient,
+    file: &RoundFile,
+    path: Option<String>,
+) -> Result<Message, CliError> {
     if is_observing(client).await? {
         return Ok(message!("It cannot start in mode observe. To allow it, set mode: approve.\n"));
     }
     let rounds: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;
     let is_in_the_way =
         |other: &&RoundView| other.end.is_none() && (!other.is_upcoming() || other.file.round == file.round);
-    Ok(match rounds.iter().find(is_in_the_way).map(|other| &other.file.round) {
-        Some(other) => message!("It can start when {other} is over: [pitlane update show {other}]\n"),
-        None => message!("Start it: [pitlane update start {path}]\n"),
+    if let Some(other) = rounds.iter().find(is_in_the_way).map(|other| &other.file.round) {
+        return Ok(message!("It can start when {other} is over: [pitlane update show {other}]\n"));
+    }
+
+    Ok(match path {
+        Some(path) => message!("Start it: [pitlane update start {path}]\n"),
+        None => message!("Start it: [pitlane update start]\n"),
     })
 }
 

@@ -1,4 +1,4 @@
-//! `pitlane update start` without a file: an upgrade of all nodes with the defaults.
+//! `pitlane update start` and `update plan` without a file: an upgrade of all nodes with the defaults.
 
 use pitlane_model::api::rounds::RoundView;
 use pitlane_model::ids::PlanHash;
@@ -27,6 +27,12 @@ pub(super) struct StartOptions {
     pub timeout: Period,
 }
 
+/// Fails if this host's configuration has no key for rolling updates.
+pub(super) fn describe_upgrade_of_all_nodes(global: &GlobalArgs) -> Result<RoundFile, CliError> {
+    ensure_update_key_is_configured(global)?;
+    Ok(RoundFile::new(ROUND_NAME, RoundWork::Upgrade))
+}
+
 pub(super) async fn start_upgrade_of_all_nodes(
     global: &GlobalArgs,
     options: StartOptions,
@@ -34,10 +40,9 @@ pub(super) async fn start_upgrade_of_all_nodes(
 ) -> CliResult {
     let StartOptions { yes, at, wait, timeout } = options;
     // The command that makes the key also offers to start the service, so it comes first.
-    ensure_update_key_is_configured(global)?;
+    let file = describe_upgrade_of_all_nodes(global)?;
 
     let client = ServiceClient::new(global)?;
-    let file = RoundFile::new(ROUND_NAME, RoundWork::Upgrade);
     let rounds: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;
     let running = rounds.iter().find(|round| round.end.is_none() && !round.is_upcoming());
 
