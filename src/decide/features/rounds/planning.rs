@@ -17,12 +17,11 @@ use pitlane_model::rules::{DeclaredLocation, MANUAL_POLICY, Rules};
 use pitlane_model::state::StoredState;
 use pitlane_model::wait::{ApprovalWait, BudgetWait, GuestWait, HaWait, Wait};
 
-use super::ceph_order::{
-    add_multi_mds_filesystems, ceph_order_warnings, ceph_rank_of_node, changes_ceph_version, position_in_order,
-};
+use super::ceph_order::{add_multi_mds_filesystems, ceph_order_warnings, changes_ceph_version};
 use super::drain_obstacles::{DrainObstacles, judge_missing_targets};
 use super::in_place_update::plan_node_in_place;
 use super::kept_back::{describe_unmet_dependencies, kept_back_packages, why_node_stays_behind};
+use super::node_order::{describe_untried_guests, sort_nodes};
 use super::obstacles::obstacle_warnings;
 use super::own_check::reason_to_refuse_check;
 use super::planned_work::add_planned_work_warnings;
@@ -147,7 +146,7 @@ pub(super) fn plan_round(context: &mut RoundContext) -> Result<(), Wait> {
     for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting && entry.plan.is_none()) {
         entry.plan = Some(plan_node_drain(&entry.node, &round.file, view)?);
     }
-    sort_nodes(round, view)?;
+    let nodes_to_update = sort_nodes(round, view)?;
     let read = round.remaining_nodes().map(|entry| Ok((entry.node.clone(), view.node_software(&entry.node)?)));
     let all: Vec<(NodeName, &NodeSoftware)> = read.collect::<Result<_, Wait>>()?;
 
@@ -214,6 +213,9 @@ pub(super) fn plan_round(context: &mut RoundContext) -> Result<(), Wait> {
             RoundWarning::new(UpdateWarning::CephOrder, text).add_to_plan(&mut plan);
         }
     }
+    if let Some(text) = describe_untried_guests(&file, &nodes_to_update).filter(|_| !round.has_begun()) {
+        RoundWarning::new(UpdateWarning::GuestsNotTried, text).add_to_plan(&mut plan);
+    }
     let one_way_guests = describe_one_way_guests(&plan, &all);
     add_planned_work_warnings(&mut plan, round, one_way_guests, view);
     add_precedent_warnings(&mut plan, round, view)?;
@@ -233,27 +235,6 @@ pub(super) fn plan_round(context: &mut RoundContext) -> Result<(), Wait> {
     if refused {
         context.end_round(RoundEnding::Refused);
     }
-    Ok(())
-}
-
-/// Orders the nodes: those that the file names, then by Ceph's order. Within that, the emptiest come first, then
-/// nodes with planned maintenance, pitlane's own node, and nodes whose guests cannot leave yet.
-fn sort_nodes(round: &mut Round, view: &DecisionView) -> Result<(), Wait> {
-    for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting) {
-        let changes_ceph = changes_ceph_version(&round.file, view.node_software(&entry.node)?, view);
-        if let Some(plan) = entry.plan.as_mut().filter(|_| changes_ceph) {
-            plan.ceph_rank = ceph_rank_of_node(&entry.node, view)?;
-        }
-    }
-    let start = round.earliest_start(view.now);
-    let has_planned_work =
-        |node: &NodeName| view.state.cases.iter().any(|case| &case.node == node && case.planned_end(start).is_some());
-    round.nodes.sort_by_key(|entry| {
-        let named = position_in_order(&round.file, entry);
-        let (runs_pitlane, guests) = entry.plan.as_ref().map(|plan| (plan.runs_pitlane, plan.guests)).unzip();
-        let goes_last = entry.plan.as_ref().is_some_and(|plan| plan.goes_last);
-        (named, entry.ceph_rank(), goes_last, runs_pitlane, has_planned_work(&entry.node), guests)
-    });
     Ok(())
 }
 

@@ -40,6 +40,8 @@ pub(crate) enum UpdateWarning {
     NeedsDrain,
     /// The plan was made without refreshing the package lists.
     OnlyPreview,
+    /// The first nodes run no VM or no container, and later ones do.
+    GuestsNotTried,
 }
 
 impl UpdateWarning {
@@ -68,6 +70,8 @@ impl UpdateWarning {
             Self::NeedsDrain => Harmless,
             // A preview begins nothing.
             Self::OnlyPreview => Harmless,
+            // No allowed order would try more. The first of these guests that fails after its move halts the update.
+            Self::GuestsNotTried => Harmless,
         }
     }
 }

@@ -32,7 +32,7 @@ pub struct RoundFile {
     /// Nodes to update first, in this order. Then come Ceph's monitors if Ceph is updated, and then the emptiest nodes.
     #[serde(default)]
     pub order: Vec<NodeName>,
-    /// The canary nodes, which run with their guests for a while before the others follow.
+    /// The canary nodes, which run with their guests for a while before the others follow. Nodes with a VM and a container are preferred.
     #[serde(default)]
     pub first: FirstNodes,
     /// When a node is rebooted. Default: `always` for `work: reboot`, otherwise `if-needed`.
