@@ -14,6 +14,7 @@ mod drain_obstacles;
 mod gate;
 mod in_place_update;
 mod kept_back;
+mod node_order;
 mod notices;
 mod obstacles;
 mod old_approval;
