@@ -36,6 +36,10 @@ pub struct Plan {
     /// When HA is expected to migrate each guest. This is not part of the approval.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub ha_expected: BTreeMap<GuestId, MoveTiming>,
+    /// The containers of `ha` whose move pitlane requests before HA maintenance, each with one of HA's nodes for it. An
+    /// approval of `ha` covers that.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub ha_requests: BTreeMap<GuestId, NodeName>,
     /// Guests that cannot migrate, with the reason. They are shut down during the work and started afterwards.
     pub stops: BTreeMap<GuestId, String>,
     /// Those of `stops` that Proxmox would start when the node boots. This is not part of the approval.
@@ -110,6 +114,9 @@ impl Plan {
 
     /// Whether the plan allows pitlane to migrate `guest` to `to` by this method.
     pub fn allows_move(&self, guest: GuestId, to: &NodeName, method: MoveMethod) -> bool {
+        if self.ha_requests.get(&guest) == Some(to) {
+            return method.is_restart();
+        }
         self.moves.iter().any(|m| m.guest == guest && m.how == method) && self.target_nodes().contains(to)
     }
 }

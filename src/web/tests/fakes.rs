@@ -211,6 +211,7 @@ impl WebFixture {
             moves: vec![step],
             ha: Default::default(),
             ha_expected: Default::default(),
+            ha_requests: Default::default(),
             timing_changes: Default::default(),
             stops: [(GuestId(102), if name == "web1" { "a passed-through device".into() } else { name.into() })].into(),
             starts_at_boot: Default::default(),

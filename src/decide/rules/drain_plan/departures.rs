@@ -5,6 +5,7 @@ use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::plan::Plan;
 use pitlane_model::wait::{GuestWait, HaWait, Wait};
 
+use super::container_targets::ContainerTargets;
 use crate::rules::ha::{HaForecast, candidate_nodes};
 use crate::rules::ha_targets::find_unfit_ha_target;
 use crate::rules::migratability::Migratability;
@@ -16,6 +17,7 @@ pub(super) struct DeparturePlanner<'a> {
     pub view: &'a DecisionView<'a>,
     /// Where HA will put its guests; `None` where that cannot be predicted.
     pub predicted: Option<HaForecast>,
+    pub containers: &'a ContainerTargets,
     pub plan: Plan,
     pub stuck: Vec<Wait>,
     pub warnings: Vec<Wait>,
@@ -70,7 +72,9 @@ impl DeparturePlanner<'_> {
         self.plan.ha.insert(id, nodes.clone());
 
         let candidates = nodes.clone();
-        if let Some(predicted) = &self.predicted {
+        if let Some(requested) = self.containers.get(&id) {
+            nodes.retain(|node| requested.contains(node));
+        } else if let Some(predicted) = &self.predicted {
             let Some(to) = predicted.to.get(&id) else {
                 let why = predicted.stalls.get(&id).cloned();
                 let why = why.unwrap_or_else(|| "its manager does not move it".to_owned());

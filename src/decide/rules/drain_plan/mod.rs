@@ -1,5 +1,6 @@
 //! The plan for one node: the one that is shown, approved and carried out.
 
+mod container_targets;
 mod departures;
 mod doubtful_targets;
 mod guest_placer;
@@ -8,6 +9,8 @@ mod one_way_moves;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(crate) use container_targets::may_request_ha_move;
+use container_targets::{ContainerTargets, forecast_moves_by_maintenance, narrow_container_targets};
 use departures::DeparturePlanner;
 use doubtful_targets::{avoid_doubtful_targets, warn_of_risks};
 use guest_placer::{GuestPlacer, PlacedGuests};
@@ -25,9 +28,7 @@ use pitlane_model::wait::{AccessWait, DrainWait, HaWait, ReadingSource, TargetWa
 
 use crate::rules::capacity::processor_load::overload_warning;
 use crate::rules::ha::HaForecast;
-use crate::rules::migratability::{
-    Migratability, MigrationTargets, forecast_ha_moves_after_shutdowns, migratability_in_case,
-};
+use crate::rules::migratability::{Migratability, MigrationTargets, migratability_in_case};
 use crate::rules::own_guest::move_guest_running_pitlane_first;
 use crate::rules::pending_moves::targets_planned_by_other_cases;
 use crate::rules::planner_input::{GuestDeparture, PlacedMove, PlacementRequest};
@@ -61,6 +62,7 @@ pub(crate) fn empty_plan(node: &NodeName) -> Plan {
         moves: Vec::new(),
         ha: BTreeMap::new(),
         ha_expected: BTreeMap::new(),
+        ha_requests: BTreeMap::new(),
         timing_changes: Default::default(),
         stops: BTreeMap::new(),
         starts_at_boot: BTreeSet::new(),
@@ -90,7 +92,12 @@ pub(crate) fn plan_drain(
     {
         return Ok(planned);
     }
-    build_plan(node, case, policy, view, None, None)
+    let plan_with = |containers: &ContainerTargets| build_plan(node, case, policy, view, None, None, containers);
+    let usual = plan_with(&ContainerTargets::new())?;
+    match case {
+        Some(case) => narrow_container_targets(usual, case, view, plan_with),
+        None => Ok(usual),
+    }
 }
 
 /// Makes a plan in which pitlane sends no guest to the `avoided` nodes. Returns `None` if a guest has no place then.
@@ -104,7 +111,7 @@ pub(crate) fn plan_drain_without_targets(
     view: &DecisionView,
 ) -> Result<Option<PlanWithProblems>, Wait> {
     let targets = view.cluster()?.nodes.keys().filter(|node| !avoided.contains(*node)).cloned().collect();
-    let planned = build_plan(&case.node, Some(case), policy, view, None, Some(targets))?;
+    let planned = build_plan(&case.node, Some(case), policy, view, None, Some(targets), &ContainerTargets::new())?;
     Ok((planned.unplaced.is_empty() && planned.stuck.is_empty()).then_some(planned))
 }
 
@@ -149,7 +156,7 @@ pub(crate) fn replan_drain(
     view: &DecisionView,
     prior: &PriorPlan,
 ) -> Result<PlanWithProblems, Wait> {
-    build_plan(&case.node, Some(case), policy, view, Some(prior), None)
+    build_plan(&case.node, Some(case), policy, view, Some(prior), None, &ContainerTargets::new())
 }
 
 fn build_plan(
@@ -159,6 +166,7 @@ fn build_plan(
     view: &DecisionView,
     prior: Option<&PriorPlan>,
     targets: Option<BTreeSet<NodeName>>,
+    containers: &ContainerTargets,
 ) -> Result<PlanWithProblems, Wait> {
     let cluster = view.cluster()?;
 
@@ -173,8 +181,9 @@ fn build_plan(
         ..empty_plan(node)
     };
 
-    let predicted = forecast_ha_moves_after_shutdowns(node, case, view)?;
-    let mut departures = DeparturePlanner { view, predicted, plan, stuck: Vec::new(), warnings: Vec::new() };
+    let predicted = forecast_moves_by_maintenance(node, case, containers, view)?;
+    let mut departures =
+        DeparturePlanner { view, predicted, containers, plan, stuck: Vec::new(), warnings: Vec::new() };
     for (id, guest) in cluster.guests_on(node) {
         check_memory_size_known(*id, guest)?;
         let migratability = migratability_in_case(*id, guest, case, policy, view)?;
@@ -223,6 +232,9 @@ fn build_plan(
     plan.moves = migrations_made_by_pitlane(&placement.hops, &request, cluster, view.migration_rates());
     let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
     plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_move_timing(hop, view.migration_rates()))).collect();
+    let requested = placement.hops.iter().filter(|hop| containers.contains_key(&hop.guest));
+    let requested = requested.filter(|hop| plan.ha.contains_key(&hop.guest));
+    plan.ha_requests = requested.map(|hop| (hop.guest, hop.to.clone())).collect();
     plan.canary = placement.canary;
     move_guest_running_pitlane_first(&mut plan, view)?;
     if request.canary && plan.canary.is_none() {

@@ -121,6 +121,27 @@ pub(crate) fn ha_lets_guest_stay(
         .is_known_and("HA has no node for the guest", |open| open.contains(node))
 }
 
+/// Whether HA leaves a guest on `node` for good after a requested migration, and moves no other guest for that. It would
+/// take the guest on to a node that a rule ranks higher, or that it left for an earlier maintenance.
+pub(crate) fn would_ha_keep_guest_on(
+    guest: GuestId,
+    node: &NodeName,
+    cluster: &ClusterSnapshot,
+    ha: &HaView,
+    rules: &HaRules,
+) -> bool {
+    if rules.doubts.contains_key(&guest) || rules.guests.iter().any(|rule| rule.guests.contains(&guest)) {
+        return false;
+    }
+
+    let rule = rules.node_rule_of(guest);
+    if is_failback_disabled(guest, rules) {
+        return rule.is_none_or(|rule| rule.is_node_allowed(node));
+    }
+    let remembers_node = ha.services.get(&guest).is_some_and(|service| service.maintenance_node.is_some());
+    !remembers_node && rule.is_none_or(|rule| rule.preferred_nodes(&cluster.nodes.keys().collect()).contains(node))
+}
+
 /// The nodes on which HA counts a guest: its current node, followed by its target while it moves. A stopped guest
 /// counts nowhere.
 fn nodes_where_ha_counts_guest(guest: GuestId, ha: &HaView) -> impl Iterator<Item = &NodeName> {

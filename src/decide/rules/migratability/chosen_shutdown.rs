@@ -1,14 +1,12 @@
 //! The guests that a person wants shut down instead of moved.
 
-use std::borrow::Cow;
-
 use pitlane_model::case::Case;
-use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::wait::Wait;
 
 use super::Migratability;
-use crate::rules::ha::{HaForecast, commands_to_clear_ha_error, forecast_ha_moves, is_ignored_by_ha};
+use crate::rules::ha::{commands_to_clear_ha_error, is_ignored_by_ha};
 use crate::rules::own_guest::is_guest_running_pitlane;
 use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
@@ -49,17 +47,4 @@ pub(super) fn find_chosen_shutdown(
     let is_stopped_by_ha = guest.ha && !is_ignored_by_ha(id, rules);
     let why = if is_stopped_by_ha { "as requested; HA stops it by force after 3 min" } else { "as requested" };
     Ok(Some(Migratability::ShutDown(why.to_owned())))
-}
-
-/// The guests that a person has chosen are shut down before maintenance begins, so HA moves only the others.
-pub(crate) fn forecast_ha_moves_after_shutdowns(
-    node: &NodeName,
-    case: Option<&Case>,
-    view: &DecisionView,
-) -> Result<Option<HaForecast>, Wait> {
-    let mut ha = Cow::Borrowed(view.ha_status()?);
-    for guest in case.iter().flat_map(|case| &case.guest_choices.shut_down) {
-        ha.to_mut().services.remove(guest);
-    }
-    Ok(forecast_ha_moves(node, view.cluster()?, &ha, view.ha_rules()?))
 }

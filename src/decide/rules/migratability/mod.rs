@@ -14,7 +14,6 @@ mod targets;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use chosen_shutdown::forecast_ha_moves_after_shutdowns;
 pub(crate) use failback::failback_method;
 use pitlane_model::case::Case;
 use pitlane_model::ids::GuestId;
@@ -134,7 +133,7 @@ pub(crate) fn guest_migratability(
 }
 
 /// Chooses the migration method for a running guest that HA does not manage and nothing binds to its node.
-pub(super) fn choose_move_method(kind: GuestKind, detail: &GuestDetail) -> MoveMethod {
+pub(crate) fn choose_move_method(kind: GuestKind, detail: &GuestDetail) -> MoveMethod {
     let copies = detail.volumes_to_copy_with_bytes().next().is_some();
     match kind {
         GuestKind::Lxc if copies => MoveMethod::RestartWithDisks,

@@ -6,6 +6,7 @@ mod in_service;
 mod lost_storage;
 mod obstacle;
 mod old_disks;
+mod updated_nodes;
 
 pub(crate) use faults::{find_faulty_targets, find_unfit_targets, is_only_lost_redundancy};
 pub(crate) use in_service::{
@@ -16,3 +17,4 @@ pub(crate) use lost_storage::{
 };
 pub(crate) use obstacle::MigrationObstacle;
 pub(crate) use old_disks::find_disabled_replication_to;
+pub(crate) use updated_nodes::list_nodes_untried_by_containers;

@@ -15,7 +15,8 @@ mod undone_debts;
 mod unknown_tests;
 
 pub(super) use evacuate::{
-    check_ha_guests_still_fit, evacuate_guests, migrate_canary_and_make_room, record_guest_homes, shut_down_ha_guests,
+    check_ha_guests_still_fit, evacuate_guests, migrate_canary_and_make_room, record_guest_homes,
+    request_moves_of_ha_containers, shut_down_ha_guests,
 };
 pub(super) use guest_health::restart::{
     restart_evacuated_guests, restart_guests_on_home_node, wait_until_down_guests_reported,

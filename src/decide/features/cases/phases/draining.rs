@@ -15,8 +15,8 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
     MaintenanceProgress, check_budget_for_noout, check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout,
     hold_silence, migrate_canary_and_make_room, record_guest_homes, request_ha_maintenance,
-    restart_guests_on_home_node, shut_down_ha_guests, track_migrations, wait_until_down_guests_reported,
-    warn_on_work_order,
+    request_moves_of_ha_containers, restart_guests_on_home_node, shut_down_ha_guests, track_migrations,
+    wait_until_down_guests_reported, warn_on_work_order,
 };
 use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
@@ -94,6 +94,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
         start_drain_timer(context);
     }
     migrate_canary_and_make_room(context)?;
+    request_moves_of_ha_containers(context)?;
     check_ha_guests_still_fit(context)?;
     shut_down_ha_guests(context)?;
 
@@ -161,12 +162,12 @@ fn ensure_no_ha_guest_is_in_error(context: &CaseContext) -> Result<(), Wait> {
     }
 }
 
-/// Whether some guests move before any flag is set: the trial guest (canary), or guests that make room.
+/// Whether some guests move before any flag is set: the trial guest (canary), guests that make room, or HA's containers.
 fn has_moves_before_setting_flags(context: &CaseContext) -> bool {
     let Phase::Draining { clearance, .. } = &context.case.phase else { return false };
     let plan = clearance.plan();
     // Only the move of another node's guest names its source.
-    plan.canary.is_some() || plan.moves.iter().any(|m| m.from.is_some())
+    plan.canary.is_some() || !plan.ha_requests.is_empty() || plan.moves.iter().any(|m| m.from.is_some())
 }
 
 fn has_running_ha_guest(context: &CaseContext) -> Result<bool, Wait> {

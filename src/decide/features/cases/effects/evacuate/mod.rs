@@ -2,6 +2,7 @@
 //! those that cannot move.
 
 mod drain_progress;
+mod ha_requests;
 mod replan;
 mod retarget;
 mod unmigrated_guests;
@@ -9,6 +10,7 @@ mod unmigrated_guests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use drain_progress::{DrainProgress, MoveRefusal};
+pub(crate) use ha_requests::request_moves_of_ha_containers;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{DrainEvent, JournalEvent};
@@ -27,6 +29,7 @@ use super::guest_health::failed_arrivals::ensure_no_arrival_failed;
 use super::guest_health::restart::try_restart_on_home_node;
 use super::guest_health::resume_if_frozen;
 use super::guest_health::watched_guests::is_trial_undecided;
+use super::moves::first_arrivals::must_wait_for_first_of_kind;
 use super::moves::guest::{cancel_migration_if_overdue, record_guest_debt, set_guest_location};
 use super::moves::move_retries::{
     MoveResult, assess_move_and_record_failure, ensure_retry_was_requested, may_start_move,
@@ -446,6 +449,10 @@ fn start_migration(
         }
     }
 
+    if method.is_restart() && must_wait_for_first_of_kind(context, id, &to)? {
+        progress.not_ready.insert(id);
+        return Ok(());
+    }
     if !progress.slots.has_free_slot(context, &from, &to) {
         return Ok(());
     }

@@ -19,6 +19,7 @@ use crate::features::cases::effects::guest_health::failed_arrivals::{ensure_no_a
 use crate::features::cases::effects::guest_health::hung_guests::ensure_guest_is_fit_to_return;
 use crate::features::cases::effects::guest_health::resume_if_frozen;
 use crate::features::cases::effects::guest_health::watched_guests::is_trial_undecided;
+use crate::features::cases::effects::moves::first_arrivals::{has_returned_unharmed, is_home_on_trial};
 use crate::features::cases::effects::moves::guest::{HOME_NODE_TIMEOUT, is_guest_recorded_away_on, set_guest_location};
 use crate::features::cases::effects::moves::move_retries::{MoveResult, assess_move_and_record_failure, failed_moves};
 use crate::features::cases::effects::moves::reused_ids::give_up_replaced_guests;
@@ -162,43 +163,6 @@ pub(super) fn would_be_first_restart_at_home(context: &CaseContext, debt: &Guest
     debt.kind == GuestKind::Lxc
         && debt.power_to_restore == PowerState::Running
         && !running_vms_of_same_home(context, debt).any(|(id, vm)| has_returned_unharmed(context, *id, vm))
-}
-
-/// Whether the first guest of this kind is on its way to the case's node. It goes alone, so that damage which the
-/// health checks cannot see hits only one guest.
-pub(super) fn must_wait_for_first_of_kind(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
-    if debt.home != context.case.node
-        || debt.power_to_restore != PowerState::Running
-        || is_being_sent_home(context, id, debt)
-    {
-        return false;
-    }
-    let is_alike = |other: &GuestDebt| {
-        other.kind == debt.kind && other.home == debt.home && other.power_to_restore == debt.power_to_restore
-    };
-    let alike = || context.case.owed.guests.iter().filter(|(_, other)| is_alike(other));
-    alike().any(|(id, other)| is_being_sent_home(context, *id, other) || is_home_on_trial(context, *id, other))
-        && !alike().any(|(id, other)| has_returned_unharmed(context, *id, other))
-}
-
-pub(super) fn is_being_sent_home(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
-    let GuestLocation::Returning { since, .. } = debt.at else { return false };
-    // A step of this turn is not among the attempts yet.
-    since == context.view.now || context.was_tried_in_phase(&StepKey::Return(id))
-}
-
-fn is_home_on_trial(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
-    debt.at == GuestLocation::Home && is_trial_undecided(context, id)
-}
-
-/// Whether the guest has migrated to its home node and was seen running there, with its heartbeat if it has one.
-fn has_returned_unharmed(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
-    let owed = &context.case.owed;
-    debt.at == GuestLocation::Home
-        && (debt.ha || context.was_tried_in_phase(&StepKey::Return(id)))
-        && !owed.failed_arrivals.contains_key(&id)
-        && !owed.paused_before_return.contains(&id)
-        && !is_trial_undecided(context, id)
 }
 
 pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt, progress: &FailbackProgress) -> bool {

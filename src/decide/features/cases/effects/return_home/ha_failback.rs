@@ -19,7 +19,7 @@ use pitlane_model::wait::{GuestWait, HaWait, Wait};
 use super::cpu_compatibility::why_home_node_is_incompatible;
 use super::failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, try_start_return_migration};
 use super::failed_returns::why_requests_keep_failing;
-use super::first_vm::{is_being_sent_home, must_wait_for_first_of_kind, must_wait_for_first_vm};
+use super::first_vm::must_wait_for_first_vm;
 use super::home_storages::wait_for_storages;
 use super::left_guests::why_guests_are_left;
 use super::starts::{is_stopped_in_ha_by_case, start_guest_through_ha};
@@ -27,6 +27,7 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::ensure_no_arrival_failed;
 use crate::features::cases::effects::guest_health::hung_guests::ensure_guest_is_fit_to_return;
 use crate::features::cases::effects::guest_health::resume_if_frozen;
+use crate::features::cases::effects::moves::first_arrivals::{is_being_sent_home, must_wait_for_first_of_kind};
 use crate::features::cases::effects::moves::guest::{
     give_up_return, is_unlocked, leave_guest_on_node, set_guest_location,
 };
@@ -200,7 +201,7 @@ fn request_return(
 
     ensure_guest_is_fit_to_return(context, id, guest)?;
     ensure_no_arrival_failed(context, &debt.home)?;
-    if must_wait_for_first_vm(context, debt, progress) || must_wait_for_first_of_kind(context, id, debt) {
+    if must_wait_for_first_vm(context, debt, progress) || must_wait_for_first_of_kind(context, id, &debt.home)? {
         return Ok(());
     }
 

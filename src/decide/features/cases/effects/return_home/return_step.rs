@@ -12,13 +12,14 @@ use pitlane_model::wait::Wait;
 use super::cpu_compatibility::why_home_node_is_incompatible;
 use super::failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, guests_yet_to_leave, try_start_return_migration};
 use super::failed_returns::why_requests_keep_failing;
-use super::first_vm::{has_vm_failed_to_return_first, must_wait_for_first_of_kind, must_wait_for_first_vm};
+use super::first_vm::{has_vm_failed_to_return_first, must_wait_for_first_vm};
 use super::ha_failback::is_home_being_rechecked;
 use super::home_storages::wait_for_storages;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::{ensure_no_arrival_failed, record_failed_arrival};
 use crate::features::cases::effects::guest_health::hung_guests::ensure_guest_is_fit_to_return;
 use crate::features::cases::effects::guest_health::resume_if_frozen;
+use crate::features::cases::effects::moves::first_arrivals::must_wait_for_first_of_kind;
 use crate::features::cases::effects::moves::guest::{cancel_migration_if_overdue, give_up_return, set_guest_location};
 use crate::features::cases::effects::moves::move_retries::{
     MoveResult, assess_move_and_record_failure, failed_moves, is_next_try_due,
@@ -136,7 +137,7 @@ fn choose_return_step(
     if is_home_being_rechecked(context, debt)
         || !is_next_try_due(context, id)?
         || must_wait_for_first_vm(context, debt, progress)
-        || (!is_off && must_wait_for_first_of_kind(context, id, debt))
+        || (!is_off && must_wait_for_first_of_kind(context, id, &debt.home)?)
     {
         return Ok(ReturnStep::NotReady);
     }
