@@ -13,6 +13,7 @@ back_within: 30m              # after that, a node that is not back from its reb
 stop_on: [failure, alarm, other-packages, stopped-guest]
 refresh: false                # true: run apt-get update on every node before the plan is made
 in_place: false               # true: no drain if a node needs no reboot and nothing restarts that guests depend on
+leave_containers: false       # true: containers stay on updated nodes, so most restart once instead of twice
 # check: storage              # your own check, which must pass before a node leaves and before the next one does
 # check_within: 1h            # a check that fails is repeated for so long; then the rolling update halts
 # after: {cluster: staging, for: 7d}   # in a fleet: that cluster runs the same packages first; changes: [kernel] limits it

@@ -1,6 +1,7 @@
 //! `pitlane done NODE`: reports the work as done, and follows the node back into service.
 
 use pitlane_model::case::{Case, CaseEnding, Phase};
+use pitlane_model::observed::GuestKind;
 use pitlane_model::request::RequestKind;
 
 use super::Printer;
@@ -13,12 +14,20 @@ use super::request::{submit_and_await_acceptance, submit_request_for_open_case};
 use super::systemd_unit::instructions_for_starting_service;
 
 pub(crate) async fn run_done(client: &ServiceClient, args: &DoneArgs, printer: Printer) -> CliResult {
-    let DoneArgs { case, note, leave_guests, wait } = args;
+    let DoneArgs { case, note, leave_guests, leave_containers, wait } = args;
     let deadline = WaitDeadline::from_timeout(wait.timeout);
     let id = case.resolve_open_case(client).await?;
-    let done = |case| RequestKind::Done { case, note: note.clone(), hands_off: false, leave_guests: *leave_guests };
+    let done = |case| RequestKind::Done {
+        case,
+        note: note.clone(),
+        hands_off: false,
+        leave_guests: *leave_guests,
+        leave_containers: *leave_containers,
+    };
     let case = client.fetch_case(id).await?.case;
-    if *leave_guests && let Some(by_ha) = case.describe_guests_that_ha_returns() {
+    if (*leave_guests || *leave_containers)
+        && let Some(by_ha) = case.describe_guests_that_ha_returns(leave_containers.then_some(GuestKind::Lxc))
+    {
         printer.print_hint(by_ha);
     }
 
@@ -27,7 +36,8 @@ pub(crate) async fn run_done(client: &ServiceClient, args: &DoneArgs, printer: P
         return submit_request_for_open_case(client, &CaseRef::Case(id), done, Some(wait), printer).await;
     }
 
-    let has_new_choice = *leave_guests && case.guest_choices.left_by.is_none();
+    let has_new_choice = (*leave_guests && case.guest_choices.left_by.is_none())
+        || (*leave_containers && case.guest_choices.containers_left_by.is_none());
     if !is_work_over(&case) || has_new_choice {
         submit_and_await_acceptance(client, &done(id), None).await?;
     } else if !note.trim().is_empty() && claimed_note(&case) != Some(note) {

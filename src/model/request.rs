@@ -80,6 +80,9 @@ pub enum RequestKind {
         /// The moved guests stay where they are.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         leave_guests: bool,
+        /// The moved containers stay where they run.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        leave_containers: bool,
     },
     Note {
         case: CaseId,

@@ -62,6 +62,12 @@ pub fn plan_with_stable_targets(
     propose_and_check_plan(placement_input, timing_input, options)
 }
 
+/// The nodes whose HA guests could not all restart elsewhere if that node failed, with every guest where it is.
+pub fn list_nodes_without_spare(inst: &PlannerInstance) -> Vec<instance::NodeIndex> {
+    let load = load::ClusterLoad::from_instance(inst);
+    HaGuests::from_instance(inst).nodes_failing_n_plus_one(&load, &AffinityIndex::from_instance(inst))
+}
+
 fn propose_and_check_plan(
     placement_input: &PlannerInstance,
     timing_input: &PlannerInstance,

@@ -126,9 +126,13 @@ impl StoryRunner {
                 let plan = plan.ok_or("--plan is missing")?;
                 RequestKind::Approve { case: self.resolve_case(case)?, hash: PlanHash(plan) }
             }
-            CliCommand::Done(DoneArgs { case, note, leave_guests, .. }) => {
-                RequestKind::Done { case: self.resolve_case(case)?, note, hands_off: false, leave_guests }
-            }
+            CliCommand::Done(DoneArgs { case, note, leave_guests, leave_containers, .. }) => RequestKind::Done {
+                case: self.resolve_case(case)?,
+                note,
+                hands_off: false,
+                leave_guests,
+                leave_containers,
+            },
             CliCommand::Cancel(args) => return Ok(self.next_request_of_cancel(args)),
             CliCommand::Accept { case, part, reason } => {
                 RequestKind::Accept { case: self.resolve_case(case)?, part, reason }
@@ -167,9 +171,13 @@ impl StoryRunner {
         match open.phase {
             // At a terminal, the command asks for the confirmation.
             _ if args.gone => Some(RequestKind::Retire { case, reason, hands_off: true }),
-            Phase::HandedOver { claim: None, cancelled: Some(_), .. } if args.hands_off => {
-                Some(RequestKind::Done { case, note: String::new(), hands_off: true, leave_guests: false })
-            }
+            Phase::HandedOver { claim: None, cancelled: Some(_), .. } if args.hands_off => Some(RequestKind::Done {
+                case,
+                note: String::new(),
+                hands_off: true,
+                leave_guests: false,
+                leave_containers: false,
+            }),
             Phase::HandedOver { claim: None, .. } => Some(RequestKind::Abort { case, reason }),
             Phase::GivingBack { .. } => None,
             _ => Some(RequestKind::Abort { case, reason }),

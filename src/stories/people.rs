@@ -85,6 +85,13 @@ impl StoryRunner {
             rest => (self.newest_open_case().await?, rest),
         };
         let case = || open.as_ref().map(|case| case.id).unwrap_or(CaseId(0));
+        let done = |note: &str, option: &str| RequestKind::Done {
+            case: case(),
+            note: note.to_owned(),
+            hands_off: option == "hands-off",
+            leave_guests: option == "leave-guests",
+            leave_containers: option == "leave-containers",
+        };
         let kind = match words {
             ["drain", node, options @ ..] => {
                 let (yes, shut_down) = parse_drain_options(options)?;
@@ -109,16 +116,10 @@ impl StoryRunner {
             ["approve"] => RequestKind::Approve { case: case(), hash: pending_plan_hash(open.as_ref())? },
             ["approve", hash] => RequestKind::Approve { case: case(), hash: PlanHash((*hash).to_owned()) },
             ["abort", reason] => RequestKind::Abort { case: case(), reason: (*reason).to_owned() },
-            ["done"] => RequestKind::Done { case: case(), note: String::new(), hands_off: false, leave_guests: false },
-            ["done", "leave-guests"] => {
-                RequestKind::Done { case: case(), note: String::new(), hands_off: false, leave_guests: true }
-            }
-            ["done", note] => {
-                RequestKind::Done { case: case(), note: (*note).to_owned(), hands_off: false, leave_guests: false }
-            }
-            ["hands-off"] => {
-                RequestKind::Done { case: case(), note: String::new(), hands_off: true, leave_guests: false }
-            }
+            ["done"] => done("", ""),
+            ["done", option @ ("leave-guests" | "leave-containers")] => done("", option),
+            ["done", note] => done(note, ""),
+            ["hands-off"] => done("", "hands-off"),
             ["note", text] => RequestKind::Note { case: case(), text: (*text).to_owned(), call: false },
             ["call", text] => RequestKind::Note { case: case(), text: (*text).to_owned(), call: true },
             ["retire", reason] => RequestKind::Retire { case: case(), reason: (*reason).to_owned(), hands_off: false },
@@ -135,7 +136,7 @@ impl StoryRunner {
         };
         let technician = match &kind {
             RequestKind::Conversation { action, .. } => !action.is_by_operator(),
-            other => matches!(other, RequestKind::Done { leave_guests: false, .. }),
+            other => matches!(other, RequestKind::Done { leave_guests: false, leave_containers: false, .. }),
         };
         let by = Person::from(person.unwrap_or(if technician { "technician" } else { "operator" }));
         self.request_count += 1;

@@ -145,7 +145,13 @@ async fn the_technicians_forms_become_requests_for_that_case() {
     );
     assert_eq!(
         asked[4..],
-        [RequestKind::Done { case: CaseId(7), note: "new fan".into(), hands_off: false, leave_guests: false }]
+        [RequestKind::Done {
+            case: CaseId(7),
+            note: "new fan".into(),
+            hands_off: false,
+            leave_guests: false,
+            leave_containers: false
+        }]
     );
 }
 

@@ -124,7 +124,13 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
         },
         RequestKind::Approve { case, hash: PlanHash("0123456789ab".into()) },
         RequestKind::Abort { case, reason: reason.clone() },
-        RequestKind::Done { case, note: reason.clone(), hands_off: false, leave_guests: false },
+        RequestKind::Done {
+            case,
+            note: reason.clone(),
+            hands_off: false,
+            leave_guests: false,
+            leave_containers: false,
+        },
         RequestKind::Note { case, text: reason.clone(), call: false },
         RequestKind::Conversation {
             case,

@@ -161,8 +161,14 @@ async fn a_guest_frozen_by_a_corosync_outage_pages_within_a_minute_and_finally_r
     lab.run_until("the hand-over", |_, events| events.iter().any(is_handover)).await;
     lab.submit_request(RequestKind::Abort { case: pitlane::model::ids::CaseId(1), reason: "tried".into() }).await;
     let case = pitlane::model::ids::CaseId(1);
-    lab.submit_request(RequestKind::Done { case, note: "untouched".into(), hands_off: true, leave_guests: false })
-        .await;
+    lab.submit_request(RequestKind::Done {
+        case,
+        note: "untouched".into(),
+        hands_off: true,
+        leave_guests: false,
+        leave_containers: false,
+    })
+    .await;
     lab.run_until("everything is home", |world, events| {
         world.is_in_initial_state(guest)
             && events.iter().any(|entry| matches!(entry, JournalEvent::Case(CaseEvent::Closed { .. })))

@@ -53,6 +53,9 @@ pub struct DoneArgs {
     /// Return only the node: the moved guests stay where they are, unless HA moves them back.
     #[arg(long)]
     pub leave_guests: bool,
+    /// Return only the VMs: running containers stay where they are, so they do not restart again, unless HA moves them back.
+    #[arg(long, conflicts_with = "leave_guests")]
+    pub leave_containers: bool,
     #[command(flatten)]
     pub wait: WaitArgs,
 }

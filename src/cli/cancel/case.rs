@@ -129,8 +129,14 @@ impl Cancellation<'_> {
             return Err(CliError::new(CliExit::Waiting, text));
         }
         if matches!(self.client.fetch_case(*id).await?.case.phase, Phase::HandedOver { claim: None, .. }) {
-            self.submit(RequestKind::Done { case: *id, note: String::new(), hands_off: true, leave_guests: false })
-                .await?;
+            self.submit(RequestKind::Done {
+                case: *id,
+                note: String::new(),
+                hands_off: true,
+                leave_guests: false,
+                leave_containers: false,
+            })
+            .await?;
         }
         Ok(())
     }
@@ -145,8 +151,14 @@ impl Cancellation<'_> {
             let case = &view.case;
             // The case was handed over only after the person had said that nobody works on the server.
             if std::mem::take(&mut is_hands_off) && may_somebody_work_on_server(case) {
-                self.submit(RequestKind::Done { case: id, note: String::new(), hands_off: true, leave_guests: false })
-                    .await?;
+                self.submit(RequestKind::Done {
+                    case: id,
+                    note: String::new(),
+                    hands_off: true,
+                    leave_guests: false,
+                    leave_containers: false,
+                })
+                .await?;
                 continue;
             }
             // The node was handed over while the person answered the first question.

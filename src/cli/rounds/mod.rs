@@ -38,6 +38,9 @@ pub enum RoundCommand {
     Plan {
         /// The file that describes the update; `pitlane files round.example.yaml` prints an example.
         file: Option<PathBuf>,
+        /// Move containers to updated nodes and leave them there, so that most restart once instead of twice.
+        #[arg(long)]
+        leave_containers: bool,
     },
     /// Start a rolling update; it shows its plan and waits for approval.
     ///
@@ -47,6 +50,9 @@ pub enum RoundCommand {
     Start {
         /// The file that describes the update; `pitlane files round.example.yaml` prints an example.
         file: Option<PathBuf>,
+        /// Move containers to updated nodes and leave them there, so that most restart once instead of twice.
+        #[arg(long)]
+        leave_containers: bool,
         /// Approve the plan in advance, whatever it is.
         #[arg(long)]
         yes: bool,
@@ -148,14 +154,17 @@ pub enum RoundCommand {
 pub(crate) async fn run_round_command(global: &GlobalArgs, command: &RoundCommand, printer: Printer) -> CliResult {
     let make_client = || ServiceClient::new(global);
     let request = match command.clone() {
-        RoundCommand::Plan { file } => return show_plan(global, file.as_deref(), printer).await,
-        RoundCommand::Start { file: None, yes, at, wait, timeout } => {
-            let options = without_file::StartOptions { yes, at, wait, timeout };
+        RoundCommand::Plan { file, leave_containers } => {
+            return show_plan(global, file.as_deref(), leave_containers, printer).await;
+        }
+        RoundCommand::Start { file: None, leave_containers, yes, at, wait, timeout } => {
+            let options = without_file::StartOptions { leave_containers, yes, at, wait, timeout };
             return without_file::start_upgrade_of_all_nodes(global, options, printer).await;
         }
-        RoundCommand::Start { file: Some(file), yes, at, wait, timeout } => {
+        RoundCommand::Start { file: Some(file), leave_containers, yes, at, wait, timeout } => {
             let path = file.to_string_lossy().into_owned();
-            let (file, is_schedule) = read_round_or_schedule_file(&make_client, &file).await?;
+            let (mut file, is_schedule) = read_round_or_schedule_file(&make_client, &file).await?;
+            file.leave_containers |= leave_containers;
             if is_schedule {
                 let text = message!("this file describes a schedule; save it: [pitlane update schedule add {path}]");
                 return Err(CliError::new(CliExit::Usage, text));
@@ -201,12 +210,20 @@ pub(crate) async fn run_round_command(global: &GlobalArgs, command: &RoundComman
     Ok(CliExit::Done)
 }
 
-async fn show_plan(global: &GlobalArgs, path: Option<&Path>, printer: Printer) -> CliResult {
+async fn show_plan(global: &GlobalArgs, path: Option<&Path>, leave_containers: bool, printer: Printer) -> CliResult {
     let make_client = || ServiceClient::new(global);
-    let (file, is_schedule) = match path {
+    let (mut file, is_schedule) = match path {
         Some(path) => read_round_or_schedule_file(&make_client, path).await?,
         None => (without_file::describe_upgrade_of_all_nodes(global)?, false),
     };
+    let needs_option = leave_containers && !file.leave_containers;
+    if needs_option && is_schedule {
+        return Err(CliError::new(
+            CliExit::Usage,
+            "this file describes a schedule; write leave_containers: true in it",
+        ));
+    }
+    file.leave_containers |= leave_containers;
     let view = fetch_preview(global, &file).await?;
 
     let path = path.map(|path| path.to_string_lossy().into_owned());
@@ -215,7 +232,7 @@ async fn show_plan(global: &GlobalArgs, path: Option<&Path>, printer: Printer) -
             message!("This is what the schedule would do today. Save it: [pitlane update schedule add {path}]\n")
         }
         // The plan is worth showing even if the advice cannot be read.
-        path => describe_how_to_start(&make_client()?, &file, path).await.unwrap_or_default(),
+        path => describe_how_to_start(&make_client()?, &file, path, needs_option).await.unwrap_or_default(),
     };
     printer.print_prose(&view, || if view.is_refused() { Message::from(&view) } else { Message::from(&view) + start });
     Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done })
@@ -234,6 +251,7 @@ async fn describe_how_to_start(
     client: &ServiceClient,
     file: &RoundFile,
     path: Option<String>,
+    needs_option: bool,
 ) -> Result<Message, CliError> {
     if is_observing(client).await? {
         return Ok(message!("It cannot start in mode observe. To allow it, set mode: approve.\n"));
@@ -246,6 +264,8 @@ async fn describe_how_to_start(
     }
 
     Ok(match path {
+        Some(path) if needs_option => message!("Start it: [pitlane update start {path} --leave-containers]\n"),
+        None if needs_option => message!("Start it: [pitlane update start --leave-containers]\n"),
         Some(path) => message!("Start it: [pitlane update start {path}]\n"),
         None => message!("Start it: [pitlane update start]\n"),
     })

@@ -21,6 +21,7 @@ const ROUND_NAME: &str = "upgrade";
 const OTHER_SETTINGS: &str = "Other settings need a file: pitlane files round.example.yaml prints one";
 
 pub(super) struct StartOptions {
+    pub leave_containers: bool,
     pub yes: bool,
     pub at: Option<TimeArg>,
     pub wait: bool,
@@ -38,9 +39,9 @@ pub(super) async fn start_upgrade_of_all_nodes(
     options: StartOptions,
     printer: Printer,
 ) -> CliResult {
-    let StartOptions { yes, at, wait, timeout } = options;
+    let StartOptions { leave_containers, yes, at, wait, timeout } = options;
     // The command that makes the key also offers to start the service, so it comes first.
-    let file = describe_upgrade_of_all_nodes(global)?;
+    let file = RoundFile { leave_containers, ..describe_upgrade_of_all_nodes(global)? };
 
     let client = ServiceClient::new(global)?;
     let rounds: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;

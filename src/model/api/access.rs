@@ -12,7 +12,9 @@ impl AccessRight {
     /// The right that a request needs.
     pub fn required_for(request: &RequestKind) -> Self {
         match request {
-            RequestKind::Done { leave_guests: true, .. } => Self::Operate,
+            RequestKind::Done { leave_guests: true, .. } | RequestKind::Done { leave_containers: true, .. } => {
+                Self::Operate
+            }
             RequestKind::Done { .. } | RequestKind::Note { .. } | RequestKind::Vendor { .. } => Self::Report,
             RequestKind::Conversation { action, .. } if action.is_by_operator() => Self::Operate,
             RequestKind::Conversation { .. } => Self::Report,

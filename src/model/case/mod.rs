@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use conversation::{ConversationState, OpenMessage, SheetLink};
 pub use ending::CaseEnding;
-pub use guest_choices::GuestChoices;
+pub use guest_choices::{GuestChoices, MovedContainer, MovedContainerState};
 use parts::CaseHardware;
 pub use phase_name::PhaseName;
 use rounds::{NodeWork, WorkStage};

@@ -50,6 +50,12 @@ pub enum ReturnEvent {
         name: String,
         why: String,
     },
+    /// A container that was to be left on its current node returns after all.
+    NotLeft {
+        guest: GuestId,
+        name: String,
+        why: String,
+    },
     /// Somebody else stopped the guest while it was away from its home node. It returns home stopped.
     StoppedByOwner {
         guest: GuestId,
@@ -83,6 +89,7 @@ impl ToMessage for ReturnEvent {
             }
             Self::StaysAway { guest, name, why } => message!("Guest {guest} ({name}) stays where it is: {why}."),
             Self::LeftThere { guest, name, why } => message!("Guest {guest} ({name}) is left where it is: {why}."),
+            Self::NotLeft { guest, name, why } => message!("Guest {guest} ({name}) is not left where it is: {why}."),
             Self::StoppedByOwner { guest, name, node, has_no_task: true } => {
                 message!("Guest {guest} ({name}) has shut itself down or crashed on {node}; it will return stopped.")
             }

@@ -50,6 +50,10 @@ pub struct RoundPlan {
     pub filesystems: MultiMdsFilesystems,
     #[serde(default, skip_serializing_if = "TimingChanges::is_zero")]
     pub timing_changes: TimingChanges,
+    /// The containers that `leave_containers` spares their second restart, whether or not it is set. It is a forecast,
+    /// which takes for granted that the updated nodes have room.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub containers_to_leave: BTreeSet<GuestId>,
 }
 
 /// The guests that are interrupted, and how.
@@ -102,6 +106,9 @@ pub struct RoundNodePlan {
     /// How long each guest that restarts is down each time.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub restart_pauses: BTreeMap<GuestId, Period>,
+    /// The containers that could not stay on every other node, each with the nodes on which it could.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub limited_containers: BTreeMap<GuestId, BTreeSet<NodeName>>,
     #[serde(default, skip_serializing_if = "CephRank::is_other")]
     pub ceph_rank: CephRank,
     /// The node is updated while its guests run.
@@ -121,6 +128,29 @@ impl RoundPlan {
         bytes.extend(self.in_place.iter().flat_map(|node| format!("\nin place {node}").into_bytes()));
         self.timing_changes.append_to_hash_input(&mut bytes);
         PlanHash(hex::encode(Sha256::digest(bytes)))
+    }
+
+    pub fn describe_downtime(&self, file: &RoundFile) -> String {
+        if !file.leave_containers || self.containers_to_leave.is_empty() {
+            return self.downtime.describe_downtime();
+        }
+
+        let left = format_guest_ids(&Vec::from_iter(self.containers_to_leave.iter().copied()));
+        let once = format!("restarted once, and left on an updated node if one has room: {left}");
+        let mut others = self.downtime.clone();
+        others.0.retain(|id, _| !self.containers_to_leave.contains(id));
+        if others.0.is_empty() { once } else { format!("{}; {once}", others.describe_downtime()) }
+    }
+
+    /// What `leave_containers` would save, if it is not set.
+    pub fn describe_restarts_saved(&self, file: &RoundFile) -> Option<String> {
+        if file.leave_containers || self.containers_to_leave.is_empty() {
+            return None;
+        }
+
+        let usual = 2 * self.downtime.list_restarted_containers().count();
+        let fewer = usual.saturating_sub(self.containers_to_leave.len());
+        Some(format!("{} of containers instead of {usual}", format_count(fewer, "restart")))
     }
 
     /// Whether approving this plan also approves `other`, because it does the same or less.
@@ -189,6 +219,10 @@ impl PlannedDowntime {
             .filter(|(ids, _)| !ids.is_empty());
         let all: Vec<String> = kinds.map(|(ids, words)| format!("{words}: {}", format_guest_ids(&ids))).collect();
         if all.is_empty() { "no guest stops".to_owned() } else { all.join("; ") }
+    }
+
+    pub fn list_restarted_containers(&self) -> impl Iterator<Item = GuestId> {
+        self.0.iter().filter(|(_, kind)| **kind != DowntimeKind::Off).map(|(id, _)| *id)
     }
 
     fn guests_with_downtime(&self, kind: DowntimeKind) -> Vec<GuestId> {

@@ -27,6 +27,9 @@ pub struct GuestOutcome {
     pub stopped_in_place: BTreeSet<GuestId>,
     /// The number of guests that stayed on other nodes.
     pub not_returned: usize,
+    /// The containers that were left on updated nodes by choice. `not_returned` does not count them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub left_containers: BTreeMap<GuestId, NodeName>,
 }
 
 /// One line of a round's summary, such as `Rebooted: 6 nodes`.
@@ -127,7 +130,9 @@ impl Round {
             all.disrupted.extend(outcome.disrupted);
             all.stopped_in_place.extend(outcome.stopped_in_place);
             all.not_returned += outcome.not_returned;
+            all.left_containers.extend(outcome.left_containers);
         }
+        all.downtime.0.retain(|id, _| !all.left_containers.contains_key(id));
         if all == GuestOutcome::default() {
             return (!self.completion_times().is_empty()).then(|| "none stopped".to_owned());
         }
@@ -136,11 +141,12 @@ impl Round {
         let count =
             |label: &str, count: usize| (count > 0).then(|| format!("{label}: {}", format_count(count, "guest")));
         let parts = [
-            (all.downtime.0.is_empty() && disrupted.is_empty() && stopped.is_empty())
+            (all.downtime.0.is_empty() && all.left_containers.is_empty() && disrupted.is_empty() && stopped.is_empty())
                 .then(|| "none stopped".to_owned()),
             (!stopped.is_empty()).then(|| format!("stopped during an installation: {}", format_guest_ids(&stopped))),
             (!disrupted.is_empty()).then(|| format!("did not run after a move: {}", format_guest_ids(&disrupted))),
             (!all.downtime.0.is_empty()).then(|| all.downtime.describe_downtime()),
+            describe_left_containers(&all.left_containers),
             count("moved while running", all.moved_live),
             count("not back on the original node", all.not_returned),
         ];
@@ -158,6 +164,17 @@ impl Round {
             by_reason.iter().map(|(why, nodes)| format!("{} ({why})", format_list(nodes))).collect();
         (!parts.is_empty()).then(|| parts.join("; "))
     }
+}
+
+fn describe_left_containers(new_nodes: &BTreeMap<GuestId, NodeName>) -> Option<String> {
+    let mut by_node: BTreeMap<&NodeName, Vec<GuestId>> = BTreeMap::new();
+    for (id, node) in new_nodes {
+        by_node.entry(node).or_default().push(*id);
+    }
+
+    let parts =
+        by_node.iter().map(|(node, ids)| format!("restarted once and left on {node}: {}", format_guest_ids(ids)));
+    (!by_node.is_empty()).then(|| parts.collect::<Vec<_>>().join("; "))
 }
 
 impl RoundNode {

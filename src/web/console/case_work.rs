@@ -6,6 +6,7 @@ use pitlane_model::api::views::CaseView;
 use pitlane_model::case::time_box::TimeBox;
 use pitlane_model::case::{Case, DoneClaim, Phase, Worker};
 use pitlane_model::message::Message;
+use pitlane_model::observed::GuestKind;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::time::{Time, age_at};
 
@@ -49,7 +50,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
                     (render_case_decision_form(&web_state.base_path(), case, "done", "", html! {
                         label { "What was done" input name="text" maxlength="400"; }
                         @if case.pending_cancellation().is_some() { label.pick { input type="checkbox" name="hands_off" value="yes"; span { "Nobody works on the server any more" } } }
-                        @if caller.role.has_right(AccessRight::Operate) && case.in_place.is_none() { (render_choice_to_leave_guests(case)) }
+                        @if caller.role.has_right(AccessRight::Operate) && case.in_place.is_none() { (render_choices_to_leave_guests(case)) }
                         button.btn.main.wide { "It is done" }
                     }))
                 }
@@ -58,11 +59,19 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
     }
 }
 
-fn render_choice_to_leave_guests(case: &Case) -> Markup {
-    html! { label.pick { input type="checkbox" name="leave_guests" value="yes"; span {
-        "Leave the moved guests where they are"
-        @if let Some(by_ha) = case.describe_guests_that_ha_returns() { br; small.dim { (by_ha.to_string()) } }
-    } } }
+fn render_choices_to_leave_guests(case: &Case) -> Markup {
+    let choice = |field: &str, words: &str, kind| {
+        html! { label.pick { input type="checkbox" name=(field) value="yes"; span {
+            (words)
+            @if let Some(by_ha) = case.describe_guests_that_ha_returns(kind) { br; small.dim { (by_ha.to_string()) } }
+        } } }
+    };
+    html! {
+        (choice("leave_guests", "Leave the moved guests where they are", None))
+        @if !case.guest_choices.moved_containers.is_empty() {
+            (choice("leave_containers", "Leave only the containers, so that they do not restart again", Some(GuestKind::Lxc)))
+        }
+    }
 }
 
 fn render_done_claim(claim: &DoneClaim, now: Time) -> Markup {

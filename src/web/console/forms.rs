@@ -34,6 +34,7 @@ pub(crate) struct RequestForm {
     /// The guests to shut down instead of moving them.
     shut_down: String,
     leave_guests: Option<String>,
+    leave_containers: Option<String>,
     hands_off: Option<String>,
     call: Option<String>,
     emergency: Option<String>,
@@ -57,6 +58,7 @@ pub(crate) async fn submit_case_form(
             note: text,
             hands_off: fields.hands_off.is_some(),
             leave_guests: fields.leave_guests.is_some(),
+            leave_containers: fields.leave_containers.is_some(),
         },
         "note" => RequestKind::Note { case, text, call: fields.call.is_some() },
         "accept" => RequestKind::Accept { case, part: fields.part, reason: text },

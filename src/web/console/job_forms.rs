@@ -172,7 +172,13 @@ async fn process_checklist(
         return Ok(NextPage::ConfirmDone(render_done_confirmation(&sheet_url, key, &left, text)));
     }
     if is_done {
-        let request = RequestKind::Done { case: case.id, note: text.to_owned(), hands_off, leave_guests: false };
+        let request = RequestKind::Done {
+            case: case.id,
+            note: text.to_owned(),
+            hands_off,
+            leave_guests: false,
+            leave_containers: false,
+        };
         last = Some(submit_as_technician(web_state, request, key).await?);
     }
     match last {

@@ -135,6 +135,7 @@ impl<'a> RoundFields<'a> {
         file.order = nodes("order");
         file.except = nodes("except");
         file.script = self.given_text("script").filter(|_| file.work == RoundWork::Script).map(str::to_owned);
+        file.leave_containers = self.given_text("leave_containers").is_some();
         file.when = self.given_text("when").map(Into::into);
         file.check = self.given_text("check").map(str::to_owned);
         file.check_within = self.parse_field("check_within", read_duration).filter(|_| file.check.is_some());
@@ -218,6 +219,7 @@ impl<'a> RoundFields<'a> {
             div {
                 (self.render_checkbox("refresh", "Refresh the package lists before planning"))
                 (self.render_checkbox("in_place", "Update a node in place, without a drain, if nothing restarts that guests depend on"))
+                (self.render_checkbox("leave_containers", "Leave containers on updated nodes, so that most restart once instead of twice"))
             }
             // The mistakes and choices of a form that was sent must be in sight.
             details.fold open[self.was_sent()] { summary { "More" } div.cards.fields {
@@ -278,7 +280,9 @@ pub(super) fn fill_round_fields(file: &RoundFile, others: Vec<(String, String)>)
         ("back_within", file.back_within.to_string()),
     ];
     let goes_on = GO_ON_BOXES.map(|(condition, field, _)| (field, !file.stop_on.contains(&condition)));
-    let boxes = [("refresh", file.refresh), ("in_place", file.in_place)].into_iter().chain(goes_on);
+    let boxes = [("refresh", file.refresh), ("in_place", file.in_place), ("leave_containers", file.leave_containers)]
+        .into_iter()
+        .chain(goes_on);
     fields.extend(boxes.filter(|(_, is_ticked)| *is_ticked).map(|(field, _)| (field, "yes".to_owned())));
     TypedFields(fields.into_iter().map(|(field, value)| (field.to_owned(), value)).chain(others).collect())
 }

@@ -10,7 +10,11 @@ use super::{api_get_request, body_text, console_form_request, send_request};
 #[tokio::test]
 async fn the_forms_store_the_choices() {
     let fixture = web_fixture();
-    for (path, body) in [("/drain", "node=pve1&shut_down=102%2C+101"), ("/cases/7/done", "leave_guests=yes")] {
+    for (path, body) in [
+        ("/drain", "node=pve1&shut_down=102%2C+101"),
+        ("/cases/7/done", "leave_guests=yes"),
+        ("/cases/7/done", "leave_containers=yes"),
+    ] {
         let answer = send_request(&fixture, console_form_request(path, "operate", "same-origin", body)).await;
         assert_eq!(answer.status(), StatusCode::SEE_OTHER, "{path}");
     }
@@ -18,6 +22,7 @@ async fn the_forms_store_the_choices() {
     let stored = fixture.store.stored_requests();
     assert_eq!(stored[0].ask.guests_to_shut_down(), &[GuestId(101), GuestId(102)].into());
     assert!(matches!(stored[1].ask, RequestKind::Done { leave_guests: true, .. }), "{stored:?}");
+    assert!(matches!(stored[2].ask, RequestKind::Done { leave_guests: false, leave_containers: true, .. }));
 }
 
 #[tokio::test]

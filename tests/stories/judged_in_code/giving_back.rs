@@ -171,7 +171,13 @@ async fn run_until_case_closes(runner: &mut StoryRunner, case: &Case) -> String 
         }
         if matches!(now.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. }) && runner.events.is_empty() {
             request_count += 1;
-            let what = RequestKind::Done { case: case.id, note: String::new(), hands_off: true, leave_guests: false };
+            let what = RequestKind::Done {
+                case: case.id,
+                note: String::new(),
+                hands_off: true,
+                leave_guests: false,
+                leave_containers: false,
+            };
             let request = OperatorRequest {
                 id: RequestId(format!("enough-{request_count}")),
                 by: Person::from("technician"),

@@ -3,6 +3,7 @@
 
 mod backup_block;
 mod confirmed_drain;
+mod container_restarts;
 #[path = "../crash/mod.rs"]
 mod crash;
 mod expired_steps;

@@ -176,8 +176,13 @@ impl TimedCluster {
     }
 
     pub(super) async fn report_done(&self) {
-        let ask =
-            RequestKind::Done { case: CaseId(1), note: "installed".into(), hands_off: false, leave_guests: false };
+        let ask = RequestKind::Done {
+            case: CaseId(1),
+            note: "installed".into(),
+            hands_off: false,
+            leave_guests: false,
+            leave_containers: false,
+        };
         self.submit_request("done", ask).await;
     }
 

@@ -29,6 +29,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Show the newest case of a node", "pitlane show pve2"),
     ("Show a case by its number", "pitlane show 12"),
     ("Upgrade all nodes, one at a time", "pitlane update start"),
+    ("The same, with one restart for most containers", "pitlane update start --leave-containers"),
     ("See what a rolling update would do", "pitlane update plan december.yaml"),
     ("Start it", "pitlane update start december.yaml"),
     ("See how far the newest one is", "pitlane update show"),

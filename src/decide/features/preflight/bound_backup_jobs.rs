@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use pitlane_model::case::Case;
-use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{JobCalendarEvent, JobGuests, ScheduledBackupJob};
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{JobCalendarEvent, ScheduledBackupJob};
 use pitlane_model::plan::Plan;
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::Policy;
@@ -14,6 +14,7 @@ use pitlane_model::wait::BackupWait;
 
 use super::context::CheckContext;
 use super::window::next_opening_and_wait;
+use crate::rules::drain_plan::is_left_out_of_backups_on;
 use crate::view::{DecisionView, LastReading, Reading};
 
 /// Proxmox's scheduler looks for due jobs once a minute. The job's task holds the drain up from then on.
@@ -55,25 +56,13 @@ fn list_guests_left_out(
     plan: &Plan,
     view: &DecisionView,
 ) -> Vec<GuestId> {
-    let is_taken_on = |id: GuestId, node: &NodeName| {
-        let mut there = jobs.iter().filter(|other| other.job.node.as_ref().is_none_or(|only| only == node));
-        there.any(|other| may_include(&other.job.guests, id, view))
-    };
-
     let ours = plan.moves.iter().filter(|planned| planned.from.is_none()).map(|planned| (planned.guest, &planned.to));
     let by_ha = plan.ha.iter().flat_map(|(id, nodes)| nodes.iter().map(|node| (*id, node)));
-    let left_out =
-        ours.chain(by_ha).filter(|(id, to)| may_include(&bound.job.guests, *id, view) && !is_taken_on(*id, to));
+    let left_out = ours.chain(by_ha).filter(|(id, to)| is_left_out_of_backups_on(*id, to, bound, jobs, view));
     let mut guests: Vec<GuestId> = left_out.map(|(id, _)| id).collect();
     guests.sort_unstable();
     guests.dedup();
     guests
-}
-
-/// Proxmox reveals a guest's pool only with `Pool.Audit`, so a guest without a known pool may be in any.
-fn may_include(selection: &JobGuests, id: GuestId, view: &DecisionView) -> bool {
-    let pool = view.listed_guest(id).if_known("it may be in any pool").and_then(|guest| guest.pool.as_deref());
-    selection.includes(id, pool) || (pool.is_none() && matches!(selection, JobGuests::Pool(_)))
 }
 
 struct WorkTiming<'a> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, GuestKind, PowerState};
 use pitlane_model::rounds::{Round, RoundNode, RoundNodeState};
 use pitlane_model::rules::rounds::RoundFile;
@@ -15,7 +15,7 @@ use crate::view::DecisionView;
 
 /// A node that has work to do, with the guests that run on it.
 pub(super) struct NodeToUpdate {
-    pub name: NodeName,
+    name: NodeName,
     /// Only nodes of the same group may change places.
     group: usize,
     vms: usize,
@@ -69,12 +69,16 @@ fn count_running_guests(kind: GuestKind, node: &NodeName, cluster: &ClusterSnaps
 }
 
 /// Each first node is the emptiest of those that add most to what the ones before it try. A VM counts for more than a
-/// container.
-pub(super) fn put_first_nodes_in_front<'n>(file: &RoundFile, nodes: &'n [NodeToUpdate]) -> Vec<&'n NodeToUpdate> {
+/// container. If containers are left on updated nodes, only those of the very first node restart twice, so it has the
+/// fewest.
+fn put_first_nodes_in_front<'n>(file: &RoundFile, nodes: &'n [NodeToUpdate]) -> Vec<&'n NodeToUpdate> {
     let mut order: Vec<&NodeToUpdate> = nodes.iter().collect();
     let first_count = count_first_nodes(file, order.len());
 
-    for position in 0..first_count {
+    if file.leave_containers {
+        move_best_to_front(&mut order, |node| (first_count > 0 && node.vms == 0, node.containers));
+    }
+    for position in usize::from(file.leave_containers)..first_count {
         let (before, rest) = order.split_at_mut(position);
         let needs_vm = before.iter().all(|node| node.vms == 0);
         let needs_container = before.iter().all(|node| node.containers == 0);
@@ -125,4 +129,22 @@ pub(super) fn describe_untried_guests(file: &RoundFile, nodes: &[NodeToUpdate]) 
     let names = format_list(first.iter().map(|node| &node.name));
     let wait = file.first.soak;
     Some(format!("no {untried} runs on {names}, so {untried}s are not tried in the first soak of {wait}"))
+}
+
+/// The containers for which a suitable node is updated before their own, in the order that `leave_containers` gives.
+pub(super) fn list_containers_to_leave(round: &Round, nodes: &[NodeToUpdate]) -> BTreeSet<GuestId> {
+    let file = RoundFile { leave_containers: true, ..round.file.clone() };
+    let done = round.nodes.iter().filter(|entry| entry.done_at().is_some());
+    let mut updated: BTreeSet<NodeName> = done.map(|entry| entry.node.clone()).collect();
+
+    let mut containers = BTreeSet::new();
+    for node in put_first_nodes_in_front(&file, nodes) {
+        let plan = round.nodes.iter().find(|entry| entry.node == node.name).and_then(|entry| entry.plan.as_ref());
+        if let Some(plan) = plan.filter(|_| !updated.is_empty()) {
+            let has_place = |id: &GuestId| plan.limited_containers.get(id).is_none_or(|fit| !fit.is_disjoint(&updated));
+            containers.extend(plan.downtime.list_restarted_containers().filter(has_place));
+        }
+        updated.insert(node.name.clone());
+    }
+    containers
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::rounds::WorkResult;
-use pitlane_model::ids::{NodeName, Person};
+use pitlane_model::ids::{GuestId, NodeName, Person};
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::software::{NodeSoftware, PROXMOX_PACKAGE};
 use pitlane_model::plan::PlanEffect;
@@ -21,7 +21,7 @@ use super::ceph_order::{add_multi_mds_filesystems, ceph_order_warnings, changes_
 use super::drain_obstacles::{DrainObstacles, judge_missing_targets};
 use super::in_place_update::plan_node_in_place;
 use super::kept_back::{describe_unmet_dependencies, kept_back_packages, why_node_stays_behind};
-use super::node_order::{describe_untried_guests, sort_nodes};
+use super::node_order::{describe_untried_guests, list_containers_to_leave, sort_nodes};
 use super::obstacles::obstacle_warnings;
 use super::own_check::reason_to_refuse_check;
 use super::planned_work::add_planned_work_warnings;
@@ -39,6 +39,7 @@ use super::warnings::{NodesByMessage, RoundWarning, put_marked_warnings_first};
 use crate::features::preflight::{find_staged_network_changes, verdict_and_plan};
 use crate::rules::cluster_needs::is_off_on_purpose;
 use crate::rules::consent::UpdateWarning;
+use crate::rules::drain_plan::list_limited_containers;
 use crate::rules::own_guest::find_guest_running_pitlane;
 use crate::rules::placement::proxmox_version::{is_older_release, would_drop_guest_identity};
 use crate::view::DecisionView;
@@ -216,6 +217,11 @@ pub(super) fn plan_round(context: &mut RoundContext) -> Result<(), Wait> {
     if let Some(text) = describe_untried_guests(&file, &nodes_to_update).filter(|_| !round.has_begun()) {
         RoundWarning::new(UpdateWarning::GuestsNotTried, text).add_to_plan(&mut plan);
     }
+    plan.containers_to_leave = list_containers_to_leave(round, &nodes_to_update);
+    if file.leave_containers && may_balancer_move_any(&plan.containers_to_leave, view)? {
+        let text = "HA's balancer (ha-auto-rebalance) may move and restart the containers that are left again";
+        RoundWarning::new(UpdateWarning::BalancerMovesContainers, text.to_owned()).add_to_plan(&mut plan);
+    }
     let one_way_guests = describe_one_way_guests(&plan, &all);
     add_planned_work_warnings(&mut plan, round, one_way_guests, view);
     add_precedent_warnings(&mut plan, round, view)?;
@@ -236,6 +242,11 @@ pub(super) fn plan_round(context: &mut RoundContext) -> Result<(), Wait> {
         context.end_round(RoundEnding::Refused);
     }
     Ok(())
+}
+
+fn may_balancer_move_any(guests: &BTreeSet<GuestId>, view: &DecisionView) -> Result<bool, Wait> {
+    let rules = view.ha_rules()?;
+    Ok(rules.auto_rebalance && guests.iter().any(|id| rules.resources.contains_key(id)))
 }
 
 fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Result<RoundNodePlan, Wait> {
@@ -267,6 +278,7 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
         downtime: PlannedDowntime::from_plan(&plan, Some(cluster)),
         effect: Some(PlanEffect::from_plan(&plan, Some(cluster))),
         restart_pauses: super::obstacles::restart_pauses(&plan, view),
+        limited_containers: list_limited_containers(&plan, view)?,
         runs_pitlane: own_guest.is_some(),
         needs_announcement: super::obstacles::needs_announcement(&plan, view),
         refusals: obstacles.refusals,

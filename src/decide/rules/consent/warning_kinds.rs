@@ -42,6 +42,8 @@ pub(crate) enum UpdateWarning {
     OnlyPreview,
     /// The first nodes run no VM or no container, and later ones do.
     GuestsNotTried,
+    /// HA may move the containers that are left on updated nodes.
+    BalancerMovesContainers,
 }
 
 impl UpdateWarning {
@@ -72,6 +74,8 @@ impl UpdateWarning {
             Self::OnlyPreview => Harmless,
             // No allowed order would try more. The first of these guests that fails after its move halts the update.
             Self::GuestsNotTried => Harmless,
+            // It does so without an update too, and each drain has its own warning of it.
+            Self::BalancerMovesContainers => Harmless,
         }
     }
 }

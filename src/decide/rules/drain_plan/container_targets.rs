@@ -1,5 +1,5 @@
-//! Narrows the targets of containers in the drain of a rolling update. Each move restarts a container, so only one tries
-//! an updated node, also if HA manages them.
+//! Narrows the targets of containers in the drain of a rolling update. Each move restarts a container. So they go to
+//! nodes on which they can stay, if the update leaves them there; and only one tries an updated node, also under HA.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,10 +10,11 @@ use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::wait::Wait;
 
 use super::PlanWithProblems;
+use super::new_homes::list_new_homes;
 use crate::rules::ha::{HaForecast, forecast_ha_moves, is_moved_by_ha, would_ha_keep_guest_on};
 use crate::rules::migratability::MigrationTargets;
 use crate::rules::own_guest::is_guest_running_pitlane;
-use crate::rules::targets::list_nodes_untried_by_containers;
+use crate::rules::targets::{list_nodes_that_keep_containers, list_nodes_untried_by_containers};
 use crate::view::DecisionView;
 
 /// The only nodes to which each of these containers may go. If HA manages it, pitlane requests its move.
@@ -33,12 +34,71 @@ pub(super) fn narrow_container_targets(
         return Ok(usual);
     }
 
-    let trials = choose_trial_containers(&usual, &ContainerTargets::new(), case, view)?;
+    let (planned, mut chosen) = match send_containers_to_new_homes(&usual, case, view, &plan_with)? {
+        Some(found) => found,
+        None => (usual, ContainerTargets::new()),
+    };
+
+    let trials = choose_trial_containers(&planned, &chosen, case, view)?;
     if trials.is_empty() {
-        return Ok(usual);
+        return Ok(planned);
     }
-    let narrowed = plan_with(&trials)?;
-    Ok(if is_no_worse(&narrowed, &usual) { narrowed } else { usual })
+    chosen.extend(trials);
+    let narrowed = plan_with(&chosen)?;
+    Ok(if is_no_worse(&narrowed, &planned) { narrowed } else { planned })
+}
+
+/// A plan in which as many containers as fit go to nodes on which they stay, and those targets.
+fn send_containers_to_new_homes(
+    usual: &PlanWithProblems,
+    case: &Case,
+    view: &DecisionView,
+    plan_with: &impl Fn(&ContainerTargets) -> Result<PlanWithProblems, Wait>,
+) -> Result<Option<(PlanWithProblems, ContainerTargets)>, Wait> {
+    let nodes = list_nodes_that_keep_containers(case, view);
+    if nodes.is_empty() {
+        return Ok(None);
+    }
+    let mut chosen = list_new_homes(&usual.plan, &nodes, view)?;
+    chosen.retain(|_, homes| !homes.is_empty());
+
+    // Each pass gives up at least one container, so the loop ends.
+    while !chosen.is_empty() {
+        let mut narrowed = plan_with(&chosen)?;
+        // Where HA puts its other guests depends on where these go.
+        if narrowed.guests_in_the_way.is_empty() && !narrowed.plan.ha_requests.is_empty() {
+            let mut fixed = chosen.clone();
+            fixed.extend(narrowed.plan.ha_requests.iter().map(|(id, to)| (*id, [to.clone()].into())));
+            narrowed = plan_with(&fixed)?;
+            if is_no_worse(&narrowed, usual) {
+                return Ok(Some((narrowed, fixed)));
+            }
+        } else if is_no_worse(&narrowed, usual) {
+            return Ok(Some((narrowed, chosen)));
+        }
+        give_up_containers(&mut chosen, &narrowed.guests_in_the_way, view)?;
+    }
+    Ok(None)
+}
+
+/// Gives up the containers that found no room. If the others are in the way of another guest, the largest quarter goes.
+fn give_up_containers(
+    chosen: &mut ContainerTargets,
+    unplaced: &BTreeSet<GuestId>,
+    view: &DecisionView,
+) -> Result<(), Wait> {
+    if chosen.keys().any(|id| unplaced.contains(id)) {
+        chosen.retain(|id, _| !unplaced.contains(id));
+        return Ok(());
+    }
+
+    let cluster = view.cluster()?;
+    let mut by_size: Vec<GuestId> = chosen.keys().copied().collect();
+    by_size.sort_by_key(|id| cluster.guests.get(id).map(|guest| guest.memory));
+    for id in &by_size[by_size.len() * 3 / 4..] {
+        chosen.remove(id);
+    }
+    Ok(())
 }
 
 fn is_no_worse(narrowed: &PlanWithProblems, usual: &PlanWithProblems) -> bool {

@@ -1,20 +1,24 @@
 //! The plan for one node: the one that is shown, approved and carried out.
 
+mod bound_backup_jobs;
 mod container_targets;
 mod departures;
 mod doubtful_targets;
 mod guest_placer;
 mod inner_networks;
+mod new_homes;
 mod one_way_moves;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(crate) use bound_backup_jobs::is_left_out_of_backups_on;
 pub(crate) use container_targets::may_request_ha_move;
 use container_targets::{ContainerTargets, forecast_moves_by_maintenance, narrow_container_targets};
 use departures::DeparturePlanner;
 use doubtful_targets::{avoid_doubtful_targets, warn_of_risks};
 use guest_placer::{GuestPlacer, PlacedGuests};
 use inner_networks::group_guests_by_inner_bridge;
+pub(crate) use new_homes::{find_tie_to_home, list_limited_containers};
 use one_way_moves::avoid_one_way_moves;
 use pitlane_model::case::Case;
 use pitlane_model::ids::{GuestId, NodeName};
@@ -174,6 +178,11 @@ fn build_plan(
     let canary = policy.respond.canary && case.is_none_or(|case| case.owed.guests.is_empty());
     let mut request = PlacementRequest { leaving: Some(node.clone()), targets, canary, ..PlacementRequest::default() };
     apply_prior_plan(&mut request, case, prior, cluster);
+
+    for (id, targets) in containers {
+        let others = cluster.nodes.keys().filter(|other| !targets.contains(*other));
+        request.lost.entry(*id).or_default().extend(others.map(|other| (other.clone(), "it cannot stay".to_owned())));
+    }
 
     let plan = Plan {
         maintenance: needs_ha_maintenance(view)?,

@@ -143,6 +143,24 @@ pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> R
     Ok(live.placement_from_result(&full))
 }
 
+/// The nodes whose loss could not be absorbed if these guests ran on these nodes, and all online nodes were in service.
+///
+/// # Errors
+/// The cluster or HA's rules are not observed.
+pub(crate) fn list_nodes_without_spare_if(
+    places: BTreeMap<GuestId, NodeName>,
+    view: &DecisionView,
+) -> Result<BTreeSet<NodeName>, Wait> {
+    let mut live = LivePlanInput::from_request(&PlacementRequest { promised: places, ..Default::default() }, view)?;
+    let cluster = view.cluster()?;
+    for (node, _) in live.placing.nodes.iter_mut().zip(&live.nodes).filter(|(_, name)| !cluster.is_online(name)) {
+        node.memory = 0;
+    }
+
+    let failing = pitlane_planner::list_nodes_without_spare(&live.placing);
+    Ok(failing.into_iter().map(|index| live.nodes[index].clone()).collect())
+}
+
 impl LivePlanInput {
     fn run_planner(&self) -> Result<PlannerResult, Wait> {
         plan_with_stable_targets(&self.placing, &self.timing, &self.options)

@@ -17,4 +17,4 @@ pub(crate) use lost_storage::{
 };
 pub(crate) use obstacle::MigrationObstacle;
 pub(crate) use old_disks::find_disabled_replication_to;
-pub(crate) use updated_nodes::list_nodes_untried_by_containers;
+pub(crate) use updated_nodes::{list_nodes_that_keep_containers, list_nodes_untried_by_containers};

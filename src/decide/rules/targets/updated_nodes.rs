@@ -15,6 +15,12 @@ fn updated_nodes<'a>(view: &DecisionView<'a>) -> impl Iterator<Item = &'a RoundN
     running.flat_map(|round| &round.nodes).filter(|entry| entry.done_at().is_some())
 }
 
+/// The nodes on which the containers of `case` stay: the updated ones, if its rolling update has `leave_containers`.
+pub(crate) fn list_nodes_that_keep_containers<'a>(case: &Case, view: &DecisionView<'a>) -> BTreeSet<&'a NodeName> {
+    let is_chosen = case.belongs_to_round() && view.state.round.as_ref().is_some_and(|it| it.file.leave_containers);
+    updated_nodes(view).filter(|_| is_chosen).map(|entry| &entry.node).filter(|node| **node != case.node).collect()
+}
+
 /// The updated nodes on which no container runs, apart from those that `case` has brought there. An update in place
 /// installs nothing that a container depends on.
 pub(crate) fn list_nodes_untried_by_containers<'a>(

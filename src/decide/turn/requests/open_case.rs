@@ -49,16 +49,21 @@ pub(super) fn apply_request_to_case(
             context.case.guest_choices.left_by = Some(by);
             Ok(())
         }
+        RequestKind::Done { leave_containers: true, .. } if context.case.is_reported_done() => {
+            context.case.guest_choices.containers_left_by = Some(by);
+            Ok(())
+        }
         RequestKind::Done { hands_off: false, .. } if is_back_empty_after_failure(context) => {
             let died = Handover::Died { at: context.case.phase.since() };
             context.case.phase = context.handed_over_phase(died, None);
             apply_request_to_case(request, context, decision)
         }
-        RequestKind::Done { note, hands_off, leave_guests, .. } => match &mut context.case.phase {
+        RequestKind::Done { note, hands_off, leave_guests, leave_containers, .. } => match &mut context.case.phase {
             // A cancelled case takes only "hands off", and any other only "done".
             Phase::HandedOver { claim, cancelled, .. } if *hands_off == cancelled.is_some() => {
                 *claim = Some(DoneClaim { by: by.clone(), at, note: note.clone(), source: ClaimSource::Here });
                 context.case.guest_choices.left_by = leave_guests.then(|| by.clone());
+                context.case.guest_choices.containers_left_by = leave_containers.then(|| by.clone());
                 let note = note.clone();
                 context.record_event(if *hands_off {
                     JournalEvent::Repair(RepairEvent::HandsOff { by })

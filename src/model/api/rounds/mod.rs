@@ -329,7 +329,7 @@ impl ToMessage for RoundView {
             lines.iter().for_each(|line| out.push(message!("    | {}\n", join_into_one_line(line))));
         }
         if let Some(plan) = self.plan.as_ref().filter(|_| self.shows_plan()) {
-            out.push(describe_plan(plan));
+            out.push(describe_plan(plan, &self.file));
             out.extend((!self.is_refused()).then(|| describe_soaks(&self.file, self.nodes.len())));
         }
         self.waits_for.iter().for_each(|wait| out.push(message!("Waiting: {}.\n", wait.to_one_line())));
@@ -356,7 +356,7 @@ impl RoundPlan {
     }
 }
 
-fn describe_plan(plan: &RoundPlan) -> Message {
+fn describe_plan(plan: &RoundPlan, file: &RoundFile) -> Message {
     let mut out = Message::new();
     if !plan.packages.is_empty() {
         out.push(message!("{}:\n", format_count(plan.packages.len(), "package")));
@@ -371,7 +371,10 @@ fn describe_plan(plan: &RoundPlan) -> Message {
     plan.script
         .iter()
         .for_each(|hash| out.push(message!("The script has the SHA-256 {}.\n", join_into_one_line(hash))));
-    out.push(message!("{}.\n", capitalize_first(&plan.downtime.describe_downtime())));
+    out.push(message!("{}.\n", capitalize_first(&plan.describe_downtime(file))));
+    if let Some(saving) = plan.describe_restarts_saved(file).filter(|_| plan.refusals.is_empty()) {
+        out.push(message!("With --leave-containers they stay on updated nodes: {saving}.\n"));
+    }
     out.extend(plan.describe_warnings().map(|warning| warning + "\n"));
     plan.refusals.iter().for_each(|text| out.push(message!("Refused: {:stored}.\n", join_into_one_line(text))));
     out

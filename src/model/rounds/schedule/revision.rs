@@ -12,7 +12,7 @@ use crate::text::sanitize::join_into_one_line;
 const SUBJECT: &str = "the schedule";
 const STANDING_APPROVAL: &str = "standing_approval";
 /// Every key of a schedule except its name.
-const SETTINGS: [&str; 21] = [
+const SETTINGS: [&str; 22] = [
     STANDING_APPROVAL,
     "every",
     "reboot_due",
@@ -31,6 +31,7 @@ const SETTINGS: [&str; 21] = [
     "at_once",
     "refresh",
     "in_place",
+    "leave_containers",
     "check",
     "check_within",
     "after",

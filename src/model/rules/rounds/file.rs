@@ -60,6 +60,9 @@ pub struct RoundFile {
     /// For `work: upgrade`: update a node without a drain if it needs no reboot and nothing restarts that guests depend on.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_place: bool,
+    /// Move containers to updated nodes and leave them there, so that most restart once instead of twice.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub leave_containers: bool,
     /// The name of your own check, a script on every node. It must pass before a node leaves and before the next one does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub check: Option<String>,
@@ -150,6 +153,7 @@ impl RoundFile {
             at_once: default_parallel_node_count(),
             refresh: false,
             in_place: false,
+            leave_containers: false,
             check: None,
             check_within: None,
             after: None,

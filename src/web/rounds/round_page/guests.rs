@@ -29,6 +29,8 @@ pub(super) enum GuestEffect {
     Copy,
     RestartWithHook,
     Restart,
+    /// The container stays on an updated node.
+    RestartOnce,
     KeepsRunning,
     WasOff,
 }
@@ -69,6 +71,7 @@ impl GuestEffect {
             Self::Copy => ("is off twice while its disks are copied", "are off twice while their disks are copied"),
             Self::RestartWithHook => ("restarts twice, with a hook script", "restart twice, with hook scripts"),
             Self::Restart => ("restarts twice", "restart twice"),
+            Self::RestartOnce => ("restarts once", "restart once"),
             Self::KeepsRunning => ("keeps running", "keep running"),
             Self::WasOff => ("is off already", "are off already"),
         };
@@ -79,6 +82,8 @@ impl GuestEffect {
 /// Lists each guest once with its worst effect, the worst first. A guest that makes room is in the plans of several
 /// nodes.
 pub(super) fn collect_round_guests<'a>(round: &'a Round, cluster: Option<&ClusterSnapshot>) -> Vec<RoundGuest<'a>> {
+    let round_plan = round.latest_plan().filter(|_| round.file.leave_containers);
+    let is_left = |id| round_plan.is_some_and(|plan| plan.containers_to_leave.contains(id));
     let mut all: BTreeMap<GuestId, RoundGuest<'a>> = BTreeMap::new();
     for node in round.nodes.iter().filter(|node| !matches!(node.state, RoundNodeState::Skipped { .. })) {
         let Some(plan) = node.plan.as_ref().filter(|plan| !plan.idle && !super::is_updated_in_place(node)) else {
@@ -90,7 +95,10 @@ pub(super) fn collect_round_guests<'a>(round: &'a Round, cluster: Option<&Cluste
             GuestFate::WasOff => Some((*id, GuestEffect::WasOff)),
             GuestFate::Restarts | GuestFate::OffDuringTheWork => None,
         });
-        let interrupted = plan.downtime.0.iter().map(|(id, kind)| (*id, GuestEffect::from_downtime(*kind)));
+        let interrupted = plan.downtime.0.iter().map(|(id, kind)| match kind {
+            DowntimeKind::Restart if is_left(id) => (*id, GuestEffect::RestartOnce),
+            _ => (*id, GuestEffect::from_downtime(*kind)),
+        });
         for (id, effect) in interrupted.chain(undisturbed) {
             if all.get(&id).is_none_or(|earlier| effect < earlier.effect) {
                 let name = match known.and_then(|guests| guests.get(&id)) {
@@ -115,7 +123,8 @@ impl RoundFacts<'_> {
     pub(super) fn summarize_downtime(&self) -> String {
         let off = self.count_guests(&[GuestEffect::Off]);
         let copied = self.count_guests(&[GuestEffect::Copy]);
-        let restarts = self.count_guests(&[GuestEffect::Restart, GuestEffect::RestartWithHook]);
+        let restarts =
+            self.count_guests(&[GuestEffect::Restart, GuestEffect::RestartWithHook, GuestEffect::RestartOnce]);
         let parts = [
             (off, self.describe_shutdown(off)),
             (copied, format!("{} off while disks are copied", if copied == 1 { "is" } else { "are" })),
@@ -146,12 +155,14 @@ impl RoundFacts<'_> {
         let off = self.count_guests(&[GuestEffect::Off]);
         let copied = self.count_guests(&[GuestEffect::Copy]);
         let restarts = self.count_guests(&[GuestEffect::Restart, GuestEffect::RestartWithHook]);
+        let once = self.count_guests(&[GuestEffect::RestartOnce]);
         let running = self.count_guests(&[GuestEffect::KeepsRunning]);
         let was_off = self.count_guests(&[GuestEffect::WasOff]);
         let numbers = [
             (off, self.describe_shutdown(off), true),
             (copied, GuestEffect::Copy.verb_phrase(copied).to_owned(), true),
             (restarts, GuestEffect::Restart.verb_phrase(restarts).to_owned(), true),
+            (once, GuestEffect::RestartOnce.verb_phrase(once).to_owned(), true),
             (running, GuestEffect::KeepsRunning.verb_phrase(running).to_owned(), false),
             (was_off, GuestEffect::WasOff.verb_phrase(was_off).to_owned(), false),
         ];
@@ -164,6 +175,9 @@ impl RoundFacts<'_> {
             } } }
             @if in_place > 0 { p { (format_count(in_place, "node")) @if in_place == 1 { " is" } @else { " are" } " updated in place, without a drain or a reboot." } }
             (self.render_effect_list(false))
+            @if let Some(saving) = self.view.plan.as_ref().and_then(|plan| plan.describe_restarts_saved(&self.round.file)) {
+                p { "With “Leave containers on updated nodes”: " (saving) "." }
+            }
             (self.render_undisturbed_guests())
         } }
     }
@@ -301,6 +315,9 @@ fn explain_effect(effect: GuestEffect, guests: &[&RoundGuest<'_>]) -> String {
         GuestEffect::Off => format!("{subject} cannot move, and is off until {node} is back in service."),
         GuestEffect::Copy => format!("{subject} has local disks, which are copied away from {node} and back."),
         GuestEffect::RestartWithHook => format!("{subject} starts only on a node that has its hook script."),
+        GuestEffect::RestartOnce => {
+            format!("{subject} moves from {node} to an updated node and stays, if one has room.")
+        }
         _ => format!("{subject} restarts when it moves away from {node}, and when it moves back."),
     }
 }

@@ -1,4 +1,4 @@
-//! `pitlane update start` without a file.
+//! `pitlane update start` and `update plan` without a file.
 
 use super::homelab::{Equipment, Homelab};
 
@@ -36,6 +36,22 @@ async fn it_asks_once_and_the_same_command_follows_again() {
     let again = again.wait_for_end().await;
     again.assert_ends(1, &["stopped"]);
     assert!(!again.shown.contains("[y/N]"), "{}", again.shown);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
+async fn its_plan_needs_no_file_either() {
+    let lab = Homelab::with_service(Equipment::Full).await;
+    publish_package(&lab, "2027a-1");
+
+    let plan = lab.run_ok("update plan").await.out;
+    assert!(plan.contains("tzdata 2027a-1") && plan.contains("Start it: pitlane update start\n"), "{plan}");
+    let plan = lab.run_ok("update plan --leave-containers").await.out;
+    assert!(plan.contains("Start it: pitlane update start --leave-containers\n"), "{plan}");
+    assert_eq!(lab.read_json("update show").await, serde_json::json!([]));
+
+    lab.run_ok("update start --leave-containers").await;
+    assert_eq!(lab.read_json("update show upgrade").await["file"]["leave_containers"], true);
 }
 
 #[tokio::test(flavor = "multi_thread")]

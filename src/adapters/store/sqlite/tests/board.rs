@@ -29,7 +29,13 @@ async fn repeated_ticket_operations_take_effect_once() {
         other => panic!("{other:?}"),
     };
     assert_eq!(status().await, WorkOrderStatus::Open);
-    let done = RequestKind::Done { case: CaseId(1), note: "new fan".into(), hands_off: false, leave_guests: false };
+    let done = RequestKind::Done {
+        case: CaseId(1),
+        note: "new fan".into(),
+        hands_off: false,
+        leave_guests: false,
+        leave_containers: false,
+    };
     fixture.store().submit_request(&operator_request("r1", done)).await.expect("stored");
     assert_eq!(status().await, WorkOrderStatus::Open, "asked, not yet accepted");
     let accepted = RequestReply::Accepted { case: Some(CaseId(1)) };

@@ -49,6 +49,7 @@ pub(crate) use return_home::failed_returns::try_accept_failed_returns;
 pub(super) use return_home::first_vm::send_first_vm_home;
 pub(super) use return_home::ha_failback::find_ha_guest_on_offline_node;
 pub(super) use return_home::home_storages::wait_for_ha_storages;
+pub(super) use return_home::left_containers::{leave_containers_if_chosen, record_ties_of_containers};
 pub(super) use return_home::left_guests::leave_guests_if_chosen;
 pub(super) use return_home::{return_guests, start_stopped_guests_at_home};
 pub(crate) use undone_debts::drop_undone_debts;

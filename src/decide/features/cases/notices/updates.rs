@@ -34,7 +34,11 @@ pub(super) fn notice_for_round_case(
         // The failed update is reported in the next poll, with the last lines of the installation.
         JournalEvent::Repair(RepairEvent::ProofBroken { .. }) if is_in_place => return None,
         // Whoever was told of trouble on this node must learn that it is over.
-        JournalEvent::Case(CaseEvent::Closed { stay: 0, .. }) if !has_sent_notice(context) => return None,
+        JournalEvent::Case(CaseEvent::Closed { stay, .. })
+            if *stay == case.guest_choices.left_containers().count() && !has_sent_notice(context) =>
+        {
+            return None;
+        }
         JournalEvent::Repair(RepairEvent::TimeBoxOverrun { .. } | RepairEvent::LastSafeAbort { .. }) => {
             return default_notice.map(|text| NoticeText {
                 todo: format!("pitlane update show {} tells what it waits for", work.round),

@@ -14,7 +14,7 @@ use super::presence::detect_node_death;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
     MaintenanceProgress, check_budget_for_noout, check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout,
-    hold_silence, migrate_canary_and_make_room, record_guest_homes, request_ha_maintenance,
+    hold_silence, migrate_canary_and_make_room, record_guest_homes, record_ties_of_containers, request_ha_maintenance,
     request_moves_of_ha_containers, restart_guests_on_home_node, shut_down_ha_guests, track_migrations,
     wait_until_down_guests_reported, warn_on_work_order,
 };
@@ -84,6 +84,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
 
     record_guest_homes(context)?;
     track_migrations(context)?;
+    record_ties_of_containers(context);
     if let Phase::Draining { clearance, .. } = &context.case.phase {
         context.case.is_unread_drbd_accepted = clearance.plan().warnings.iter().any(is_unread_drbd_warning);
         let stopping = clearance.plan().stops.keys().copied().collect();

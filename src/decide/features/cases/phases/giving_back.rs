@@ -21,9 +21,9 @@ use super::work_hold::stop_return_if_held;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
     close_work_order, ensure_ha_failback_is_compatible, ensure_no_return_has_failed, ensure_stopped_guests_are_off,
-    find_ha_guest_on_offline_node, leave_guests_if_chosen, release_maintenance, release_noout, release_silence,
-    return_guests, send_first_vm_home, start_stopped_guests_at_home, switch_off_locate_leds, try_abandon_locate_leds,
-    wait_for_ha_storages, wait_for_last_look,
+    find_ha_guest_on_offline_node, leave_containers_if_chosen, leave_guests_if_chosen, release_maintenance,
+    release_noout, release_silence, return_guests, send_first_vm_home, start_stopped_guests_at_home,
+    switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages, wait_for_last_look,
 };
 use crate::gate::is_refusal_final;
 use crate::rules::capacity::{RoomUser, expected_arrivals};
@@ -88,6 +88,7 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
     }
 
     leave_guests_if_chosen(context)?;
+    leave_containers_if_chosen(context)?;
     if context.case.owed.maintenance.is_some() {
         health.clone()?;
         send_first_vm_home(context)?;

@@ -132,7 +132,7 @@ fn will_ha_return_guest(context: &CaseContext, id: GuestId, home: &NodeName) -> 
 }
 
 /// Whether the guest runs, or is meant to be off. A locked guest may be in the middle of a migration.
-fn is_as_its_owner_wants(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
+pub(super) fn is_as_its_owner_wants(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
     let owed = &context.case.owed;
     let is_meant_to_be_off = owed.guests.get(&id).is_some_and(|debt| debt.power_to_restore == PowerState::Stopped);
     let is_running = guest.power == PowerState::Running && !owed.unhealthy.contains_key(&id);

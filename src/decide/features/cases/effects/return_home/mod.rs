@@ -8,6 +8,7 @@ pub(super) mod failed_returns;
 pub(super) mod first_vm;
 pub(super) mod ha_failback;
 pub(super) mod home_storages;
+pub(super) mod left_containers;
 pub(super) mod left_guests;
 mod return_step;
 mod starts;
