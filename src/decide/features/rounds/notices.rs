@@ -154,7 +154,7 @@ pub(crate) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<S
         };
         lines.push(format_line("Date", &date));
         lines.extend(round.describe_planned_packages().map(|packages| format_line("Installs", &packages)));
-        lines.push(format_line("Effect", &plan.downtime.describe_downtime()));
+        lines.push(format_line("Effect", &plan.describe_downtime(&round.file)));
         lines.extend(format_warnings(&plan.warnings));
     }
 

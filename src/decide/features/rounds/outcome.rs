@@ -198,7 +198,10 @@ fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
                 entry.guest_outcome.get_or_insert_default().stopped_in_place.insert(*guest);
             }
             (JournalEvent::Case(CaseEvent::Closed { stay, .. }), _) if *stay > 0 => {
-                entry.guest_outcome.get_or_insert_default().not_returned = *stay;
+                let outcome = entry.guest_outcome.get_or_insert_default();
+                let left = case.case.guest_choices.left_containers();
+                outcome.left_containers.extend(left.clone().map(|(id, node)| (id, node.clone())));
+                outcome.not_returned = stay.saturating_sub(left.count());
             }
             _ => {}
         }
