@@ -46,7 +46,7 @@ pub enum MovedContainerState {
 
 impl GuestChoices {
     /// The containers that were left by choice, each with its new node.
-    pub fn left_containers(&self) -> impl Iterator<Item = (GuestId, &NodeName)> {
+    pub fn left_containers(&self) -> impl Iterator<Item = (GuestId, &NodeName)> + Clone {
         let left = self.moved_containers.iter().filter(|(_, moved)| moved.state == MovedContainerState::Left);
         left.map(|(id, moved)| (*id, &moved.node))
     }
