@@ -964,6 +964,7 @@ components:
         noout: {type: [string, "null"]}
         moves: {type: array, items: {$ref: "#/components/schemas/Move"}}
         ha: {type: object, description: Guest → nodes that HA may choose, additionalProperties: {type: array, items: {type: string}}}
+        ha_requests: {type: object, description: Container → the node to which HA is asked to move it before maintenance, additionalProperties: {type: string}}
         ha_expected: {type: object, description: Guest → when HA is expected to move it, additionalProperties: {$ref: "#/components/schemas/Expected"}}
         stops: {type: object, description: Guest → why it is shut down, additionalProperties: {type: string}}
         starts_at_boot: {type: array, description: Those of `stops` that Proxmox would start when the node boots, items: {type: integer}}
@@ -1500,6 +1501,7 @@ components:
         lasts: {$ref: "#/components/schemas/Span"}
         shut_down: {type: array, items: {type: integer}, description: The guests that a drain shuts down instead of moving them}
         approved_plan: {type: string, minLength: 64, maxLength: 64, description: "With drain, approves the plan that has this hash. It is ignored if there is a list of customers"}
+        leave_containers: {type: boolean, description: "With done, the running containers stay where they are. It needs the right to operate"}
         leave_guests: {type: boolean, description: "With done, the moved guests stay where they are. It needs the right to operate"}
         emergency: {type: boolean}
         hash: {type: string, minLength: 12, description: "The plan to approve. With the start of a round that has no date and no refresh, the whole hash of its preview"}
@@ -1956,6 +1958,7 @@ components:
             versions: {type: array, items: {type: string}}
             installed: {type: object, description: The versions that the packages replace, additionalProperties: {type: string}}
             reboots: {type: boolean}
+            containers_to_leave: {type: array, items: {type: integer}, description: "The containers that restart only once with leave_containers, whether or not it is set"}
             in_place: {type: array, items: {type: string}, description: "The nodes that are not drained: they are updated in place, or have nothing to do"}
             needs_person: {type: array, items: {type: string}, description: What no standing approval covers}
             filesystems: {type: object, description: "CephFS filesystems with several metadata servers at work, by name", additionalProperties: {type: object, properties: {max_mds: {type: [integer, "null"]}, allow_standby_replay: {type: [boolean, "null"]}}}}
