@@ -150,7 +150,7 @@ impl RoundPlan {
 
         let usual = 2 * self.downtime.list_restarted_containers().count();
         let fewer = usual.saturating_sub(self.containers_to_leave.len());
-        Some(format!("{} of containers instead of {usual}", format_count(fewer, "restart")))
+        Some(format!("{} instead of {usual}", format_count(fewer, "restart")))
     }
 
     /// Whether approving this plan also approves `other`, because it does the same or less.

@@ -373,7 +373,7 @@ fn describe_plan(plan: &RoundPlan, file: &RoundFile) -> Message {
         .for_each(|hash| out.push(message!("The script has the SHA-256 {}.\n", join_into_one_line(hash))));
     out.push(message!("{}.\n", capitalize_first(&plan.describe_downtime(file))));
     if let Some(saving) = plan.describe_restarts_saved(file).filter(|_| plan.refusals.is_empty()) {
-        out.push(message!("With --leave-containers they stay on updated nodes: {saving}.\n"));
+        out.push(message!("With --leave-containers, containers stay on updated nodes: {saving}.\n"));
     }
     out.extend(plan.describe_warnings().map(|warning| warning + "\n"));
     plan.refusals.iter().for_each(|text| out.push(message!("Refused: {:stored}.\n", join_into_one_line(text))));

@@ -176,7 +176,7 @@ impl RoundFacts<'_> {
             @if in_place > 0 { p { (format_count(in_place, "node")) @if in_place == 1 { " is" } @else { " are" } " updated in place, without a drain or a reboot." } }
             (self.render_effect_list(false))
             @if let Some(saving) = self.view.plan.as_ref().and_then(|plan| plan.describe_restarts_saved(&self.round.file)) {
-                p { "With “Leave containers on updated nodes”: " (saving) "." }
+                p { "If you leave the containers on updated nodes: " (saving) "." }
             }
             (self.render_undisturbed_guests())
         } }

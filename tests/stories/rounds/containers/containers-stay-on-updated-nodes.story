@@ -22,13 +22,13 @@ at 5s round plan "first: {soak: 1m}" "leave_containers: true"
 at 10s round begin "leave_containers: true" "first: {soak: 1m}"
 at 39m round report
 until 40m
-expect says "6 restarts of containers instead of 10" 1
+expect says "6 restarts instead of 10" 1
 expect migrate any to pve3 1 after journal drain-begins node=pve3
 expect journal left-there 4
 expect guest 205 runs on pve2
 expect guest 202 runs on pve2
 expect guest 103 runs on pve2
 expect guest 301 runs on pve3
-expect never told about closed
+expect told 1
 expect never paged
 expect round 1 is finished

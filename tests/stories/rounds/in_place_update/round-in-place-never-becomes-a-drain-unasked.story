@@ -10,7 +10,7 @@ vm 201 on pve2
 vm 301 on pve3
 system all offers openssl 3.5.4-1
 ct 302 on pve3
-at 10s round begin "in_place: true" "stop_on: [failure]" "first: {soak: 5m}"
+at 10s round begin "in_place: true" "order: [pve1]" "stop_on: [failure]" "first: {soak: 5m}"
 after closed 10s system all offers kernel 7.0.14-2-pve
 at 10m round show
 at 11m round approve

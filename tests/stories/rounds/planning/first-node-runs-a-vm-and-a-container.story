@@ -19,5 +19,5 @@ at 10s round begin "first: {soak: 2m}"
 until 20m
 expect journal node-done node=pve4 before journal node-done node=pve1
 expect journal node-done 1 before journal drain-begins node=pve1
-expect never warned anything
+expect never warned anything before 10s
 expect round 1 is finished

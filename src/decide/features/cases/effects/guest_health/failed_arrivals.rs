@@ -71,6 +71,12 @@ pub(super) fn has_arrival_failed(context: &CaseContext, id: GuestId, guest: &Gue
     if !is_at_destination(context, guest, debt) || has_brought_trouble_along(context, id, &guest.node) {
         return false;
     }
+    // HA takes a guest that does not start on to another node, which is not to blame.
+    let mut failures = context.case.owed.unanswered_failed_arrivals();
+    if debt.ha && guest.node != debt.home && failures.any(|(failed, node)| failed == id && *node != guest.node) {
+        return false;
+    }
+
     let unhealthy = context.case.owed.unhealthy.get(&id);
     // A guest is reported once it has been down for longer than a start takes.
     let stays_down = unhealthy.is_some_and(|unhealthy| unhealthy.is_reported && unhealthy.node == guest.node);

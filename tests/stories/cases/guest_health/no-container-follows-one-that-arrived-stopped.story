@@ -12,7 +12,10 @@ ct 203 on pve2
 ct 204 on pve2
 ct 205 on pve2
 ct 206 on pve2
-at 0s guest 201 after move 1 by 0s crashes
 at 10s ask drain pve2 yes
+at 24s hook 201 missing on pve1
+at 24s guest 201 crashes
 until 10m
+expect migrate 201 to pve1
+expect never migrate any to pve1 after 25s
 expect paged
