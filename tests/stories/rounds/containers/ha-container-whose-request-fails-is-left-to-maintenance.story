@@ -15,7 +15,7 @@ ct 206 on pve2 ha
 vm 301 on pve3
 system all offers kernel 7.0.14-2-pve
 at 10s round begin "order: [pve1, pve2]"
-after case-1:closed 0s spoil migrate refused times 3
+after case-1:closed 0s spoil PveMigrate refused times 3
 until 40m
 expect journal ha-moves guest=201
 expect round 1 is finished
