@@ -8,7 +8,7 @@ order: []                     # these first; then Ceph's monitors, if Ceph is up
 first: {nodes: 1, soak: 1h}   # they carry their guests for so long before the others follow
 # reboot: if-needed           # or: always (the default of work: reboot); or: never
 # when: nights                # a calendar beside the policies
-soak: 10m                     # the checks of each node stay good for so long before its guests come home
+# soak: 10m                   # the checks of each node pass for so long before its guests come home; without it, later nodes need 2m
 back_within: 30m              # after that, a node that is not back from its reboot calls a person
 stop_on: [failure, alarm, other-packages, stopped-guest]
 refresh: false                # true: run apt-get update on every node before the plan is made

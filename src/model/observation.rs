@@ -18,6 +18,7 @@ use crate::monitor::status::SharedNodeHardware;
 use crate::observed::alarms::AlarmsView;
 use crate::observed::ceph::{CephView, OkToStop};
 use crate::observed::description::DescriptionReading;
+use crate::observed::finished_nodes::FinishedNodeReadings;
 use crate::observed::inventory::{BmcView, NodeInventories};
 use crate::observed::layout::StorageReadings;
 use crate::observed::memory_use::MemoryUse;
@@ -85,6 +86,8 @@ pub struct Observed {
     /// What the health checks compare, for the nodes in the read plan.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub descriptions: BTreeMap<NodeName, DescriptionReading>,
+    #[serde(default, skip_serializing_if = "FinishedNodeReadings::is_empty")]
+    pub finished_nodes: FinishedNodeReadings,
     /// The current BMC readings of the machines in the read plan.
     #[serde(default)]
     pub bmc: BTreeMap<NodeName, Seen<BmcView>>,
@@ -219,6 +222,7 @@ impl Observed {
             work_orders: BTreeMap::new(),
             inventory: BTreeMap::new(),
             descriptions: BTreeMap::new(),
+            finished_nodes: FinishedNodeReadings::default(),
             bmc: BTreeMap::new(),
             hardware: BTreeMap::new(),
             restore_jobs: BTreeMap::new(),
@@ -300,6 +304,9 @@ pub struct ReadPlan {
     pub inventory: BTreeSet<NodeName>,
     #[serde(default)]
     pub descriptions: DescriptionReads,
+    /// The nodes that a round has finished, each with the time at which its next check is due.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub finished_nodes: BTreeMap<NodeName, Time>,
     /// Nodes whose locate LED and power matter.
     pub bmc: BTreeSet<NodeName>,
     /// Nodes whose backups, replication and processors are to be read.

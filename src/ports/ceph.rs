@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use async_trait::async_trait;
 use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::finished_nodes::CephCrash;
 use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::{PortError, Seen};
@@ -29,6 +30,8 @@ pub trait CephPort: Send + Sync {
         view: &CephView,
         avoid: &BTreeSet<NodeName>,
     ) -> Seen<OkToStop>;
+    /// Lists the crashes of daemons that nobody has archived.
+    async fn read_crashes(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<CephCrash>, PortError>;
     async fn set_noout(&self, host: &HostName, state: OnOff, avoid: &BTreeSet<NodeName>) -> Result<(), PortError>;
     async fn fail_mgr(&self, mgr: &str, avoid: &BTreeSet<NodeName>) -> Result<(), PortError>;
 }

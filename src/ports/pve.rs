@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observation::ReadPlan;
+use pitlane_model::observed::finished_nodes::NodeWorkload;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
@@ -67,6 +68,9 @@ pub trait PvePort: Send + Sync {
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<GuestLiveState, PortError>;
+
+    /// Reads a node's details without its services, and the status of its guests. No guest needs a call of its own.
+    async fn read_node_workload(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<NodeWorkload, PortError>;
 
     /// The known members that are never queried, each with the reason.
     fn skip_reasons_by_member(&self) -> BTreeMap<NodeName, String> {

@@ -62,7 +62,11 @@ fn is_complete(reading: &DescriptionReading) -> bool {
         && matches!(reading.links, Seen::Known { .. } | Seen::Unknown { why: PortError::NotConfigured(_) })
 }
 
-async fn read_description(ports: &Ports, read_plan: &ReadPlan, node: NodeName) -> (NodeName, DescriptionReading) {
+pub(super) async fn read_description(
+    ports: &Ports,
+    read_plan: &ReadPlan,
+    node: NodeName,
+) -> (NodeName, DescriptionReading) {
     let asked_at = ports.clock.now();
     let (capabilities, links) = tokio::join!(
         ports.reader().read("Proxmox", ports.pve.read_node_capabilities(&node, &read_plan.avoided_members)),

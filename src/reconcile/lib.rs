@@ -22,6 +22,7 @@ mod descriptions;
 mod drain_requests;
 mod failure_reasons;
 mod fan_watch;
+mod finished_nodes;
 mod guest_statuses;
 mod heartbeat;
 mod lease;

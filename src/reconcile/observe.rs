@@ -134,6 +134,7 @@ async fn observe_once(
         sensors,
         work_orders,
         descriptions,
+        finished_nodes,
         inventory,
         bmc,
         surveys,
@@ -159,6 +160,7 @@ async fn observe_once(
         read_sensors(ports, rules, read_plan, state),
         read_work_orders(ports, read_plan, state),
         super::descriptions::read_descriptions(ports, read_plan, state, previous, now),
+        super::finished_nodes::read_due_nodes(ports, read_plan, previous),
         machines::read_inventories(ports, read_plan, state, previous),
         machines::read_bmc_views(ports, read_plan, state, |case| match case.worker() {
             Worker::Technician => uses_locate_led(rules, case),
@@ -208,6 +210,7 @@ async fn observe_once(
         work_orders,
         inventory,
         descriptions,
+        finished_nodes,
         bmc,
         power,
         answering_nodes,

@@ -6,6 +6,7 @@
 //! - `balancer starts`; also `ends`: Ceph moves data of which it has every copy.
 //! - `daemon pve1 is called a`: renames the node's monitor and manager.
 //! - `ceph-notice CODE "summary"`: a health check with the severity HEALTH_OK.
+//! - `crash of osd.3 on pve2 is reported`, or with `10m late`.
 //! - `osd 3 on sdc has its database on sdb`
 //! - `osd 3 comes up anew`: it was down so briefly that only its `up_from` shows it.
 //! - `all osds run 20.2.4`
@@ -15,10 +16,11 @@
 
 use pitlane_model::ids::{HostName, OsdId};
 use pitlane_model::observed::{CephHealthCheck, OsdDevice};
-use pitlane_model::time::Time;
+use pitlane_model::time::{Time, time_before};
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimCeph;
 
+use crate::rounds::parse_period;
 use crate::setup::parse_number;
 
 /// Returns `None` if the line is not a Ceph command.
@@ -47,6 +49,13 @@ pub(crate) fn apply_ceph_command(world: &mut SimCluster, words: &[&str]) -> Opti
                 CephHealthCheck { severity: "HEALTH_OK".to_owned(), summary: (*summary).to_owned(), muted: false };
             world.set_health_check(code, Some(notice));
             Ok(())
+        }
+        ["crash", "of", daemon, "on", node, "is", "reported"] => {
+            world.report_ceph_crash(daemon, &(*node).into(), now);
+            Ok(())
+        }
+        ["crash", "of", daemon, "on", node, "is", "reported", delay, "late"] => {
+            parse_period(delay).map(|delay| world.report_ceph_crash(daemon, &(*node).into(), time_before(now, delay.0)))
         }
         ["writes", "are", "recovered"] => ceph_of(world).map(|ceph| ceph.recover_missed_writes(now)),
         ["copies", "on", host, "come", "first"] => ceph_of(world).map(|ceph| ceph.list_copies_first(&(*host).into())),

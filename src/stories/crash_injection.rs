@@ -15,6 +15,7 @@ use pitlane_model::ids::{CaseId, GuestId, HostName, NodeName, TicketRef, Upid};
 use pitlane_model::notice::Notice;
 use pitlane_model::observed::description::NodeLinks;
 use pitlane_model::observed::drbd::DrbdVolume;
+use pitlane_model::observed::finished_nodes::{CephCrash, NodeWorkload};
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::software::NodeSoftware;
@@ -212,6 +213,10 @@ impl PvePort for CrashingPorts {
         self.ports.read_guest_status(guest, kind, node, avoid).await
     }
 
+    async fn read_node_workload(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<NodeWorkload, PortError> {
+        self.ports.read_node_workload(node, avoid).await
+    }
+
     async fn read_active_tasks(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
         self.ports.read_active_tasks(node, avoid).await
     }
@@ -367,6 +372,10 @@ impl CephPort for CrashingPorts {
         avoid: &BTreeSet<NodeName>,
     ) -> Seen<OkToStop> {
         self.ports.check_host_ok_to_stop(host, view, avoid).await
+    }
+
+    async fn read_crashes(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<CephCrash>, PortError> {
+        self.ports.read_crashes(avoid).await
     }
 
     async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {

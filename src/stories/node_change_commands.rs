@@ -11,6 +11,7 @@
 //! - `interface pve2 vmbr1 mtu 9000`
 //! - `virtualization pve2 off`; also `on`.
 //! - `root-space pve2 full`; also `free`.
+//! - `backup-jobs pve2 fail`; also `work`.
 //! - `at-boot interface pve1 bond0 down`: any of the above, or `service pve1 chrony stops`, at the node's next boot.
 //! - `staged interface pve1 vmbr1 vlans 2-99`: the API shows it at once, and the next boot applies it.
 //! - `revert-staged pve1`
@@ -28,10 +29,12 @@ use crate::setup::parse_number;
 pub(crate) fn apply_node_change_command(world: &mut SimCluster, words: &[&str]) -> Option<Result<(), String>> {
     let now = world.now;
     Some(match words {
-        [subject @ ("interface" | "interfaces" | "virtualization" | "root-space"), nodes, rest @ ..] => {
-            parse_node_change(subject, rest)
-                .and_then(|change| change_nodes(world, nodes, |node| node.apply_change(&change, now)))
-        }
+        [
+            subject @ ("interface" | "interfaces" | "virtualization" | "root-space" | "backup-jobs"),
+            nodes,
+            rest @ ..,
+        ] => parse_node_change(subject, rest)
+            .and_then(|change| change_nodes(world, nodes, |node| node.apply_change(&change, now))),
         ["at-boot", subject, nodes, rest @ ..] => parse_node_change(subject, rest)
             .and_then(|change| change_nodes(world, nodes, |node| node.changes_at_boot.push(change.clone()))),
         ["staged", "interface", nodes, name, rest @ ..] => parse_interface_change(rest).and_then(|change| {
@@ -66,6 +69,7 @@ fn parse_node_change(subject: &str, words: &[&str]) -> Result<SimNodeChange, Str
         ("service", [name, "stops"]) => SimNodeChange::StopService((*name).to_owned()),
         ("virtualization", [state @ ("on" | "off")]) => SimNodeChange::Virtualization(*state == "on"),
         ("root-space", [state @ ("full" | "free")]) => SimNodeChange::RootFull(*state == "full"),
+        ("backup-jobs", [state @ ("fail" | "work")]) => SimNodeChange::BackupsFail(*state == "fail"),
         _ => return Err("no such change of a node".to_owned()),
     })
 }

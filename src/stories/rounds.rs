@@ -14,6 +14,7 @@
 //!   quirks. `forgets jobs` ends its job and loses the records of all jobs.
 //! - `at 10s round start "soak: 2m"`: the arguments are keys of the round file. `begin` also approves the plan, and
 //!   `plan` only shows it. `start at 2026-12-08T22:00:00Z KEYS` or `start in 2d KEYS` gives it a date.
+//!   Stories have short soaks, unless they say `"soak: unset"`.
 //! - `at 1m round approve`; also `pause REASON`, `resume`, `stop`, `skip NODE`, `again NODE`, `show`, `report`, `replan`, and
 //!   `reschedule at TIME` or `reschedule in 2d`. They concern the newest round; `round named may approve` another one.
 //! - `at 90d round expect finished 3 asked 1`: fails unless there were so many rounds, all finished without leaving out
@@ -140,7 +141,7 @@ pub(crate) fn describe_jobs(world: &SimCluster) -> String {
 fn build_round_file(keys: &[&str]) -> Result<RoundFile, String> {
     let key = |line: &str| line.split(':').next().map(str::to_owned);
     let defaults = DEFAULT_ROUND_KEYS.iter().filter(|default| keys.iter().all(|line| key(line) != key(default)));
-    let lines: Vec<&str> = defaults.chain(keys).copied().collect();
+    let lines: Vec<&str> = defaults.chain(keys).copied().filter(|line| !line.ends_with(": unset")).collect();
     pitlane_config::rounds::parse_round_file("round", &lines.join("\n")).map_err(|mistakes| mistakes.to_string())
 }
 

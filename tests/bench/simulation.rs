@@ -1,9 +1,11 @@
 //! How fast the simulation is, in simulated days per CPU second: `cargo bench --bench simulation`.
 //!
-//! With `-- --cluster-stop` it measures how long the stop of a large cluster takes in simulated time instead.
+//! With `-- --cluster-stop` it measures how long the stop of a large cluster takes in simulated time instead, and with
+//! `-- --rolling-update` how long updates take.
 
 mod cluster_stop;
 mod own_cpu_time;
+mod rolling_update;
 
 use own_cpu_time::cpu_seconds;
 use pitlane_stories::harness::play_story;
@@ -15,6 +17,9 @@ const CLUSTER: &str = "nodes 3\nceph 2\nvm 101 on pve1\nvm 201 on pve2 ha\nct 30
 fn main() {
     if std::env::args().any(|argument| argument == "--cluster-stop") {
         return cluster_stop::measure_cluster_stop();
+    }
+    if std::env::args().any(|argument| argument == "--rolling-update") {
+        return rolling_update::measure_rolling_updates();
     }
 
     println!("| what | simulated days | turns | CPU seconds | days per CPU second | µs a turn |");

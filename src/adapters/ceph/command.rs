@@ -21,6 +21,8 @@ pub enum CephCommand {
     Metadata(&'static str),
     /// Reads how many placement groups each OSD holds. It is needed when `ok-to-stop` reports no placement groups.
     OsdDf,
+    /// Lists the crash reports that nobody has archived.
+    NewCrashes,
     /// Asks whether these OSDs may stop together. Separate answers per OSD would prove nothing about a host.
     OkToStop(BTreeSet<OsdId>),
     /// Switches `noout` for one host. Several hosts are never sent together, because Ceph reports a bad name in a list
@@ -45,6 +47,7 @@ impl CephCommand {
             Self::FsDump => fixed(&["fs", "dump"]),
             Self::Metadata(kind) => fixed(&[kind, "metadata"]),
             Self::OsdDf => fixed(&["osd", "df"]),
+            Self::NewCrashes => fixed(&["crash", "ls-new"]),
             Self::OkToStop(ids) => {
                 let ids = ids.iter().map(OsdId::to_string);
                 ["osd", "ok-to-stop"].map(str::to_owned).into_iter().chain(ids).collect()
@@ -71,6 +74,7 @@ impl CephCommand {
             Self::OsdDf,
             Self::OsdMetadata,
             Self::CrushRules,
+            Self::NewCrashes,
             Self::OkToStop([OsdId(0)].into()),
             Self::Noout(host(), OnOff::On),
             Self::Noout(host(), OnOff::Off),
@@ -87,7 +91,7 @@ impl CephCommand {
             Self::OsdMetadata | Self::CrushRules | Self::FsDump | Self::Metadata(_) => {
                 ("mon 'allow r'", CallEffect::Read)
             }
-            Self::OkToStop(_) | Self::OsdDf => ("mon 'allow r', mgr 'allow r'", CallEffect::Read),
+            Self::OkToStop(_) | Self::OsdDf | Self::NewCrashes => ("mon 'allow r', mgr 'allow r'", CallEffect::Read),
             Self::Noout(_, OnOff::On) => {
                 (r#"mon 'allow command "osd set-group" with flags=noout'"#, CallEffect::Change)
             }

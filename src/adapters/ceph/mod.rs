@@ -10,6 +10,7 @@
 //! command "osd unset-group" with flags=noout, allow command "mgr fail"' mgr 'allow r'`.
 
 mod command;
+mod crashes;
 mod error;
 mod hosts;
 mod pools;
@@ -30,6 +31,7 @@ pub use command::CephCommand;
 pub use error::CephError;
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::locks::MutexExt;
+use pitlane_model::observed::finished_nodes::CephCrash;
 use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::{PortError, Seen};
@@ -433,6 +435,11 @@ impl CephPort for CephClient {
         avoid: &BTreeSet<NodeName>,
     ) -> Seen<OkToStop> {
         self.observation_from_result(self.query_osds_ok_to_stop(osds, view, avoid).await)
+    }
+
+    async fn read_crashes(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<CephCrash>, PortError> {
+        let reports = self.query_json(&CephCommand::NewCrashes, CallScope::new(self.timeouts.call, avoid)).await?;
+        Ok(crashes::list_crashes_of_daemons(reports))
     }
 
     async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {

@@ -9,11 +9,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::{StreamExt, future::join_all, stream};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::locks::MutexExt;
+use pitlane_model::observed::finished_nodes::NodeWorkload;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, GuestLiveState, NodeDetail, PveView};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use tokio::sync::OnceCell;
 
+use super::views::guest_id_from_vmid;
 use super::{
     calls::{self, GuestKind, GuestOnNode, TaskFilter},
     classify::is_guest_elsewhere,
@@ -89,7 +91,7 @@ impl ObservationReader<'_> {
         let mut details = BTreeMap::<NodeName, Seen<NodeDetail>>::new();
         for (name, found) in nodes.iter().zip(join_all(reads).await) {
             let (detail, live) = match found {
-                Ok(((detail, live), at)) => (Seen::known(detail, at), Ok(live)),
+                Ok(((detail, answers), at)) => (Seen::known(detail, at), Ok(answers.live_states())),
                 Err(why) => (Seen::Unknown { why: why.clone() }, Err(why)),
             };
             live_states.insert(name.clone(), live);
@@ -187,7 +189,7 @@ impl ObservationReader<'_> {
         name: &NodeName,
         needs_services: bool,
         snapshot: Option<&ClusterSnapshot>,
-    ) -> TimedReading<(NodeDetail, BTreeMap<GuestId, GuestLiveState>)> {
+    ) -> TimedReading<(NodeDetail, NodeResponses)> {
         fail_if_node_offline(name, snapshot)?;
         let node = name.as_str();
         let at = self.pve.clock.now();
@@ -220,7 +222,18 @@ impl ObservationReader<'_> {
 
         let mut ahead = self.pve.clock_offsets.lock_ignoring_poison();
         ahead.insert(name.clone(), detail.clock_ahead);
-        Ok(((detail, answers.live_states()), at))
+        Ok(((detail, answers), at))
+    }
+
+    pub(super) async fn read_node_workload(&self, name: &NodeName) -> Result<NodeWorkload, PortError> {
+        let ((detail, answers), _) = self.read_node_detail(name, false, None).await?;
+        let mut guests = answers.live_states();
+        for row in &answers.qemu {
+            if let Some(guest) = guest_id_from_vmid(row.vmid).and_then(|id| guests.get_mut(&id)) {
+                guest.vitals = Some(detail::read_vitals(row));
+            }
+        }
+        Ok(NodeWorkload { detail, guests })
     }
 
     async fn read_guest_detail(

@@ -9,6 +9,7 @@ use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::monitor::reading::{PartReading, judge_zfs_pools};
 use pitlane_model::observation::ReadPlan;
+use pitlane_model::observed::finished_nodes::NodeWorkload;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
@@ -207,6 +208,10 @@ impl PvePort for ProxmoxAdapter {
     ) -> Result<GuestLiveState, PortError> {
         let at_node = super::calls::GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
         Ok(super::observe::ObservationReader::new(self, avoid).read_state_unless_listed(at_node, None).await?)
+    }
+
+    async fn read_node_workload(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<NodeWorkload, PortError> {
+        super::observe::ObservationReader::new(self, avoid).read_node_workload(node).await
     }
 
     fn skip_reasons_by_member(&self) -> BTreeMap<NodeName, String> {

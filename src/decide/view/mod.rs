@@ -178,9 +178,10 @@ impl<'a> DecisionView<'a> {
     }
 
     pub(crate) fn node_detail(&self, node: &NodeName) -> Result<&'a NodeDetail, Wait> {
-        match self.seen.pve.nodes.get(node) {
-            Some(seen) => self.fresh_value_or_wait(ReadingSource::Node, seen),
-            None => Err(unread_source_wait(ReadingSource::Node)),
+        match (self.seen.pve.nodes.get(node), self.seen.finished_nodes.nodes.get(node)) {
+            (Some(seen), _) => self.fresh_value_or_wait(ReadingSource::Node, seen),
+            (None, Some(check)) => Ok(&self.fresh_value_or_wait(ReadingSource::Node, &check.workload)?.detail),
+            (None, None) => Err(unread_source_wait(ReadingSource::Node)),
         }
     }
 

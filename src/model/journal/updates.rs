@@ -81,6 +81,11 @@ pub enum UpdateEvent {
         round: String,
         node: NodeName,
     },
+    NodeGotWorse {
+        round: String,
+        node: NodeName,
+        findings: String,
+    },
     RoundOver {
         round: String,
         done: usize,
@@ -124,6 +129,9 @@ impl ToMessage for UpdateEvent {
             }
             Self::NodeDownAgain { round, node } => {
                 message!("{node} went down after its work in rolling update {round}.")
+            }
+            Self::NodeGotWorse { round, node, findings } => {
+                message!("{node} has got worse after its work in rolling update {round}: {findings:stored}.")
             }
             Self::RoundOver { round, nothing_to_do: true, .. } => {
                 message!("Rolling update {round} is over: there was nothing to do.")

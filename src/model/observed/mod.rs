@@ -10,6 +10,7 @@ pub mod description;
 pub mod directory;
 pub mod drbd;
 pub mod drive_setting;
+pub mod finished_nodes;
 pub mod guest_settings;
 pub mod ha;
 pub mod ha_rules;

@@ -382,6 +382,20 @@ pub struct GuestVitals {
     pub written_bytes: Option<u64>,
 }
 
+impl GuestVitals {
+    /// Whether the guest has done anything since `earlier`, which was read on the same node.
+    pub fn shows_life_since(&self, earlier: &Self) -> bool {
+        let has_grown = |before: Option<u64>, now: Option<u64>| before.is_some() && now > before;
+        self.has_beaten_since(earlier)
+            || has_grown(earlier.sent_bytes, self.sent_bytes)
+            || has_grown(earlier.written_bytes, self.written_bytes)
+    }
+
+    pub fn has_beaten_since(&self, earlier: &Self) -> bool {
+        earlier.heartbeat.zip(self.heartbeat).is_some_and(|(before, now)| before != now)
+    }
+}
+
 impl TokenPrivileges {
     /// Whether `privilege` is granted on `path` or, if Proxmox lists no entry for it, on the nearest listed parent.
     pub fn has_privilege(&self, privilege: &str, path: &str) -> bool {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::RoundStatus;
+use super::{Round, RoundStatus};
 use crate::ids::{NodeName, Person};
 use crate::message::{JoinMessages, Message, message};
 use crate::text::sanitize::join_into_one_line;
@@ -20,6 +20,9 @@ pub struct RoundHalt {
     /// True if the round's own work may have caused the halt. No further job is started then, even on a node that is
     /// already drained.
     pub holds_jobs: bool,
+    /// The finished node that has gone down or got worse since its update.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub harmed_node: Option<NodeName>,
     /// Who paused the round; `None` if pitlane halted it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<Person>,
@@ -31,7 +34,12 @@ pub struct RoundHalt {
 impl RoundHalt {
     /// A halt by pitlane. `node` is the node whose failure causes it, if any.
     pub fn new(why: String, node: Option<NodeName>, at: Time) -> Self {
-        Self { why, node, holds_jobs: false, by: None, at: Some(at) }
+        Self { why, node, holds_jobs: false, harmed_node: None, by: None, at: Some(at) }
+    }
+
+    /// The update itself may be the cause, so no further job starts, even on a node that is already drained.
+    pub fn for_harmed_node(why: String, node: NodeName, at: Time) -> Self {
+        Self { holds_jobs: true, harmed_node: Some(node), ..Self::new(why, None, at) }
     }
 
     /// The reason, with its person and its time.
@@ -47,6 +55,15 @@ impl RoundHalt {
     /// A node has one halt, for its newest failure. A reason that is repeated counts once.
     fn replaces(&self, earlier: &Self) -> bool {
         self.node == earlier.node && (self.node.is_some() || self.why == earlier.why)
+    }
+}
+
+impl Round {
+    /// How to boot the former kernel on a finished node that halts the round; `None` if its kernel is not new.
+    pub fn describe_kernel_rollback(&self) -> Option<Message> {
+        let node = self.status.harmed_nodes().next()?;
+        let commands = self.nodes.iter().find(|entry| &entry.node == node)?.result.describe_kernel_rollback(node)?;
+        Some(message!("to boot the former kernel: [pitlane drain {node}]; {commands}; then [pitlane done {node}]"))
     }
 }
 
@@ -70,6 +87,11 @@ impl RoundStatus {
     /// Whether a halt also keeps a job from starting on a node that is already drained.
     pub fn are_jobs_held(&self) -> bool {
         self.halts().iter().any(|halt| halt.holds_jobs)
+    }
+
+    /// The finished nodes that halt the round.
+    pub fn harmed_nodes(&self) -> impl Iterator<Item = &NodeName> {
+        self.halts().iter().filter_map(|halt| halt.harmed_node.as_ref())
     }
 
     /// Adds a halt beside those in force.

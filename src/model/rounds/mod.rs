@@ -18,9 +18,11 @@ mod plan_state;
 mod precedent;
 mod revision;
 pub mod schedule;
+mod soaks;
 mod status;
 mod stored;
 mod summary;
+pub mod supervision;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,6 +40,7 @@ pub use plan::{PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
 pub use precedent::{PrecedentEvidence, PrecedentOutlook};
 use serde::{Deserialize, Serialize};
+pub use soaks::SOAK_OF_LATER_NODE;
 pub use status::{RoundEnd, RoundEnding, RoundStatus};
 use stored::StoredRound;
 pub use summary::{GuestOutcome, RoundSummaryLine};
@@ -110,6 +113,11 @@ pub struct RoundNode {
     /// How often an operator has asked for the node's work again.
     #[serde(default, skip_serializing_if = "is_default")]
     pub retries: usize,
+    #[serde(default, skip_serializing_if = "supervision::NodeSupervision::is_unused")]
+    pub supervision: supervision::NodeSupervision,
+    /// The round has aborted the node's case before its work, because an earlier node has failed.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_given_back: bool,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -120,7 +128,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 #[serde(rename_all = "kebab-case", tag = "is")]
 pub enum RoundNodeState {
     Waiting,
-    /// The work is finished. If `watched` is set and the node goes down, the round halts.
+    /// The work is finished. If `watched` is set and the node goes down or gets worse, the round halts.
     Done {
         at: Time,
         watched: bool,
@@ -217,6 +225,9 @@ impl Round {
     pub fn end_with(&mut self, end: RoundEnd) {
         self.status = RoundStatus::Ended { end, stop_request: self.status.stop_request().cloned() };
         self.plan.abandon_changed_plan_at_round_end();
+        for entry in &mut self.nodes {
+            entry.supervision = Default::default();
+        }
     }
 
     /// The nodes that are neither done nor skipped, including the one being worked on.
@@ -245,7 +256,7 @@ impl Round {
 impl RoundNode {
     /// Whether the node may have rebooted since the round finished it.
     pub fn is_boot_in_doubt(&self) -> bool {
-        self.boot.trust == BootTrust::InDoubt && matches!(self.state, RoundNodeState::Done { watched: true, .. })
+        self.boot.trust == BootTrust::InDoubt && self.is_supervised()
     }
 
     pub fn done_at(&self) -> Option<Time> {

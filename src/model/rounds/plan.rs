@@ -95,6 +95,9 @@ pub struct RoundNodePlan {
     pub has_kept_back: bool,
     /// Why the node is rebooted, if it is.
     pub reboot: Option<String>,
+    /// The processor's model, and the server's if a BMC has told it. `None` if the processor is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hardware: Option<String>,
     /// There is nothing to do on this node.
     pub idle: bool,
     /// Customers must be informed, so the round or the node's case needs a date.

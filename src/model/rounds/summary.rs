@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::{PlannedDowntime, Round, RoundNode, RoundNodeState};
+use crate::case::rounds::WorkResult;
 use crate::ids::{GuestId, NodeName};
 use crate::observed::software::{CEPH_PACKAGE, PROXMOX_PACKAGE, PackageVersions, upstream_version};
 use crate::text::words::{format_count, format_guest_ids, format_list};
@@ -81,6 +82,17 @@ impl Round {
     pub fn describe_planned_packages(&self) -> Option<String> {
         let packages = Some(&self.latest_plan()?.packages).filter(|packages| !packages.is_empty())?;
         Some(format!("{}: {}", format_count(packages.len(), "package"), format_list(self.name_packages(packages))))
+    }
+
+    /// What the round has put on a node, such as `kernel 7.0.14-2-pve, Proxmox 9.2.11 to 9.2.14 and 12 more`.
+    pub fn describe_changes_of(&self, result: &WorkResult) -> Option<String> {
+        let kernel = result.former_kernel.as_ref().and(result.kernel.as_ref()).map(|kernel| format!("kernel {kernel}"));
+        let mut packages = result.installed.clone();
+        packages.retain(|name, _| kernel.is_none() || !name.starts_with("proxmox-kernel-"));
+        let script = self.file.script.as_ref().map(|script| format!("the script {script}"));
+
+        let changes: Vec<String> = script.into_iter().chain(kernel).chain(self.name_packages(&packages)).collect();
+        (!changes.is_empty()).then(|| format_list(changes))
     }
 
     /// Proxmox and Ceph with their versions, then a few other packages, then the number of the rest.

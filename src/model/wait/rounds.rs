@@ -55,6 +55,17 @@ pub enum RoundWait {
     #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, key = "{until}")]
     FirstSoak { until: Time },
 
+    #[says("the node before it is monitored with its guests until {until}")]
+    #[remedy(NOTHING_TO_DO)]
+    #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, key = "{until}")]
+    PreviousNodeSoaks { until: Time },
+
+    /// The finding halts the round if it lasts.
+    #[says("the updated {node} is checked again: {finding:stored}")]
+    #[remedy(NOTHING_TO_DO)]
+    #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, key = "{node}")]
+    UpdatedNodeInDoubt { node: NodeName, finding: String },
+
     #[says("case {case} of {node} goes first")]
     #[remedy(NOTHING_TO_DO)]
     #[wait(by = Itself, obstacle = Temporary, warning = MustEndFirst, key = "{case}")]

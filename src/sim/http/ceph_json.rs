@@ -320,6 +320,13 @@ pub(super) fn render_osd_metadata(view: &CephView) -> Value {
         .collect()
 }
 
+pub(super) fn render_crashes(ceph: &SimCeph) -> Value {
+    let reports = ceph.crashes.iter().map(|crash| {
+        json!({"crash_id": crash.id, "timestamp": crash.at, "entity_name": crash.daemon, "utsname_hostname": crash.host})
+    });
+    reports.collect()
+}
+
 pub(super) fn render_ok_to_stop(answer: &OkToStop) -> Value {
     json!({
         "ok_to_stop": answer.ok, "osds": answer.asked, "num_ok_pgs": answer.ok_pgs,

@@ -174,6 +174,10 @@ fn run_ceph(world: &mut SimCluster, member: &NodeName, args: &[&str]) -> ShellOu
         ["osd", "unset-group", "noout", host] => ceph_command_output_from_result(set_noout(world, host, OnOff::Off)),
         ["mgr", "fail", name] => ceph_command_output_from_result(world.fail_mgr(SimActor::Pitlane, name)),
         ["osd", "ok-to-stop", ids @ ..] => run_ok_to_stop(world, ids),
+        ["crash", "ls-new"] => match &world.ceph {
+            Some(ceph) if ceph.has_quorum() => ShellOutput::from_stdout(ceph_json::render_crashes(ceph).to_string()),
+            _ => monitor_timeout_output(),
+        },
         ["osd", "df"] => match &world.ceph {
             Some(ceph) if ceph.has_quorum() => {
                 ShellOutput::from_stdout(format!("\n{}\n", ceph_json::render_osd_df(ceph)))

@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::finished_nodes::NodeWorkload;
 use pitlane_model::observed::{GuestActivity, GuestKind, NodeActivity, NodeDetail, PveTask, ShutdownState, TaskEnd};
 use pitlane_model::seen::PortError;
 
+use super::guest_detail::read_live_state;
 use crate::world::{SimCluster, SimGuest, SimNodeState, SimTask, SimTaskState};
 
 /// Tasks that ended longer ago than this are not listed.
@@ -30,6 +32,16 @@ pub(super) fn read_node_detail(
             _ => ShutdownState::No,
         },
     })
+}
+
+pub(super) fn read_node_workload(
+    world: &SimCluster,
+    called_member: &NodeName,
+    name: &NodeName,
+) -> Result<NodeWorkload, PortError> {
+    let detail = NodeDetail { services: None, ..read_node_detail(world, called_member, name)? };
+    let guests = visible_guests_on(world, name).map(|(id, guest)| (*id, read_live_state(world, guest))).collect();
+    Ok(NodeWorkload { detail, guests })
 }
 
 /// Every member is one of pitlane's endpoints, so the node is asked at its own address.

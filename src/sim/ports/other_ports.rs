@@ -10,6 +10,7 @@ use pitlane_model::ids::{CaseId, HostName, NodeName, OsdId, TicketRef};
 use pitlane_model::notice::Notice;
 use pitlane_model::observed::description::NodeLinks;
 use pitlane_model::observed::drbd::DrbdVolume;
+use pitlane_model::observed::finished_nodes::CephCrash;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{
     AlarmsView, BmcView, CephView, GuestBackup, HelperView, LocateTarget, OkToStop, PartInventory, SensorReading,
@@ -167,6 +168,10 @@ impl CephPort for SimulatedPorts {
             }
             Ok((world.query_ok_to_stop(osds)?, world.pitlane_now()))
         }))
+    }
+
+    async fn read_crashes(&self, _: &BTreeSet<NodeName>) -> Result<Vec<CephCrash>, PortError> {
+        self.run_query(PortCall::CephCrashes, |world| world.list_ceph_crashes())
     }
 
     async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &BTreeSet<NodeName>) -> Result<(), PortError> {

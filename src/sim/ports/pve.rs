@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use async_trait::async_trait;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::monitor::reading::judge_zfs_pools;
+use pitlane_model::observed::finished_nodes::NodeWorkload;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
@@ -23,7 +24,9 @@ use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 use super::cluster_tasks::{drop_unread_targets, read_cluster_tasks};
 use super::failed_view::view_with_all_readings_failed;
 use super::guest_detail::read_live_state;
-use super::node_detail::{read_node_activity, read_node_detail, read_qemu_states, to_observed_task};
+use super::node_detail::{
+    read_node_activity, read_node_detail, read_node_workload, read_qemu_states, to_observed_task,
+};
 use super::{SimulatedPorts, pick_reachable_member};
 use crate::world::{PortCall, SimActor, SimCluster, SimMigrateCall};
 
@@ -295,6 +298,12 @@ impl PvePort for SimulatedPorts {
         self.run_query(PortCall::PveGuestStatus, |world| {
             world.proxy_to_node(pick_reachable_member(world, |name| avoid.contains(name))?, node)?;
             Ok(read_live_state(world, world.find_guest_on(node, guest, Some(kind))?))
+        })
+    }
+
+    async fn read_node_workload(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<NodeWorkload, PortError> {
+        self.run_query(PortCall::PveNode, |world| {
+            read_node_workload(world, pick_reachable_member(world, |name| avoid.contains(name))?, node)
         })
     }
 

@@ -42,7 +42,9 @@ impl SimCluster {
             // Proxmox names a guest in the task only if it is the only one.
             let named = (waiting.len() == 1).then(|| waiting[0]);
             let secs = secs_per_guest * waiting.len() as u64;
-            let task = TimedTask { kind: "vzdump", secs, status: "OK", then: TaskEndAction::Nothing };
+            let status =
+                if self.nodes.get(&node).is_some_and(|node| node.do_backups_fail) { "job errors" } else { "OK" };
+            let task = TimedTask { kind: "vzdump", secs, status, then: TaskEndAction::Nothing };
             let task = self.start_timed_task(SimActor::Human, &node, named, task);
             let next_at = self.now;
             self.backup_runs.push(SimBackupRun { node, task, secs_per_guest, locked_guest: None, waiting, next_at });

@@ -109,6 +109,7 @@ impl SimCluster {
             machine: default_node_capabilities(),
             network: Default::default(),
             changes_at_boot: Vec::new(),
+            do_backups_fail: false,
             system: Default::default(),
         };
         let ha = SimHaManager {
@@ -403,6 +404,7 @@ impl SimClusterBuilder {
             host_flags: BTreeMap::new(),
             checks: BTreeMap::new(),
             muted: BTreeSet::new(),
+            crashes: Vec::new(),
             out_after: 600,
             reported_pg_states: BTreeMap::new(),
             mgr_lost: None,

@@ -34,6 +34,7 @@ pub enum PortCall {
     HelperDrbd,
     HelperMaintenance,
     CephLook,
+    CephCrashes,
     OkToStop,
     CephNoout,
     CephFailMgr,
@@ -83,6 +84,7 @@ impl PortCall {
         matches!(
             self,
             Self::CephLook
+                | Self::CephCrashes
                 | Self::OkToStop
                 | Self::CephNoout
                 | Self::CephFailMgr

@@ -79,6 +79,8 @@ pub struct SimNode {
     #[serde(default)]
     pub changes_at_boot: Vec<SimNodeChange>,
     #[serde(default)]
+    pub do_backups_fail: bool,
+    #[serde(default)]
     pub system: SimOperatingSystem,
 }
 

@@ -13,6 +13,7 @@ pub enum SimNodeChange {
     StopService(String),
     Virtualization(bool),
     RootFull(bool),
+    BackupsFail(bool),
     /// Whether the API answers when it is asked for the node's interfaces.
     ListsInterfaces(bool),
 }
@@ -111,6 +112,7 @@ impl SimNode {
             }
             SimNodeChange::Virtualization(is_on) => self.machine.has_virtualization = Some(*is_on),
             SimNodeChange::RootFull(is_full) => self.machine.is_root_full = *is_full,
+            SimNodeChange::BackupsFail(do_fail) => self.do_backups_fail = *do_fail,
             SimNodeChange::ListsInterfaces(is_listed) => self.network.is_unlisted = !is_listed,
         }
     }

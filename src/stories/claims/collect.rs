@@ -186,7 +186,7 @@ impl StoryObservations {
 
 impl StoryRunner {
     /// All facts of the story, in the order of time.
-    pub(crate) async fn collect_facts(&self) -> Result<Vec<StoryFact>, String> {
+    pub async fn collect_facts(&self) -> Result<Vec<StoryFact>, String> {
         let now = self.now();
         let mut seen = self.observations.clone();
         for (seq, entry) in self.store.read_journal(None, 0, 10_000).await.map_err(|why| why.to_string())? {

@@ -122,9 +122,8 @@ impl<'a> RoundFields<'a> {
         });
         let mut file = RoundFile::new(name, work.unwrap_or(RoundWork::Upgrade));
         file.reboot = REBOOTS.iter().find(|(_, value, _)| *value == typed.get("reboot")).map(|(mode, ..)| *mode);
-        for (span, field) in
-            [(&mut file.first.soak, "first_soak"), (&mut file.soak, "soak"), (&mut file.back_within, "back_within")]
-        {
+        file.soak = self.parse_field("soak", read_duration);
+        for (span, field) in [(&mut file.first.soak, "first_soak"), (&mut file.back_within, "back_within")] {
             *span = self.parse_field(field, read_duration).unwrap_or(*span);
         }
         let count = |text: &str| text.parse().map_err(|_| "write a whole number, such as 1".to_owned());
@@ -231,7 +230,7 @@ impl<'a> RoundFields<'a> {
                 (self.render_text("order", "names of nodes"))
                 (self.render_text("except", "names of nodes"))
                 (self.render_select("reboot", reboots))
-                (self.render_text("soak", "before its guests move back"))
+                (self.render_text("soak", "before its guests move back; empty for 10m, and 2m on later nodes"))
                 (self.render_text("back_within", "later, a person is called"))
                 @if web_state.cluster.is_some() || self.given_text("after").is_some() {
                     (self.render_text("after", "another cluster of the fleet, which gets the packages first"))
@@ -276,7 +275,7 @@ pub(super) fn fill_round_fields(file: &RoundFile, others: Vec<(String, String)>)
         ("except", names(&file.except)),
         ("first_nodes", file.first.nodes.to_string()),
         ("first_soak", file.first.soak.to_string()),
-        ("soak", file.soak.to_string()),
+        ("soak", format_optional_period(file.soak)),
         ("back_within", file.back_within.to_string()),
     ];
     let goes_on = GO_ON_BOXES.map(|(condition, field, _)| (field, !file.stop_on.contains(&condition)));

@@ -2,6 +2,7 @@
 //! of the features are played by `../histories`, which is a test program of its own.
 
 mod backup_block;
+mod bad_updates;
 mod confirmed_drain;
 mod container_restarts;
 #[path = "../crash/mod.rs"]

@@ -31,13 +31,18 @@ pub(super) use effects::{hold_silence, keep_flags_set_after_handover, release_si
 pub(crate) use in_place::{escalate_to_drain, escalate_to_drain_if_required, initial_in_place_state};
 pub(crate) use inventory::accept_parts_difference;
 pub(super) use inventory::record_parts_baseline;
-pub(super) use node_comparison::try_accept_difference;
+pub(super) use node_comparison::{
+    SETTLES_WITHIN, describe_reading, describe_returned_node, describe_working_node, find_losses_in_ceph,
+    find_losses_of_node, try_accept_difference,
+};
 pub(crate) use notices::add_case_notices;
 pub(super) use phases::handed_over::unexpected_guests_wait;
 pub(crate) use phases::handed_over::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now};
 pub(super) use phases::presence::check_still_member;
 pub(crate) use phases::work_hold::withdraw_done_claim;
-pub(super) use phases::{failing_health_checks, record_health_baseline, return_to_technician, run_proving_phase};
+pub(super) use phases::{
+    describe_wrong_clock, failing_health_checks, record_health_baseline, return_to_technician, run_proving_phase,
+};
 pub(crate) use phases::{note_turn_without_checks, prepare_new_drain, prepare_phase, proof_check_results, run_phase};
 pub(crate) use queue::{is_queueable, is_queued};
 pub(crate) use schedule::confirming_policy;

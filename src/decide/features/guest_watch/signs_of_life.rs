@@ -40,11 +40,7 @@ pub(super) fn judge_status(turn: &mut GuestTurn, status: &GuestLiveState, at: Ti
 fn judge_vitals(turn: &mut GuestTurn, vitals: GuestVitals, at: Time) {
     let last = turn.guest.last_reading;
     let before = last.map(|last| last.vitals).unwrap_or_default();
-    let has_grown = |before: Option<u64>, now: Option<u64>| before.is_some() && now > before;
-    let has_beaten = before.heartbeat.zip(vitals.heartbeat).is_some_and(|(before, now)| before != now);
-    let is_alive = has_beaten
-        || has_grown(before.sent_bytes, vitals.sent_bytes)
-        || has_grown(before.written_bytes, vitals.written_bytes);
+    let is_alive = vitals.shows_life_since(&before);
 
     let merged = GuestVitals {
         uptime_secs: vitals.uptime_secs,
@@ -55,7 +51,7 @@ fn judge_vitals(turn: &mut GuestTurn, vitals: GuestVitals, at: Time) {
         written_bytes: vitals.written_bytes.or(before.written_bytes),
     };
     turn.guest.last_reading = Some(VitalsReading { at, vitals: merged });
-    turn.guest.has_heartbeat |= has_beaten;
+    turn.guest.has_heartbeat |= vitals.has_beaten_since(&before);
 
     let was_down = turn.guest.is_down();
     let Some(arrival) = &mut turn.guest.arrival else {

@@ -38,6 +38,7 @@ mod round_turn;
 mod schedules;
 mod software_checks;
 mod standing_approval;
+mod supervision;
 mod versions;
 mod warnings;
 mod working;
@@ -70,6 +71,7 @@ use crate::features::case_context::CaseContext;
 fn advance_round<'a>(context: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
     let own = cases.iter().position(|case| case.case.belongs_to_round());
     outcome::halt_on_cluster_changes(context, cases);
+    supervision::supervise_finished_nodes(context);
     own_check::forget_results_during_work(&mut context.round, cases);
     download::download_ahead(context, cases);
     let result = match own {
@@ -114,7 +116,7 @@ fn open_next_case<'a>(
         own_check::ensure_check_passed_after_work(context, cases)?;
         planned_work::choose_next_node(context, cases);
         let Some(RoundNode { node, result: done, .. }) = context.round.remaining_nodes().next().cloned() else {
-            restarts::ensure_no_boot_is_in_doubt(context)?;
+            supervision::ensure_finished_nodes_are_sound(context)?;
             context.end_round(RoundEnding::Finished);
             return Ok(());
         };
@@ -143,7 +145,7 @@ fn open_next_case<'a>(
 
         planned_work::ensure_own_maintenance_leaves_time(context, &node, cases)?;
         gate::ensure_node_may_begin_now(context, &node, None)?;
-        restarts::ensure_no_boot_is_in_doubt(context)?;
+        supervision::ensure_finished_nodes_are_sound(context)?;
 
         let work = new_node_work(&context.round, &node, software, done, context.view.now);
         cases.push(open_round_case(context, &node, work, CaseId(*next_case_id)));
@@ -189,14 +191,16 @@ fn new_node_work(
     since: Time,
 ) -> NodeWork {
     let file = &round.file;
+    let entry = round.nodes.iter().find(|entry| &entry.node == node);
     let in_place = in_place_update::is_approved_in_place(round, node);
     NodeWork {
         round: file.round.clone(),
         work: file.work,
         script: file.script.clone(),
         reboot: file.reboot_mode(),
-        soak: file.soak,
+        soak: entry.map_or(file.full_soak(), |entry| round.soak_before_return(entry)),
         back_within: file.back_within,
+        not_before: round.supervised_nodes().filter_map(|entry| entry.supervision.soak_ends_at).max(),
         attempt: 1,
         stage: WorkStage::NotBegun,
         old_kernel: software.kernel.clone(),

@@ -30,6 +30,11 @@ pub(crate) fn round_notice(round: &Round, event: &JournalEvent, view: &DecisionV
             let todo = format!("pitlane update show {name} tells what it waits for before it stops");
             notice_for_round_event(event).map(|text| NoticeText { todo, ..text })
         }
+        _ if is_about_harmed_node(event) => {
+            let text = notice_for_round_event(event)?;
+            let rollback = round.describe_kernel_rollback().map(|commands| format!("; {commands}"));
+            Some(NoticeText { todo: format!("{}{}", text.todo, rollback.unwrap_or_default()), ..text })
+        }
         // A plan changes with every new package. Operators are asked again only after somebody has decided something.
         JournalEvent::Update(UpdateEvent::RoundWaits {
             wait: Wait::Round(RoundWait::RoundApproval { .. }), ..
@@ -68,9 +73,18 @@ fn notice_for_round_event(event: &JournalEvent) -> Option<NoticeText> {
             "takes no further node out for this rolling update. A faulty node can still be drained.",
             format!("pitlane update show {round}; then pitlane resume {round}, or pitlane cancel {round}"),
         ),
-        JournalEvent::Update(UpdateEvent::NodeDownAgain { node, .. }) => (
+        JournalEvent::Update(UpdateEvent::NodeDownAgain { round, node }) => (
             "halts the rolling update.",
-            format!("look at {node} and its guests; journalctl -b -1 there tells why it went down"),
+            format!(
+                "look at {node} and its guests; journalctl -b -1 there tells why it went down. Then pitlane resume \
+                 {round}, or pitlane cancel {round}"
+            ),
+        ),
+        JournalEvent::Update(UpdateEvent::NodeGotWorse { round, node, .. }) => (
+            "halts the rolling update, and leaves that node and its guests as they are.",
+            format!(
+                "look at {node}. If the update is not the cause, pitlane resume {round}; otherwise pitlane cancel {round}"
+            ),
         ),
         JournalEvent::Update(UpdateEvent::RoundRefused { round, .. }) => {
             ("has changed nothing.", format!("fix what pitlane update show {round} names, and start it again"))
@@ -84,12 +98,12 @@ fn notice_for_round_event(event: &JournalEvent) -> Option<NoticeText> {
 
     let title = event.to_string().trim_end_matches('.').to_owned();
     let subject = notification_subject(event)?;
-    let urgency = if matches!(event, JournalEvent::Update(UpdateEvent::NodeDownAgain { .. })) {
-        Page(PageCause::UpdateDisturbed)
-    } else {
-        Tell
-    };
+    let urgency = if is_about_harmed_node(event) { Page(PageCause::UpdateDisturbed) } else { Tell };
     Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
+}
+
+fn is_about_harmed_node(event: &JournalEvent) -> bool {
+    matches!(event, JournalEvent::Update(UpdateEvent::NodeDownAgain { .. } | UpdateEvent::NodeGotWorse { .. }))
 }
 
 /// What pitlane does after this event, and what the reader can do; `None` if the event is not notified.
@@ -129,6 +143,7 @@ fn notification_subject(event: &JournalEvent) -> Option<String> {
         JournalEvent::Update(UpdateEvent::NodeDownAgain { round, node }) => {
             format!("{node} went down after its work in round {round}")
         }
+        JournalEvent::Update(UpdateEvent::NodeGotWorse { round, node, .. }) => format!("{round}/{node}/worse"),
         JournalEvent::Update(UpdateEvent::RoundOver { round, done, nodes, .. }) => {
             format!("Round {round} is over: {done} of {} done", format_count(*nodes, "node"))
         }
@@ -158,6 +173,11 @@ pub(crate) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<S
         lines.extend(format_warnings(&plan.warnings));
     }
 
+    let harmed =
+        round.status.harmed_nodes().next().and_then(|node| round.nodes.iter().find(|entry| &entry.node == node));
+    let changes = harmed.and_then(|entry| round.describe_changes_of(&entry.result));
+    lines.extend(changes.map(|changes| format_line("Updated with", &changes)));
+
     if round.status.has_ended() && round.plan.was_approved() {
         lines.extend(round.summarize_result().iter().map(|line| format_line(&line.label, &line.text)));
     }
@@ -168,9 +188,9 @@ pub(crate) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<S
 pub(crate) fn add_round_notice(round: &Round, event: &JournalEvent, view: &DecisionView, decision: &mut TurnDecision) {
     let Some(text) = round_notice(round, event, view) else { return };
 
-    // The page about a stuck node stands for the halt that follows from it.
+    // The page about a stuck or harmed node stands for the halt that follows from it.
     let is_halt = matches!(event, JournalEvent::Update(UpdateEvent::RoundHalted { .. }));
-    if is_halt && has_case_paged_in_this_turn(round, decision) {
+    if is_halt && has_paged_in_this_turn(round, decision) {
         return;
     }
 
@@ -181,14 +201,14 @@ pub(crate) fn add_round_notice(round: &Round, event: &JournalEvent, view: &Decis
     let draft = NoticeDraft::new(text.linking_to(ConsolePage::Round(round.key())), view);
 
     // A round that is resumed can halt again for the same reason.
-    let may_repeat = is_halt;
+    let may_repeat = is_halt || is_about_harmed_node(event);
     add_notice(draft, may_repeat, view, decision);
 }
 
-fn has_case_paged_in_this_turn(round: &Round, decision: &TurnDecision) -> bool {
+fn has_paged_in_this_turn(round: &Round, decision: &TurnDecision) -> bool {
     // A case knows only its round's name, so its link has no key.
-    let link = Some(ConsolePage::Round(round.name().to_owned()));
-    decision.notices.iter().any(|notice| notice.urgency == NoticeUrgency::Page && notice.links_to == link)
+    let links = [round.name().to_owned(), round.key()].map(|name| Some(ConsolePage::Round(name)));
+    decision.notices.iter().any(|notice| notice.urgency == NoticeUrgency::Page && links.contains(&notice.links_to))
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ use pitlane_model::wait::{AlarmWait, ClusterWait, GuestWait, RepairWait, Wait, W
 
 use super::restarts::{detect_new_boot_id, has_restarted, sample_uptime, uptime_secs_by_member};
 use super::round_turn::RoundContext;
+use super::supervision::{begin_supervision, record_node_for_supervision};
 use crate::features::case_context::CaseContext;
 use crate::features::guest_watch::FailureInRound;
 use crate::view::{DecisionView, Reading};
@@ -63,9 +64,7 @@ pub(crate) fn halt_on_cluster_changes(context: &mut RoundContext, cases: &[CaseC
     }
     for node in down {
         context.record_event(UpdateEvent::NodeDownAgain { round: context.round_name(), node: node.clone() });
-        let halt = RoundHalt::new(format!("{node} went down"), None, context.view.now);
-        // The update itself may be the cause, so no further job starts, even on a node that is already drained.
-        context.add_halt(RoundHalt { holds_jobs: true, ..halt });
+        context.add_halt(RoundHalt::for_harmed_node(format!("{node} went down"), node, context.view.now));
     }
 }
 
@@ -98,6 +97,7 @@ pub(crate) fn update_round_from_case(context: &mut RoundContext, case: &mut Case
     detach_unrepaired_faults(case);
     halt_if_case_became_repair(context, case);
     let (Some(work), node) = (&case.case.work, &case.case.node) else { return };
+    record_node_for_supervision(&mut context.round, case);
     let Some(entry) = context.round.node_mut(node) else { return };
 
     // A node stays `Waiting` until its case closes, unless an operator skips it.
@@ -213,6 +213,7 @@ fn record_closed_case(context: &mut RoundContext, case: &CaseContext, work: &Nod
     let node = case.case.node.clone();
     let Some(entry) = context.round.node_mut(&node) else { return };
 
+    let was_given_back = std::mem::take(&mut entry.is_given_back);
     match ending {
         // The node was skipped while its case was open.
         _ if entry.state != RoundNodeState::Waiting => {}
@@ -224,12 +225,13 @@ fn record_closed_case(context: &mut RoundContext, case: &CaseContext, work: &Nod
                 .map(uptime_secs_by_member)
                 .or_assume(Default::default(), "a node that is seen offline still halts the round");
             entry.boot.uptime = Some(sample_uptime(&node, &entry.uptimes_when_done, context.view.now));
+            begin_supervision(&mut context.round);
             context.record_event(UpdateEvent::NodeDone { round, node, result: work.result.describe_result() });
         }
         CaseEnding::Retired { .. } => context.mark_node_skipped(&node, ending.to_string()),
         _ => {
             entry.work_began_at = None;
-            if !context.round.status.is_stopping() {
+            if !context.round.status.is_stopping() && !was_given_back {
                 context
                     .halt_round(format!("the case of {node} closed with the work unfinished ({ending})"), Some(node));
             }

@@ -160,7 +160,8 @@ pub(super) fn enforce_reboot_start_deadline(context: &CaseContext, work: &mut No
 /// Whether the current stage of the work has taken too long. The limit is twice the time allowed for a reboot. It
 /// applies to a job and, separately, to the wait before the job.
 pub(super) fn is_work_overdue(context: &CaseContext, work: &NodeWork) -> bool {
-    age_at(context.view.now, work.since.max(context.case.phase.since())) >= work.back_within.0.saturating_mul(2)
+    let since = work.not_before.into_iter().fold(work.since.max(context.case.phase.since()), Time::max);
+    age_at(context.view.now, since) >= work.back_within.0.saturating_mul(2)
 }
 
 /// Replaces the wait with a report of hanging work once it has lasted too long. Waits that already notify an operator
@@ -171,7 +172,10 @@ pub(super) fn escalate_if_overdue(wait: Wait, context: &CaseContext, work: &Node
         Wait::Drain(DrainWait::GuestsStartedOnNode { .. })
             | Wait::Alarm(AlarmWait::SecondFailure { .. })
             | Wait::Round(
-                RoundWait::RoundApproval { .. } | RoundWait::RoundHalted { .. } | RoundWait::NodeUnfit { .. }
+                RoundWait::RoundApproval { .. }
+                    | RoundWait::RoundHalted { .. }
+                    | RoundWait::UpdatedNodeInDoubt { .. }
+                    | RoundWait::NodeUnfit { .. }
             )
     );
     if has_called || work.is_stuck() || wait.needs_detailed_read() || !is_work_overdue(context, work) {

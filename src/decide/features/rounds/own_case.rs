@@ -2,7 +2,7 @@
 //! abort it, or turn it into a repair if an alarm fires.
 
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::case::{CaseEnding, CaseOrigin, Phase};
+use pitlane_model::case::{CaseCancellation, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::journal::RepairEvent;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rules::{AutomationMode, FaultResponse};
@@ -17,8 +17,9 @@ use super::gate::{
 use super::own_check::ensure_checks_pass_before_work;
 use super::planned_work::find_case_in_the_way;
 use super::precedent::ensure_other_cluster_went_first;
-use super::restarts::{ensure_no_boot_is_in_doubt, record_boot_id};
+use super::restarts::record_boot_id;
 use super::round_turn::RoundContext;
+use super::supervision::ensure_finished_nodes_are_sound;
 use super::versions::nodes_with_new_hypervisor;
 use super::working::is_job_undelivered;
 use crate::features::case_context::CaseContext;
@@ -60,7 +61,7 @@ pub(crate) fn continue_or_withdraw_round_case(
     ensure_no_other_case_has_priority(context, &case.node, cases)?;
     ensure_software_fits_approved_plan(context, &case.node)?;
     ensure_node_may_begin_now(context, &case.node, Some(case))?;
-    ensure_no_boot_is_in_doubt(context)?;
+    ensure_finished_nodes_are_sound(context)?;
     ensure_no_guest_is_left_down(context, &case.node)?;
     wait_if_proxmox_services_restart(context.view)?;
     ensure_packages_are_downloaded(context, &case.node)?;
@@ -88,6 +89,9 @@ fn supervise_started_round_case(context: &mut RoundContext, case: &mut CaseConte
         drop(abort_case(case, stop.clone()));
         return Ok(());
     }
+    if gap == JobGap::NotBegun && try_give_node_back_untouched(context, case) {
+        return Ok(());
+    }
     if case.case.has_old_approval {
         ensure_not_halted(&context.round)?;
     }
@@ -104,12 +108,24 @@ fn supervise_started_round_case(context: &mut RoundContext, case: &mut CaseConte
     if context.round.status.are_jobs_held() {
         ensure_not_halted(&context.round)?;
     }
-    ensure_no_boot_is_in_doubt(context)?;
+    ensure_finished_nodes_are_sound(context)?;
     if gap == JobGap::NotBegun {
         ensure_software_fits_approved_plan(context, &case.case.node)?;
         ensure_other_cluster_went_first(context, &case.case.node)?;
     }
     Ok(())
+}
+
+/// Aborts the case if a finished node halts the round, and returns whether it did. That node may have this one's guests,
+/// and in a small cluster HA has no other place for them.
+fn try_give_node_back_untouched(context: &mut RoundContext, case: &mut CaseContext) -> bool {
+    let Some(harmed) = context.round.status.harmed_nodes().next() else { return false };
+    let reason = format!("the updated {harmed} halts the rolling update");
+    let is_aborted = abort_case(case, CaseCancellation { by: "pitlane".into(), at: context.view.now, reason }).is_ok();
+    if let Some(entry) = context.round.node_mut(&case.case.node) {
+        entry.is_given_back |= is_aborted;
+    }
+    is_aborted
 }
 
 /// Where a node's work stands while no job runs on the node.

@@ -42,7 +42,7 @@ use crate::rules::consent::UpdateWarning;
 use crate::rules::drain_plan::list_limited_containers;
 use crate::rules::own_guest::find_guest_running_pitlane;
 use crate::rules::placement::proxmox_version::{is_older_release, would_drop_guest_identity};
-use crate::view::DecisionView;
+use crate::view::{DecisionView, Reading};
 
 /// The number of nodes whose guests are read in one observation. Each node costs several hundred API calls.
 pub(crate) const NODES_PER_READ: usize = 4;
@@ -103,6 +103,8 @@ pub fn draft_round(
         check: Default::default(),
         guest_outcome: None,
         retries: 0,
+        supervision: Default::default(),
+        is_given_back: false,
     };
     Ok(Round {
         file: file.clone(),
@@ -249,6 +251,13 @@ fn may_balancer_move_any(guests: &BTreeSet<GuestId>, view: &DecisionView) -> Res
     Ok(rules.auto_rebalance && guests.iter().any(|id| rules.resources.contains_key(id)))
 }
 
+fn describe_hardware(node: &NodeName, view: &DecisionView) -> Option<String> {
+    let processor = &view.node_capabilities(node, node).if_known("the node gets the whole soak")?.model;
+    let firmware = view.state.patches.nodes.get(node).and_then(|state| state.firmware.value.as_ref());
+    let server = firmware.and_then(|firmware| firmware.model.as_deref());
+    (!processor.is_empty()).then(|| server.map_or_else(|| processor.clone(), |server| format!("{server}, {processor}")))
+}
+
 fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Result<RoundNodePlan, Wait> {
     let policy = view
         .rules
@@ -284,6 +293,7 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
         refusals: obstacles.refusals,
         missing_targets: obstacles.missing_targets,
         goes_last: obstacles.goes_last,
+        hardware: describe_hardware(node, view),
         ..RoundNodePlan::default()
     };
 

@@ -12,6 +12,7 @@ use pitlane_model::wait::Wait;
 use super::download::plan_download_reads;
 use super::own_check::plan_check_reads;
 use super::planning::NODES_PER_READ;
+use super::supervision::plan_supervision_reads;
 
 /// How old a node's software reading may be while the round is planned. It is longer than it takes to read a hundred
 /// nodes.
@@ -31,6 +32,7 @@ pub(crate) fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     }
     plan_download_reads(state, read_plan);
     plan_check_reads(state, read_plan);
+    plan_supervision_reads(state, read_plan);
     let in_doubt = state.round.iter().flat_map(|round| &round.nodes).filter(|entry| entry.is_boot_in_doubt());
     read_plan.software.extend(in_doubt.map(|entry| (entry.node.clone(), MAX_AGE_WORKING)));
 }

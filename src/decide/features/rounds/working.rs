@@ -14,7 +14,7 @@ use pitlane_model::seen::Seen;
 use pitlane_model::step::{StepAction, StepOutcome};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{DrainWait, Wait, WorkWait};
+use pitlane_model::wait::{DrainWait, RoundWait, Wait, WorkWait};
 
 use super::dkms_modules::reason_to_refuse_reboot;
 use super::gate::wait_if_proxmox_services_restart;
@@ -137,6 +137,10 @@ struct NodeWorker<'t, 'a> {
 impl NodeWorker<'_, '_> {
     fn start_work(&mut self) -> Result<(), Wait> {
         self.context.reason_not_to_start.clone().map_or(Ok(()), Err)?;
+        if let Some(until) = self.work.not_before.filter(|until| *until > self.context.view.now) {
+            return Err(RoundWait::PreviousNodeSoaks { until }.into());
+        }
+
         let upgrade =
             self.software.upgrade.clone().filter(|upgrade| self.work.work == RoundWork::Upgrade && !upgrade.is_empty());
         let script = self.work.script.as_ref().and_then(|name| self.software.scripts.get_key_value(name));
@@ -356,6 +360,9 @@ impl NodeWorker<'_, '_> {
         let runs = self.software.kernel.clone();
         let took = whole_seconds(took);
         self.context.record_event(WorkEvent::Rebooted { node: node.clone(), kernel: runs.clone(), took });
+        if runs != self.work.old_kernel {
+            self.work.result.former_kernel = Some(self.work.old_kernel.clone());
+        }
         if let Some(expected_kernel) = expected_kernel.filter(|expected_kernel| *expected_kernel != runs) {
             self.context.record_event(WorkEvent::OtherKernel { node, runs, expected: expected_kernel });
         }

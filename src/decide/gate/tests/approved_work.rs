@@ -122,6 +122,7 @@ fn begun_case(kind: ActionKind) -> Case {
             script: None,
             reboot: RebootMode::Never,
             soak: Period::mins(5),
+            not_before: None,
             back_within: Period::mins(5),
             attempt: 1,
             stage: WorkStage::NotBegun,

@@ -17,6 +17,7 @@ use crate::message::{JoinMessages, Message, ToMessage, display_as_message, messa
 use crate::record::Record as _;
 use crate::rounds::{
     NodeSlot, Round, RoundDate, RoundEnd, RoundEnding, RoundHalt, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
+    SOAK_OF_LATER_NODE,
 };
 use crate::rules::rounds::{FirstNodes, RoundFile, RoundRules};
 use crate::text::sanitize::join_into_one_line;
@@ -343,7 +344,10 @@ display_as_message!(RoundView);
 /// These usually take longer than the work itself.
 fn describe_soaks(file: &RoundFile, node_count: usize) -> Message {
     let FirstNodes { nodes, soak } = file.first;
-    let mut out = message!("Each node has to pass its health checks for {}", file.soak);
+    let mut out = message!("Each node has to pass its health checks for {}", file.full_soak());
+    if file.soak.is_none() && node_count > nodes.max(1) {
+        out.push(message!(" (later nodes get their guests after {SOAK_OF_LATER_NODE})"));
+    }
     if (1..node_count).contains(&nodes) && !soak.0.is_zero() {
         out.push(message!("; after {}, the others wait for {soak}", format_count(nodes, "node")));
     }

@@ -2,7 +2,7 @@
 
 use crate::case::Case;
 use crate::ids::NodeName;
-use crate::message::{Message, message};
+use crate::message::{JoinMessages, Message, message};
 use crate::rounds::{Round, RoundHalt};
 use crate::text::words::format_list;
 use crate::wait::{ApprovalWait, BudgetWait, CheckWait, MaintenanceWait, RepairWait, RoundWait, Wait};
@@ -45,7 +45,8 @@ impl RoundBlocker {
             return Self { what: behind.what.map(|what| message!("{wait}: {what}")), ..behind };
         }
         let needs_a_person = wait.needs_operator_action();
-        Self { what: Some(describe_wait(wait, round)), remedy: needs_a_person.then(|| wait.remedy()), needs_a_person }
+        let remedy = std::iter::once(wait.remedy()).chain(round.describe_kernel_rollback()).join_messages("; ");
+        Self { what: Some(describe_wait(wait, round)), remedy: needs_a_person.then_some(remedy), needs_a_person }
     }
 
     /// What blocks `case`; `None` if it will close by itself.

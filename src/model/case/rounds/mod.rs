@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::Case;
 use crate::helper_job::HelperJob;
 use crate::ids::NodeName;
+use crate::message::{Message, message};
 use crate::observed::software::PackageVersions;
 use crate::rules::rounds::{RebootMode, RoundWork};
 use crate::text::words::format_count;
@@ -25,6 +26,9 @@ pub struct NodeWork {
     pub reboot: RebootMode,
     pub soak: Period,
     pub back_within: Period,
+    /// The work begins no sooner, because the node before it is still in its soak.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub not_before: Option<Time>,
     /// The number of the attempt, which is part of each job's ID. Only an operator increases it, so no job runs twice
     /// automatically.
     pub attempt: u32,
@@ -94,6 +98,9 @@ pub struct WorkResult {
     pub installed: PackageVersions,
     /// The kernel that runs after the work.
     pub kernel: Option<String>,
+    /// The kernel that ran before, if the reboot has replaced it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former_kernel: Option<String>,
     /// The time from the reboot until the node was seen again.
     pub back_after: Option<Period>,
     /// The most recent failure. `lines` holds the end of that job's output.
@@ -146,6 +153,12 @@ impl NodeWork {
 }
 
 impl WorkResult {
+    /// The commands that boot the former kernel on the node, once it is empty; `None` if the kernel is not new.
+    pub fn describe_kernel_rollback(&self, node: &NodeName) -> Option<Message> {
+        let kernel = self.former_kernel.as_ref()?;
+        Some(message!("[$ proxmox-boot-tool kernel pin {kernel}] and [$ reboot], as root on {node}"))
+    }
+
     /// Summarizes the work done, for example: `12 packages, kernel 7.0.14-2-pve, back after 4m12s`.
     pub fn describe_result(&self) -> String {
         let parts = [

@@ -63,7 +63,7 @@ fn plan_states_with_json() -> [(Value, RoundPlanState); 7] {
 }
 
 fn statuses_with_json() -> [(Value, RoundStatus); 8] {
-    let halt = RoundHalt { why: "an alarm".to_owned(), node: None, holds_jobs: true, by: None, at: None };
+    let halt = RoundHalt { holds_jobs: true, at: None, ..RoundHalt::new("an alarm".to_owned(), None, test_time()) };
     let released_halt = json!({"why": "an alarm", "node": null, "holds_jobs": true});
     let later = RoundHalt { by: Some("ben".into()), ..RoundHalt::new("paused by ben".to_owned(), None, test_time()) };
     let stop = stop_request();

@@ -11,11 +11,15 @@ const ASSUMED_REBOOT_TIME: Duration = Duration::from_secs(300);
 pub(crate) const ASSUMED_FLAG_TIME: Duration = Duration::from_secs(120);
 
 impl RoundFile {
-    /// How long a node takes without its migrations, until one has been measured.
+    /// How long the first node takes without its migrations, until one has been measured.
     pub(crate) fn assumed_node_duration(&self, reboots: bool) -> Duration {
-        (ASSUMED_FLAG_TIME
+        self.assumed_work_duration(reboots).saturating_add(self.full_soak().0)
+    }
+
+    /// The same without the soak.
+    pub(crate) fn assumed_work_duration(&self, reboots: bool) -> Duration {
+        ASSUMED_FLAG_TIME
             + ASSUMED_JOB_TIME * u32::from(self.work != RoundWork::Reboot)
-            + ASSUMED_REBOOT_TIME * u32::from(reboots))
-        .saturating_add(self.soak.0)
+            + ASSUMED_REBOOT_TIME * u32::from(reboots)
     }
 }

@@ -41,9 +41,10 @@ pub struct RoundFile {
     /// The name of a calendar. A node is drained only if the window stays open long enough.
     #[serde(default)]
     pub when: Option<CalendarName>,
-    /// How long a node's health checks must pass before its guests move back.
-    #[serde(default = "default_soak")]
-    pub soak: Period,
+    /// How long a node's health checks must pass before its guests move back. Default: 10m, of which a node that is
+    /// like an earlier one spends all but 2m with its guests.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub soak: Option<Period>,
     /// How long a reboot may take before the on-call person is paged.
     #[serde(default = "default_reboot_timeout")]
     pub back_within: Period,
@@ -147,7 +148,7 @@ impl RoundFile {
             first: FirstNodes::default(),
             reboot: None,
             when: None,
-            soak: default_soak(),
+            soak: None,
             back_within: default_reboot_timeout(),
             stop_on: default_stop_conditions(),
             at_once: default_parallel_node_count(),
@@ -162,6 +163,11 @@ impl RoundFile {
 
     pub fn reboot_mode(&self) -> RebootMode {
         self.reboot.unwrap_or(if self.work == RoundWork::Reboot { RebootMode::Always } else { RebootMode::IfNeeded })
+    }
+
+    /// How long a node's health checks must pass before the next node is updated.
+    pub fn full_soak(&self) -> Period {
+        self.soak.unwrap_or(Period::mins(10))
     }
 
     pub fn check_time_limit(&self) -> Period {
@@ -214,7 +220,7 @@ impl RoundFile {
             (self.order.iter().any(|node| !self.includes_node(node)), "order", "name only nodes that take part"),
             (self.back_within < Period::mins(1), "back_within", "servers need minutes to start; write 30m"),
             (
-                self.soak > Period::hours(24),
+                self.full_soak() > Period::hours(24),
                 "soak",
                 "each node is empty for so long; write 24h or less, and use first.soak",
             ),
@@ -260,10 +266,6 @@ impl Default for FirstNodes {
     fn default() -> Self {
         Self { nodes: 1, soak: Period::hours(1) }
     }
-}
-
-fn default_soak() -> Period {
-    Period::mins(10)
 }
 
 /// How long a node may take to reboot by default. Users of other tools found limits of 5 and 10 minutes too short.

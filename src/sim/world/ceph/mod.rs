@@ -5,12 +5,14 @@ use serde::{Deserialize, Serialize};
 
 mod actions;
 mod cold_start;
+mod crashes;
 mod pgs;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::finished_nodes::CephCrash;
 use pitlane_model::observed::{CephHealthCheck, CephPool, CephView, OsdDevice};
 use pitlane_model::time::{Time, age_at, time_after};
 
@@ -40,6 +42,8 @@ pub struct SimCeph {
     /// Extra health checks that a test has raised, whether harmless or serious.
     pub checks: BTreeMap<String, CephHealthCheck>,
     pub muted: BTreeSet<String>,
+    #[serde(default)]
+    pub(crate) crashes: Vec<CephCrash>,
     /// `mon_osd_down_out_interval`, in seconds.
     pub out_after: u64,
     /// The PG counts by state that the active manager last reported to the monitors.

@@ -104,7 +104,7 @@ impl RoundFacts<'_> {
             (is_drained, NodeStep::Drain, "Drain", guests),
             (self.round.file.work != RoundWork::Reboot && !is_called_off, NodeStep::Job, job, job_detail),
             (will_reboot || has_rebooted || current == Some(NodeStep::Reboot), NodeStep::Reboot, "Reboot", reboot),
-            (!is_called_off, NodeStep::HealthChecks, "Health checks", format_span(self.round.file.soak)),
+            (!is_called_off, NodeStep::HealthChecks, "Health checks", format_span(self.round.soak_before_return(node))),
             (is_drained, NodeStep::Failback, "Guests move back", ends.unwrap_or_default()),
         ];
         steps

@@ -6,6 +6,7 @@ mod failing_guests;
 mod ha_rules;
 mod judge;
 pub(super) mod site;
+mod whole_updates;
 
 use super::trial::{TrialFn, TrialOutcome};
 use super::{assert_share, selected_seeds, try_seeds};
@@ -38,6 +39,13 @@ fn a_drain_and_return_go_unhindered() {
 #[test]
 fn a_rolling_update_goes_unhindered() {
     assert_work_is_unhindered(Work::Update, judge::try_update, &TrialOutcome::Updated);
+}
+
+#[test]
+fn daily_life_halts_no_update_of_all_nodes() {
+    let mut seeds = selected_seeds();
+    seeds.retain(|seed| Work::of_seed(*seed) == Work::Update);
+    try_seeds(&seeds, whole_updates::draw_site_with_daily_life, whole_updates::try_update);
 }
 
 #[test]

@@ -9,28 +9,33 @@ mod storages_back;
 #[cfg(test)]
 mod tests;
 mod unused_ports;
+mod working_node;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub(super) use guest_links::{is_link_missing, record_guest_bridges};
 use pitlane_model::case::Case;
+use pitlane_model::case::comparison::NodeDescription;
 use pitlane_model::case::parts::AcceptedDifference;
+use pitlane_model::ids::NodeName;
 use pitlane_model::journal::RepairEvent;
 use pitlane_model::observed::description::NodeLinks;
 use pitlane_model::observed::{PartKey, PartKind, QdeviceClient};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{DifferenceKind, NodeDifference, Wait};
+pub(crate) use readings::{describe_reading, describe_returned_node};
 pub(super) use readings::{note_outage_before_drain, record_description};
-use storages_back::lost_storages;
 pub(super) use storages_back::record_active_storages;
+use storages_back::{describe_lost_storage, lost_storages};
+pub(crate) use working_node::{describe_working_node, find_losses_in_ceph, find_losses_of_node};
 
 use crate::features::case_context::CaseContext;
-use crate::view::Reading;
+use crate::view::{DecisionView, Reading};
 
 /// How long links, bonds and services may take to come up before a person is called.
-const SETTLES_WITHIN: Duration = Duration::from_secs(120);
+pub(crate) const SETTLES_WITHIN: Duration = Duration::from_secs(120);
 const QDEVICE_SERVICE: &str = "corosync-qdevice";
 
 /// The differences that nobody has accepted, one for each name.
@@ -57,11 +62,10 @@ pub(crate) fn find_open_differences(context: &CaseContext) -> Result<Vec<NodeDif
     found.extend(guest_links::find_unlinked_bridges(case, &current));
     found.extend(differences::find_full_root(&current));
     found.extend(find_lost_qdevice_vote(context)?);
-    found.extend(find_lost_ceph_daemons(context)?);
-    for storage in lost_storages(context)? {
-        let text = format!("storage {storage} not active on {}", case.node);
-        found.push(NodeDifference::new(DifferenceKind::Storage, storage, text));
+    if let Some(baseline) = &comparison.baseline {
+        found.extend(find_lost_ceph_daemons(&case.node, baseline, context.view)?);
     }
+    found.extend(lost_storages(context)?.into_iter().map(|storage| describe_lost_storage(storage, &case.node)));
 
     unused_ports::drop_unused_ports(&mut found, comparison.baseline.as_deref(), &current);
     let mut names = BTreeSet::new();
@@ -100,10 +104,16 @@ fn find_unreadable_links(context: &CaseContext) -> Option<NodeDifference> {
     Some(NodeDifference::new(DifferenceKind::Unreadable, "cables", format!("the cables cannot be checked ({why})")))
 }
 
-fn find_lost_ceph_daemons(context: &CaseContext) -> Result<Vec<NodeDifference>, Wait> {
-    let before = context.case.parts.comparison.baseline.as_ref().map(|baseline| &baseline.ceph_daemons);
-    let Some(before) = before.filter(|daemons| !daemons.is_empty()) else { return Ok(Vec::new()) };
-    let working = readings::list_working_ceph_daemons(&context.case.node, context.view)?;
+fn find_lost_ceph_daemons(
+    node: &NodeName,
+    baseline: &NodeDescription,
+    view: &DecisionView,
+) -> Result<Vec<NodeDifference>, Wait> {
+    let before = &baseline.ceph_daemons;
+    if before.is_empty() {
+        return Ok(Vec::new());
+    }
+    let working = readings::list_working_ceph_daemons(node, view)?;
     let describe = |name| NodeDifference::new(DifferenceKind::Service, name, format!("Ceph's {name} is not running"));
     Ok(before.difference(&working).map(describe).collect())
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use pitlane_model::case::comparison::NodeDescription;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::NodeName;
+use pitlane_model::observed::description::DescriptionReading;
 use pitlane_model::observed::{CorosyncVotes, NodeCapabilities, PowerState};
 use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
@@ -105,7 +106,7 @@ pub(crate) fn note_outage_before_drain(context: &mut CaseContext) {
     case.parts.comparison.is_baseline_late |= is_down;
 }
 
-pub(super) fn describe_returned_node(node: &NodeName, view: &DecisionView) -> Result<NodeDescription, Wait> {
+pub(crate) fn describe_returned_node(node: &NodeName, view: &DecisionView) -> Result<NodeDescription, Wait> {
     let services = view.node_services(node)?;
     let mut description = describe_node(node, view)?;
     description.capabilities.services.clone_from(services);
@@ -132,8 +133,12 @@ pub(super) fn describe_peers(view: &DecisionView) -> Result<Vec<NodeDescription>
 
 /// Any age is accepted, because the observation replaces readings that are too old for their purpose.
 pub(super) fn describe_node(node: &NodeName, view: &DecisionView) -> Result<NodeDescription, Wait> {
+    let reading = view.seen.descriptions.get(node).ok_or_else(|| unread_source_wait(ReadingSource::Node))?;
+    describe_reading(reading, view)
+}
+
+pub(crate) fn describe_reading(reading: &DescriptionReading, view: &DecisionView) -> Result<NodeDescription, Wait> {
     let source = ReadingSource::Node;
-    let reading = view.seen.descriptions.get(node).ok_or_else(|| unread_source_wait(source))?;
     let capabilities = reading
         .capabilities
         .fresh_value(view.now, Duration::MAX)

@@ -3,7 +3,7 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DifferenceKind, NodeDifference, Wait};
 
 use crate::features::case_context::CaseContext;
 use crate::rules::cluster_needs::storages_served_by_node_or_guests;
@@ -43,6 +43,10 @@ pub(crate) fn lost_storages<'t>(context: &'t CaseContext) -> Result<Vec<&'t Stri
     Ok(lost)
 }
 
+pub(super) fn describe_lost_storage(storage: &str, node: &NodeName) -> NodeDifference {
+    NodeDifference::new(DifferenceKind::Storage, storage, format!("storage {storage} not active on {node}"))
+}
+
 /// Whether a guest serves the storage that the case starts only after the health checks.
 fn is_server_yet_to_start(context: &CaseContext, storage: &str, cluster: &ClusterSnapshot) -> bool {
     let Some(server) = context.case.parts.comparison.storage_servers.get(storage) else { return false };
@@ -51,7 +55,7 @@ fn is_server_yet_to_start(context: &CaseContext, storage: &str, cluster: &Cluste
 }
 
 /// Whether other nodes share the storage, and it is inactive on all of them.
-fn is_down_on_other_nodes(storage: &str, node: &NodeName, cluster: &ClusterSnapshot) -> bool {
+pub(super) fn is_down_on_other_nodes(storage: &str, node: &NodeName, cluster: &ClusterSnapshot) -> bool {
     let others = cluster.nodes.iter().filter(|(other, row)| *other != node && is_node_reporting(row));
     let shared: Vec<_> = others.filter_map(|(_, row)| row.storages.get(storage)).filter(|it| it.shared).collect();
     !shared.is_empty() && shared.iter().all(|it| it.inactive)

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, DoneClaim, Phase};
 use pitlane_model::owed::GuestLocation;
@@ -59,7 +60,21 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
     let off: Vec<String> = off.map(|(id, debt)| format!("{id} ({})", sanitize_name(&debt.name))).collect();
     lines.extend((!off.is_empty()).then(|| format_line("Shut down for the work", &format_list(off))));
     lines.extend(describe_finished_work(case));
+    lines.extend(describe_suspect_update(context));
     lines
+}
+
+/// What a rolling update has put on a node that fails its health checks, and the way back to its former kernel.
+fn describe_suspect_update(context: &CaseContext) -> Vec<String> {
+    let case = &context.case;
+    let has_failed = case.needs_a_person() || case.owed.work_order.is_some();
+    let work = case.work.as_ref().filter(|work| work.stage == WorkStage::Over && has_failed && case.is_open());
+    let Some((work, round)) = work.zip(context.view.state.round.as_ref()) else { return Vec::new() };
+
+    let changes = round.describe_changes_of(&work.result).map(|changes| format_line("Updated with", &changes));
+    let is_empty = !matches!(case.phase, Phase::GivingBack { .. });
+    let rollback = work.result.describe_kernel_rollback(&case.node).filter(|_| is_empty);
+    changes.into_iter().chain(rollback.map(|commands| format_line("Former kernel", &commands.to_string()))).collect()
 }
 
 /// Who has done what, once the case is closed after a repair.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
-use pitlane_model::ids::OsdId;
+use pitlane_model::ids::{NodeName, OsdId};
 use pitlane_model::rules::{AlarmsSetup, Policy, ProofCheck};
 use pitlane_model::state::ProofCheckStatus;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
@@ -19,6 +19,7 @@ use crate::features::cases::node_comparison::{find_open_differences, have_differ
 use crate::rules::node_off::ensure_rebooted_since_takeover;
 use crate::rules::part_health::monitor::is_part_rebuilding;
 use crate::rules::part_health::{has_no_sensor, part_reading, sensor_query_for_fault};
+use crate::view::DecisionView;
 
 /// The largest clock offset that the proof accepts. A larger one disturbs corosync and Ceph's monitors.
 const CLOCK_OFF_MAX_SECS: i64 = 5;
@@ -154,19 +155,7 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
             }
             check_node_works_as_before(context)?;
         }
-        ProofCheck::TimeSync => {
-            let ahead = view.node_detail(&case.node)?.clock_ahead;
-            // If pitlane's own clock has jumped, the node is not to blame.
-            if ahead.abs() > CLOCK_OFF_MAX_SECS && view.seen.own_clock_jump_secs.abs() > CLOCK_OFF_MAX_SECS {
-                let text = format!("pitlane's clock was set, and differs from the node's by {} s", ahead.abs());
-                return Err(ProofFailure::Elsewhere(text));
-            }
-            if ahead.abs() > CLOCK_OFF_MAX_SECS {
-                let off = ahead.abs();
-                let way = if ahead > 0 { "ahead of" } else { "behind" };
-                return Err(ProofFailure::NotYet(format!("the node's clock is {off} s {way} pitlane's")));
-            }
-        }
+        ProofCheck::TimeSync => check_clock(&case.node, view)?,
         ProofCheck::OsdsUp => check_host_osds_up(context)?,
         ProofCheck::PgsClean => {
             if view.has_ceph() {
@@ -178,6 +167,31 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
         }
     }
     Ok(())
+}
+
+fn check_clock(node: &NodeName, view: &DecisionView) -> Result<(), ProofFailure> {
+    let ahead = view.node_detail(node)?.clock_ahead;
+    let off = ahead.abs();
+    if off <= CLOCK_OFF_MAX_SECS {
+        return Ok(());
+    }
+
+    // If pitlane's own clock has jumped, the node is not to blame.
+    if view.seen.own_clock_jump_secs.abs() > CLOCK_OFF_MAX_SECS {
+        return Err(ProofFailure::Elsewhere(format!(
+            "pitlane's clock was set, and differs from the node's by {off} s"
+        )));
+    }
+    let way = if ahead > 0 { "ahead of" } else { "behind" };
+    Err(ProofFailure::NotYet(format!("the node's clock is {off} s {way} pitlane's")))
+}
+
+/// Says how the node's clock is wrong, if it is known to be.
+pub(crate) fn describe_wrong_clock(node: &NodeName, view: &DecisionView) -> Option<String> {
+    match check_clock(node, view) {
+        Err(ProofFailure::NotYet(text)) => Some(text),
+        _ => None,
+    }
 }
 
 fn check_node_works_as_before(context: &CaseContext) -> Result<(), ProofFailure> {
@@ -338,7 +352,6 @@ mod tests {
 
     use super::*;
     use crate::fixture::{NOW, case_in_phase, node_detail_with_tasks, observed_cluster, secs_after_noon, test_rules};
-    use crate::view::DecisionView;
 
     /// Whose clock the time check blames. `node_ahead_secs` is the node's lead over pitlane's clock. `own_jump_secs` is
     /// how far pitlane's clock was changed since it last agreed with a member.

@@ -17,7 +17,7 @@ mod tests;
 pub(crate) mod work_hold;
 
 pub(crate) use giving_back::prepare_new_drain;
-pub(crate) use health_checks::{failing_health_checks, proof_check_results};
+pub(crate) use health_checks::{describe_wrong_clock, failing_health_checks, proof_check_results};
 use pitlane_model::case::Phase;
 use pitlane_model::wait::Wait;
 pub(crate) use preparing::record_health_baseline;

@@ -326,8 +326,8 @@ fn has_work_failed(case: &Case, difference: &NodeDifference, is_patience_over: b
     match difference.kind {
         _ if case.is_updated_in_place() => true,
         DifferenceKind::Virtualization => true,
-        DifferenceKind::Storage => is_patience_over,
         // In a rolling update nobody has touched a card or a cable.
+        DifferenceKind::Storage => is_patience_over && !case.belongs_to_round(),
         DifferenceKind::Link | DifferenceKind::Interface => {
             case.owed.work_order.is_some() && (is_patience_over || case.pending_cancellation().is_none())
         }
