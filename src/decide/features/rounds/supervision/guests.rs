@@ -42,7 +42,7 @@ pub(super) fn judge_guests(
                 GuestCourse::RanAllAlong | GuestCourse::StoppedUnexplained if watched.is_some() => {}
                 GuestCourse::RanAllAlong => found.extend(judge_life(*id, status, &earlier.vitals, &mut current)),
                 GuestCourse::StoppedUnexplained | GuestCourse::RestartedUnexplained => {
-                    drop(state.unexplained_stops.insert(*id, view.now))
+                    state.unexplained_stops.insert(*id, view.now);
                 }
                 GuestCourse::Explained => {}
             }
