@@ -328,7 +328,7 @@ pub(crate) fn find_member(value: &str, members: &ClusterSnapshot) -> MemberMatch
 mod tests {
     use std::collections::BTreeMap;
 
-    use pitlane_model::observed::NodeStatus;
+    use pitlane_model::observed::{NodeStatus, Osd};
 
     use super::*;
 
@@ -350,14 +350,7 @@ mod tests {
     }
 
     fn ceph_with_one_osd() -> CephView {
-        let osd = pitlane_model::observed::Osd {
-            host: "ceph-2".into(),
-            up: true,
-            r#in: true,
-            version: None,
-            class: None,
-            up_from: None,
-        };
+        let osd = Osd { host: "ceph-2".into(), up: true, r#in: true, version: None, class: None, up_from: None };
         CephView {
             osds: [(pitlane_model::ids::OsdId(4), osd)].into(),
             hosts: [("pve2".into(), "ceph-2".into())].into(),
