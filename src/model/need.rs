@@ -43,9 +43,9 @@ pub enum PageCause {
     ///
     /// a stop begins, or an hour has passed
     StopRefused,
-    /// a guest is down, frozen or silent after its move, or down after the cluster's start
+    /// a guest is down, frozen, silent or cut off after its move, or down after the cluster's start
     ///
-    /// it runs, you run `retry` for a silent one, or a day has passed
+    /// it runs, you run `retry` for one that is silent or cut off, or a day has passed
     GuestDown,
     /// a case's node dies with guests on it, and no outage reports that
     ///

@@ -42,7 +42,7 @@ fn the_page_lists_every_request_and_route() {
 fn render_requests(code: &str) -> String {
     let (_, function) = code.split_once("pub fn required_for(").expect("requests have rights");
     let (body, _) = function.split_once("\n    }\n").expect("the function ends");
-    let arm = compile(r"(?s)(.*?)=> Self::(\w+),");
+    let arm = compile(r"(?s)(.*?)=> (?:\{\s*)?Self::(\w+)");
     let request = compile(r"RequestKind::(\w+)(?:\(\w+::(\w+)| \{ (\w+): true)?");
     let mut rows = BTreeSet::new();
     for groups in arm.captures_iter(body) {

@@ -30,26 +30,28 @@ impl Round {
         let reboots = node.plan.as_ref().is_none_or(|plan| plan.reboot.is_some());
         let in_place = node.plan.as_ref().is_some_and(|plan| plan.in_place);
         let guess = self.file.assumed_work_duration(reboots).saturating_sub(ASSUMED_FLAG_TIME * u32::from(in_place));
+        let soak_time = self.time_in_soaks(node);
         let alike = self
             .nodes
             .iter()
             .filter(|done| done.result.in_place == in_place)
             .filter(|done| done.result.failure.is_none() && done.result.back_after.is_some() == reboots);
         let measured = alike.filter_map(|done| {
-            Some(age_at(done.done_at()?, done.work_began_at?).saturating_sub(self.time_besides_work(done)))
+            let took = age_at(done.done_at()?, done.work_began_at?).saturating_sub(guests_round_trip_time(done));
+            // Ignore outliers, such as a node that waited hours for an operator.
+            let is_usual = took < 3 * (guess + self.file.full_soak().0);
+            is_usual.then(|| (took + soak_time).saturating_sub(self.time_in_soaks(done)))
         });
-        // Ignore outliers, such as a node that waited hours for an operator.
-        let longest_usual = 3 * guess + 2 * self.file.full_soak().0;
-        measured.filter(|took| *took < longest_usual).max().unwrap_or(guess) + self.time_besides_work(node)
+        measured.max().unwrap_or(guess + soak_time) + guests_round_trip_time(node)
     }
 
-    /// The node's migrations and its soak, and its wait for the soak of the node before it.
-    fn time_besides_work(&self, node: &RoundNode) -> Duration {
+    /// The node's own soak, and its wait for the soak of the node before it.
+    fn time_in_soaks(&self, node: &RoundNode) -> Duration {
         let wait = self.nodes_updated_before(node).last().map_or(Duration::ZERO, |previous| {
             let moves = (guests_round_trip_time(previous) + guests_round_trip_time(node)) / 2;
             self.soak_with_guests(previous).saturating_sub(moves + ASSUMED_FLAG_TIME)
         });
-        guests_round_trip_time(node) + wait + self.soak_before_return(node).0
+        wait + self.soak_before_return(node).0
     }
 
     /// When the soak time that follows the round's first nodes ends. The round file's `first` sets the number of these

@@ -15,4 +15,5 @@ at 45m round show
 until 46m
 expect never journal proved
 expect did reboot 1
-expect paged about proof-broken
+expect paged about node-differs
+expect paged 1

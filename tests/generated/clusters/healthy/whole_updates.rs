@@ -16,6 +16,8 @@ const CLAIMS: &str = "expect never journal round-halted\nexpect never paged\nexp
 
 pub(super) fn draw_site_with_daily_life(seed: u64) -> GeneratedCluster {
     let (site, mut cluster) = draw_site_and_cluster(seed, Work::Update);
+    // A node with a worn disk is repaired before it is updated, and here every node is updated.
+    cluster.lines.retain(|line| !line.contains("disk sda life"));
     let mut rng = RandomStream::from_seed(seed).stream("daily life");
     for draw_events in [late_answers, owners_shutdowns, old_crashes, nightly_backups] {
         cluster.lines.extend(draw_events(&site, &mut rng));

@@ -1,6 +1,6 @@
 # pve1 is done, and crashes while pve2 is drained.
 # pve2 does not get that kernel, also when pve1 is back.
-# A person stops the round, and pve2 gets its guest back.
+# It gets its guest back before a person stops the round.
 
 nodes 3
 channels oncall ops
@@ -17,3 +17,4 @@ at 12m round stop
 until closed
 expect never did upgrade on=pve2
 expect never did reboot on=pve2
+expect paged 1
