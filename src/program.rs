@@ -18,8 +18,7 @@ const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("PITLANE_COM
 /// The whole program, from its command line to its exit code.
 pub fn run_program() -> ExitCode {
     limit_retained_memory();
-    // Install the crypto provider before any use of TLS. This fails only if one is already installed.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane_net::tls::install_crypto_provider();
     pitlane_cli::handle_completion_request();
     let cli = match CliArgs::read_command_line(std::env::args_os(), VERSION) {
         Ok(cli) => cli,

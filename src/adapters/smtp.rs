@@ -275,7 +275,7 @@ impl SmtpClient {
         let mut message = Message::builder()
             .from(self.named_sender(mail.sender))
             .message_id(Some(id.to_owned()))
-            .date(SystemTime::from(mail.at).max(SystemTime::UNIX_EPOCH))
+            .date(SystemTime::UNIX_EPOCH + Duration::try_from(mail.at.as_duration()).unwrap_or_default())
             .subject(sanitize_line(mail.subject, SUBJECT_MAX));
         if mail.is_marked_automatic {
             message = message.raw_header(raw_header("Auto-Submitted", "auto-generated"));

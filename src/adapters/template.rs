@@ -58,7 +58,7 @@ impl TemplateContext {
     }
 
     fn render_in_environment(&self, env: &Environment, template: &str) -> Result<String, TemplateRenderError> {
-        env.render_named_str("template", template, &self.variables).map_err(|error| {
+        env.render_named_str("template", template, self.variables.clone()).map_err(|error| {
             TemplateRenderError::Text(error.detail().map_or_else(|| error.kind().to_string(), str::to_owned))
         })
     }
@@ -67,13 +67,13 @@ impl TemplateContext {
 fn template_environment(escape: AutoEscape) -> Environment<'static> {
     let mut env = Environment::new();
     env.set_undefined_behavior(UndefinedBehavior::Strict);
-    env.set_auto_escape_callback(move |_| escape);
+    env.set_auto_escape_callback(move |_| escape.clone());
     env.add_filter("base64", |text: String| BASE64_STANDARD.encode(text));
     env.add_filter("cut", |text: String, max: usize| truncate_with_marker(&text, max));
     env
 }
 
-fn write_percent_encoded(out: &mut Output, _state: &State, value: &TemplateValue) -> Result<(), minijinja::Error> {
+fn write_percent_encoded(out: &mut Output, _state: &mut State, value: &TemplateValue) -> Result<(), minijinja::Error> {
     if value.is_undefined() {
         return Err(minijinja::ErrorKind::UndefinedError.into());
     }

@@ -59,8 +59,9 @@ fn parse_start_time(text: &str) -> Result<TimeArg, String> {
 /// The planned time in this machine's zone, and in the status page's if customers read another time there.
 async fn describe_planned_time(client: &ServiceClient, start_time: Time, end_time: Option<Time>) -> String {
     let format_in = |zone: TimeZone| {
-        let format_time =
-            |time: Time| format!("{} {}", time.to_zoned(zone.clone()).strftime("%a"), format_local_time(time, &zone));
+        let format_time = |time: Time| {
+            format!("{} {}", time.to_zoned_datetime(zone.clone()).strftime("%a"), format_local_time(time, &zone))
+        };
         let until = end_time.map(|end| format!(", until {}", format_time(end))).unwrap_or_default();
         format!("{}{until}", format_time(start_time))
     };

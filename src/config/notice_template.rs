@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use minijinja::Value;
+use minijinja::value::{Serde, Value};
 use pitlane_model::settings::notice_template::NoticeTemplate;
 
 use super::section::SectionChecker;
@@ -71,7 +71,7 @@ fn build_sample_variables(
             "hosts": ["x", "y"], "start": "x", "end": "x", "start_unix": 1, "end_unix": 2,
             "is_ending": !optional_value.is_none(),
         });
-        given.insert("downtime", Value::from_serialize(downtime));
+        given.insert("downtime", Value::from(Serde(downtime)));
     }
     if used_names.contains("token") {
         given.insert("token", x());

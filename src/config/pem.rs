@@ -95,7 +95,9 @@ pub(crate) fn validate_key_pair(certificates: &str, key: &str) -> Result<(), Str
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(certificates.as_bytes()).collect();
     // An unparsable certificate or key was already reported at its own setting.
     let (Ok(chain), Ok(key)) = (chain, PrivateKeyDer::from_pem_slice(key.as_bytes())) else { return Ok(()) };
-    match CertifiedKey::from_der(chain, key, &ring::default_provider()) {
+    #[expect(deprecated, reason = "deny.toml says why the provider is ring")]
+    let provider = ring::default_provider();
+    match CertifiedKey::from_der(chain, key, &provider) {
         Ok(_) => Ok(()),
         Err(rustls::Error::InconsistentKeys(_)) => {
             Err("this key belongs to another certificate; name the two that were made together".to_owned())

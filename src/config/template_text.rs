@@ -59,7 +59,7 @@ pub(crate) fn validate_template_rendering(
     variables: &TemplateVariables,
     render_format: RenderFormat,
 ) -> Result<(), String> {
-    let filled = template_environment(render_format).render_str(text, variables).map_err(|error| {
+    let filled = template_environment(render_format).render_str(text, variables.clone()).map_err(|error| {
         let may: Vec<&str> = variables.keys().copied().collect();
         let why = error.detail().map_or_else(|| error.kind().to_string(), str::to_owned);
         let line = error.line().map(|n| format!(" in its line {n}")).unwrap_or_default();

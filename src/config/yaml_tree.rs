@@ -122,6 +122,12 @@ struct FatalYamlError {
     text: String,
 }
 
+impl FatalYamlError {
+    fn for_early_end(place: SourcePosition) -> Self {
+        Self { place, text: "the file ends too early".into() }
+    }
+}
+
 impl From<ScanError> for FatalYamlError {
     fn from(error: ScanError) -> Self {
         let mark = error.marker();
@@ -142,14 +148,14 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
         loop {
             let (event, place) = self.next_event()?;
             match event {
-                Event::StreamEnd => break,
-                Event::DocumentStart(..) if root.is_some() => {
+                Event::StreamEnd { .. } => break,
+                Event::DocumentStart { .. } if root.is_some() => {
                     return Err(FatalYamlError {
                         place,
                         text: "a second document begins here; write one document per file".into(),
                     });
                 }
-                Event::StreamStart | Event::DocumentStart(..) | Event::DocumentEnd => {}
+                Event::StreamStart { .. } | Event::DocumentStart { .. } | Event::DocumentEnd { .. } => {}
                 event => root = Some(self.build_node(event, place, 0)?),
             }
         }
@@ -165,10 +171,10 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
     fn next_event(&mut self) -> Result<(Event<'a>, SourcePosition), FatalYamlError> {
         loop {
             let Some(next) = self.parser.next_event() else {
-                return Ok((Event::StreamEnd, SourcePosition::START));
+                return Err(FatalYamlError::for_early_end(SourcePosition::START));
             };
             let (event, span) = next?;
-            if !matches!(event, Event::Comment(..) | Event::Anchor(..)) {
+            if !matches!(event, Event::Comment { .. } | Event::Anchor { .. }) {
                 self.end = span.end.byte_offset().unwrap_or(self.text.len());
                 return Ok((event, SourcePosition::from_parser_position(span.start.line(), span.start.col())));
             }
@@ -205,32 +211,32 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
         }
         let mut cut_by_comment = false;
         let kind = match event {
-            Event::Scalar(text, style, anchor, tag) => {
-                self.reject_anchor_or_tag(place, anchor, tag.is_some());
-                let plain = style == ScalarStyle::Plain;
+            Event::Scalar { value, style, anchor_id, tag, .. } => {
+                self.reject_anchor_or_tag(place, anchor_id, tag.is_some());
+                let plain = matches!(style, ScalarStyle::Plain { .. });
                 cut_by_comment = plain && self.is_scalar_cut_by_comment();
-                YamlValue::Scalar { text: self.clean_scalar(text.into_owned(), plain, place), plain }
+                YamlValue::Scalar { text: self.clean_scalar(value.into_owned(), plain, place), plain }
             }
-            Event::SequenceStart(_, anchor, tag) => {
-                self.reject_anchor_or_tag(place, anchor, tag.is_some());
+            Event::SequenceStart { anchor_id, tag, .. } => {
+                self.reject_anchor_or_tag(place, anchor_id, tag.is_some());
                 let mut items = Vec::new();
                 loop {
                     match self.next_event()? {
-                        (Event::SequenceEnd, _) => break,
+                        (Event::SequenceEnd { .. }, _) => break,
                         (event, place) => items.push(self.build_node(event, place, depth + 1)?),
                     }
                 }
                 YamlValue::List(items)
             }
-            Event::MappingStart(_, anchor, tag) => {
-                self.reject_anchor_or_tag(place, anchor, tag.is_some());
+            Event::MappingStart { anchor_id, tag, .. } => {
+                self.reject_anchor_or_tag(place, anchor_id, tag.is_some());
                 YamlValue::Map(self.build_map_entries(depth)?)
             }
-            Event::Alias(_) => {
+            Event::Alias { .. } => {
                 self.reject_file(place, "aliases are not used here; write the value out");
                 YamlValue::Scalar { text: String::new(), plain: true }
             }
-            _ => return Err(FatalYamlError { place, text: "the file ends too early".into() }),
+            _ => return Err(FatalYamlError::for_early_end(place)),
         };
         Ok(YamlNode { place, kind, cut_by_comment })
     }
@@ -239,7 +245,7 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
         let mut entries = Vec::new();
         loop {
             let (event, key_place) = self.next_event()?;
-            if event == Event::MappingEnd {
+            if matches!(event, Event::MappingEnd { .. }) {
                 return Ok(entries);
             }
             let key = self.build_node(event, key_place, depth + 1)?;

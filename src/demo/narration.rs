@@ -130,7 +130,7 @@ impl DemoNarrator {
                     json!({"at": entry.at, "who": "pitlane", "case": entry.case, "text": entry.what.to_string(), "note": entry.what.to_json_value()})
                 );
             } else if is_milestone(&entry.what) {
-                let clock = entry.at.to_zoned(jiff::tz::TimeZone::system()).strftime("%H:%M:%S").to_string();
+                let clock = entry.at.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%H:%M:%S").to_string();
                 self.print_wrapped(message!("{clock}  {}", entry.what));
             }
             if matches!(entry.what, JournalEvent::Case(CaseEvent::PhaseChanged { .. })) {
@@ -245,7 +245,7 @@ impl DemoNarrator {
             out!(self, "{}", json!({"at": self.now, "who": speaker, "text": text}));
             return;
         }
-        let local = self.now.to_zoned(jiff::tz::TimeZone::system());
+        let local = self.now.to_zoned_datetime(jiff::tz::TimeZone::system());
         if self.announced_offset.replace(Some(local.offset())) != Some(local.offset()) {
             out!(self, "Times are those of the demo's clock, in {}.", local.strftime("%Z"));
         }

@@ -39,7 +39,7 @@ impl DemoEnvironment {
         }
         let schedule: UpdateSchedule = serde_json::from_value(json!({
             "name": SCHEDULE,
-            "every": choose_day_rule(self.now().to_zoned(TimeZone::UTC).date())?,
+            "every": choose_day_rule(self.now().to_zoned_datetime(TimeZone::UTC).date())?,
             "when": "nights",
             "plan_ahead": PLAN_AHEAD,
             "in_place": true,

@@ -19,7 +19,7 @@ pub fn format_local_time_with_seconds(at: Time, zone: &TimeZone) -> String {
 fn format_with_zone_name(at: Time, zone: &TimeZone, pattern: &str) -> String {
     // Some zones are abbreviated as `-03`, and `22:00 -03` would be read back as a window from 22:00 to 3:00.
     let has_name = zone.to_offset_info(at).abbreviation().starts_with(|c: char| c.is_ascii_alphabetic());
-    let zoned = at.to_zoned(zone.clone());
+    let zoned = at.to_zoned_datetime(zone.clone());
     format!("{} {}", zoned.strftime(pattern), zoned.strftime(if has_name { "%Z" } else { "%z" }))
 }
 
@@ -32,7 +32,7 @@ pub fn localize_message(message: &Message, zone: &TimeZone) -> Message {
         }
         Span::Instant { at } => Some(format_local_time(*at, zone)),
         Span::CalendarTime { at, wall } => {
-            let clock = at.to_zoned(zone.clone()).strftime("%a %Y-%m-%d %H:%M").to_string();
+            let clock = at.to_zoned_datetime(zone.clone()).strftime("%a %Y-%m-%d %H:%M").to_string();
             (!wall.starts_with(&clock)).then(|| format!("{} ({wall})", format_local_time(*at, zone)))
         }
         _ => None,

@@ -52,6 +52,7 @@ pub(super) fn optional_client_verifier(ca_file: &Path) -> Result<Arc<dyn ClientC
     for certificate in read_certificates(ca_file)? {
         roots.add(certificate).map_err(|e| ServerTlsError::ClientCa(ca_file.display().to_string(), e.to_string()))?;
     }
+    #[expect(deprecated, reason = "deny.toml says why the provider is ring")]
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider)
         .allow_unauthenticated()

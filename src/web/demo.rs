@@ -6,7 +6,7 @@ use axum::Form;
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::demo::{
     BROKEN_DISK_NODE, BROKEN_FAN_NODE, DemoMails, DemoOutcome, DemoScenario, KILLED_NODE, MAINTENANCE_NODE,
 };
@@ -60,7 +60,7 @@ async fn get_mails(State(web_state): State<WebState>) -> Result<Json<DemoMails>,
     Ok(Json(demo_port(&web_state)?.received_mails()))
 }
 
-async fn show_demo_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
+async fn show_demo_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Html {
     render_demo_page(&web_state, &caller, None)
 }
 
@@ -76,7 +76,7 @@ async fn submit_scenario_form(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
     Form(ScenarioForm { scenario, node, time }): Form<ScenarioForm>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let fields = serde_json::json!({"scenario": scenario, "node": node, "time": time}).to_string();
     let scenario = DemoScenario::from_json(fields.as_bytes())
         .map_err(|_| HttpRefusal::Missing(format!("scenario {scenario:?}")))?;
@@ -84,10 +84,10 @@ async fn submit_scenario_form(
     Ok(render_demo_page(&web_state, &caller, Some(played)))
 }
 
-fn render_demo_page(web_state: &WebState, caller: &Caller, played: Option<Result<DemoOutcome, String>>) -> Markup {
+fn render_demo_page(web_state: &WebState, caller: &Caller, played: Option<Result<DemoOutcome, String>>) -> Html {
     let snapshot = web_state.last_turn.borrow().clone();
     let cluster = snapshot.observed.pve.first.last_value();
-    let form = |scenario: &str, button: &str, field: Markup| {
+    let form = |scenario: &str, button: &str, field: Html| {
         html! { @if caller.role.has_right(Operate) { form.row method="post" action={ (web_state.base_path()) "/demo" } {
             input type="hidden" name="scenario" value=(scenario); (field) button.btn { (button) }
         } } }
@@ -139,7 +139,7 @@ fn render_demo_page(web_state: &WebState, caller: &Caller, played: Option<Result
     render_page(web_state, caller, &PageMeta { title: "Demo", tab: NavTab::Demo, form_set_id: None }, main)
 }
 
-fn render_demo_banner(base_path: &str, caller: &Caller, played: Option<Result<DemoOutcome, String>>) -> Markup {
+fn render_demo_banner(base_path: &str, caller: &Caller, played: Option<Result<DemoOutcome, String>>) -> Html {
     let (mark, title, text) = match played {
         None => (
             StatusMark::Idle,
@@ -159,7 +159,7 @@ fn render_demo_banner(base_path: &str, caller: &Caller, played: Option<Result<De
 async fn show_mail_page(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let mails = demo_port(&web_state)?.received_mails().mails;
     let now = web_state.clock.now();
     let main = html! {

@@ -12,7 +12,7 @@ use axum::extract::{FromRef, Request, State};
 use axum::http::uri::PathAndQuery;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{ActiveConfig, ClusterSummary, UnreadableDeliveries};
 use pitlane_model::ids::ClusterName;
 use pitlane_model::roles::AccessRight::{DeliverAlerts, Operate, View};
@@ -207,12 +207,12 @@ async fn show_fleet_session_page(
     State(gate): State<AccessGate>,
     caller: Caller,
     headers: HeaderMap,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let main = render_session_list(&gate, &caller, &headers).await?;
     Ok(console::render_fleet_layout(&gate.base_path(), "Sessions", &caller, "sessions", main))
 }
 
-async fn show_fleet_page(State(fleet_context): State<FleetWebContext>, ConsoleUser(caller): ConsoleUser) -> Markup {
+async fn show_fleet_page(State(fleet_context): State<FleetWebContext>, ConsoleUser(caller): ConsoleUser) -> Html {
     let base = AccessGate::from_ref(&fleet_context).base_path();
     let lines = visible_cluster_summaries(&fleet_context, &caller);
     let unreadable = match caller.clusters {

@@ -163,6 +163,7 @@ pub fn load_tls_config(
         Some(ca) => super::client_certificates::optional_client_verifier(ca)?,
         None => rustls::server::WebPkiClientVerifier::no_client_auth(),
     };
+    #[expect(deprecated, reason = "deny.toml says why the provider is ring")]
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let mut config = rustls::ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()

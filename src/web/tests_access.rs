@@ -244,7 +244,7 @@ fn no_page_bypasses_html_escaping() {
         if path.is_dir() {
             unvisited.extend(std::fs::read_dir(path).expect("a folder").map(|entry| entry.expect("readable").path()));
         } else if path.extension().is_some_and(|ending| ending == "rs")
-            && std::fs::read_to_string(&path).expect("text").contains(concat!("PreEscaped", "("))
+            && std::fs::read_to_string(&path).expect("text").contains(concat!("already", "_escaped"))
         {
             bypassing.push(path.strip_prefix(root).expect("below the root").display().to_string());
         }

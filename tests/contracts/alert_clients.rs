@@ -48,7 +48,7 @@ fn write_file(dir: &Path, name: &str, text: &str) -> std::path::PathBuf {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_token_only_a_known_certificate_may_deliver_alerts() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let dir = tempfile::tempdir().expect("a directory");
     let ours = new_authority();
     let theirs = new_authority();

@@ -108,7 +108,7 @@ fn config_for(members: &[&FakeAlertmanager]) -> AlertmanagersConfig {
 
 async fn poll_once(config: AlertmanagersConfig, limit: Duration) -> Seen<AlarmsView> {
     // Another test may already have installed the provider.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     Alertmanagers::new(config, Arc::new(TestWallClock))
         .expect("a good configuration")
         .with_deadline(limit)
@@ -189,7 +189,7 @@ async fn a_failing_member_makes_the_view_incomplete() {
 
 #[tokio::test]
 async fn a_member_that_asks_us_to_wait_is_left_alone_and_the_other_one_is_not() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let busy = start_alertmanager(PollBehaviour::RetryLater).await;
     let good = start_alertmanager(responds_with_alerts(&[1])).await;
     let both = Alertmanagers::new(config_for(&[&busy, &good]), Arc::new(TestWallClock)).expect("a good configuration");

@@ -155,7 +155,7 @@ fn apply_change(book: &mut SilenceState, method: &Method, path: &str, body: &[u8
 
 fn adapter_for(members: &[&FakeSilenceServer], limit: Duration) -> Alertmanagers {
     // Another test may already have installed the provider.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let config = AlertmanagersConfig {
         headers: Default::default(),
         urls: members.iter().map(|member| member.url.clone()).collect(),

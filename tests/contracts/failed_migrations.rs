@@ -45,7 +45,7 @@ pub struct HttpLoopFixture {
 
 impl HttpLoopFixture {
     pub async fn start_for(world: SimCluster) -> Self {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        pitlane::net::tls::install_crypto_provider();
         let ports = SimulatedPorts::new(world);
         let tokens = vec![SimApiToken::for_pitlane(SECRET)];
         let api =

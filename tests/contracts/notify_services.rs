@@ -44,7 +44,7 @@ pub type ServiceResponse = (u16, Option<u32>, String);
 pub async fn start_fake_service(
     answer: impl Fn(&ReceivedRequest) -> ServiceResponse + Send + Sync + 'static,
 ) -> (String, Arc<Mutex<Vec<ReceivedRequest>>>) {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let arrived: Arc<Mutex<Vec<ReceivedRequest>>> = Arc::default();
     let answer = Arc::new(answer);
     let all = arrived.clone();

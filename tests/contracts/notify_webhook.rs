@@ -64,7 +64,7 @@ async fn start_server(behaviours: Vec<WebhookBehaviour>) -> (String, ReceivedTex
 
 fn webhook_notifier(url: &str, limit: Duration) -> WebhookChannel {
     // The program installs the provider at startup. Installing it again has no effect.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let url = url.parse().expect("a URL");
     WebhookChannel::new(WebhookConfig {
         url,

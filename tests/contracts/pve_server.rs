@@ -10,7 +10,6 @@ use pitlane::adapters::pve::CertificateFingerprint;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use rustls::{
     ServerConfig,
-    crypto::ring,
     pki_types::{CertificateDer, PrivateKeyDer},
 };
 use tokio::{
@@ -90,7 +89,7 @@ impl RawTlsServer {
     ) -> std::io::Result<RawTlsServer> {
         let (authority, leaf, key) = generate_certificates(name);
         let fingerprint = CertificateFingerprint::from_certificate(&leaf);
-        let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ServerConfig::builder_with_provider(Arc::new(pitlane::net::tls::crypto_provider()))
             .with_safe_default_protocol_versions()
             .expect("ring speaks TLS 1.2 and 1.3")
             .with_no_client_auth()

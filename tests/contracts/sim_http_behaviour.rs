@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use pitlane::model::ids::{GuestId, NodeName};
+use pitlane::net::tls::crypto_provider;
 use pitlane::sim::SimCluster;
 use pitlane::sim::http::{ErrorTextPlacement, SimApiOptions, SimApiToken};
 use pitlane::sim::world::PartitionKind;
@@ -299,7 +300,11 @@ mod timed {
         let mut roots = rustls::RootCertStore::empty();
         let authority = rustls::pki_types::pem::PemObject::from_pem_slice(lab.api.ca_pem.as_bytes());
         roots.add(authority.expect("a certificate")).expect("a root");
-        let tls = rustls::ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+        let tls = rustls::ClientConfig::builder_with_provider(crypto_provider().into())
+            .with_safe_default_protocol_versions()
+            .expect("TLS versions")
+            .with_root_certificates(roots)
+            .with_no_client_auth();
         let tls = tokio_rustls::TlsConnector::from(std::sync::Arc::new(tls));
         let stream = tokio::net::TcpStream::connect(&addr).await.expect("it listens");
         let mut stream = tls.connect("localhost".try_into().expect("a name"), stream).await.expect("TLS");

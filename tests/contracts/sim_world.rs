@@ -116,7 +116,7 @@ impl ApiLab {
 
     pub async fn start_with_options(world: SimCluster, options: SimApiOptions) -> Self {
         // Another test in this process may have installed the provider already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        pitlane::net::tls::install_crypto_provider();
         let world = Arc::new(Mutex::new(world));
         let api = serve_sim_api(Arc::clone(&world), options).await.expect("loopback has free ports");
         let client = client_trusting_api(&api);

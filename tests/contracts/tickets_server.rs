@@ -53,7 +53,7 @@ pub struct MockTicketServer {
 pub async fn start_ticket_server(
     answer: impl Fn(&TicketRequest) -> MockTicketResponse + Send + Sync + 'static,
 ) -> MockTicketServer {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let requests: Arc<Mutex<Vec<TicketRequest>>> = Arc::default();
     let answer = Arc::new(answer);
     let list = requests.clone();

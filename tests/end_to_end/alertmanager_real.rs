@@ -85,7 +85,7 @@ impl Drop for AlertmanagerProcess {
 
 fn new_adapter(members: &[&AlertmanagerProcess], receiver: &str) -> Alertmanagers {
     // Another test may have installed the provider already.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let config = AlertmanagersConfig {
         headers: Default::default(),
         urls: members.iter().map(|member| member.url.parse().expect("a URL")).collect(),

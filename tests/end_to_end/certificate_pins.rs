@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use jiff::ToSpan as _;
 use pitlane::model::ids::NodeName;
-use pitlane::net::tls::CertificateFingerprint;
+use pitlane::net::tls::{CertificateFingerprint, crypto_provider};
 use rcgen::{CertificateParams, DnType, Issuer, KeyPair};
 use rustls::ServerConfig;
 use rustls::pki_types::PrivateKeyDer;
@@ -24,7 +24,7 @@ pub struct TlsTestServer {
 }
 
 pub async fn start_tls_server(days: i32, self_signed: bool) -> TlsTestServer {
-    let day = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date() + days.days();
+    let day = jiff::Timestamp::now().to_zoned_datetime(jiff::tz::TimeZone::UTC).date() + days.days();
     let mut params = CertificateParams::new(["pve.example.org".to_owned()]).expect("a name");
     params.distinguished_name.push(DnType::CommonName, "pve.example.org");
     params.not_after = rcgen::date_time_ymd(day.year().into(), day.month().unsigned_abs(), day.day().unsigned_abs());
@@ -34,7 +34,11 @@ pub async fn start_tls_server(days: i32, self_signed: bool) -> TlsTestServer {
     let certificate = certificate.expect("it is signed").der().clone();
     let pin = CertificateFingerprint::from_certificate(&certificate).to_string();
     let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
-    let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate], key);
+    let config = ServerConfig::builder_with_provider(crypto_provider().into())
+        .with_safe_default_protocol_versions()
+        .expect("TLS versions")
+        .with_no_client_auth()
+        .with_single_cert(vec![certificate], key);
     let acceptor = TlsAcceptor::from(Arc::new(config.expect("the key fits")));
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
     let url = format!("https://{}", listener.local_addr().expect("it is bound"));

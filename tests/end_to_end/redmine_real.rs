@@ -78,7 +78,7 @@ fn step_id(subject: &str) -> StepId {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.tickets"]
 async fn a_real_redmine_holds_the_contract() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let lab = tokio::task::spawn_blocking(|| LabEnvironment::start("redmine-lab", &[])).await.expect("Redmine is up");
     let config = redmine_config(&lab);
     assert_eq!(new_ticket_adapter(&config).find_configuration_problems().await, Vec::<String>::new());

@@ -133,7 +133,7 @@ async fn start_ticket_hook() -> (String, Arc<AtomicUsize>) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root or other programs: tests/run end_to_end.tickets"]
 async fn a_real_request_tracker_holds_the_contract() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let (url, wakes) = start_ticket_hook().await;
     let lab = tokio::task::spawn_blocking(move || LabEnvironment::start("rt-lab", &["--hook", &url])).await;
     let rt = RtFixture { lab: lab.expect("RT is up"), http: reqwest::Client::new() };

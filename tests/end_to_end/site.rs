@@ -97,7 +97,7 @@ impl TestSite {
     /// Starts the simulated API and writes the token files. pitlane itself is not started yet.
     pub async fn new(world: SimCluster, speed: f64) -> Self {
         // Another test in this process may have installed the provider already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        pitlane::net::tls::install_crypto_provider();
         let world = Arc::new(Mutex::new(world));
         let options =
             SimApiOptions { speed, tokens: vec![SimApiToken::for_pitlane("secret")], ..SimApiOptions::default() };

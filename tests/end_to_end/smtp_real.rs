@@ -30,7 +30,7 @@ fn start_plain_relay() -> LabEnvironment {
 
 fn mail_config(lab: &LabEnvironment, tls: MailTls, to: &[&str]) -> SmtpConfig {
     // The program installs the provider at startup. Installing it twice is harmless.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     SmtpConfig {
         host: "127.0.0.1".into(),
         port: lab.get_fact("port").parse().expect("a port"),

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane::net::tls::crypto_provider;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 use tokio::net::{TcpListener, TcpStream};
@@ -44,8 +45,11 @@ impl TestAuthority {
         let key = KeyPair::generate().expect("a key");
         let leaf = params.signed_by(&key, &self.issuer).expect("a leaf");
         let secret = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.serialize_der()));
-        let tls =
-            rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(vec![leaf.der().clone()], secret);
+        let tls = rustls::ServerConfig::builder_with_provider(crypto_provider().into())
+            .with_safe_default_protocol_versions()
+            .expect("TLS versions")
+            .with_no_client_auth()
+            .with_single_cert(vec![leaf.der().clone()], secret);
         TestCertificate { tls: Arc::new(tls.expect("a certificate")), pem: leaf.pem() }
     }
 }
@@ -63,7 +67,11 @@ pub async fn start_tls_proxy(
     for root in parse_pem_certificates(&ca) {
         roots.add(root).expect("an authority");
     }
-    let client = rustls::ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+    let client = rustls::ClientConfig::builder_with_provider(crypto_provider().into())
+        .with_safe_default_protocol_versions()
+        .expect("TLS versions")
+        .with_root_certificates(roots)
+        .with_no_client_auth();
     let client = tokio_rustls::TlsConnector::from(Arc::new(client));
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {

@@ -246,7 +246,7 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let mails = demo.read_json("demo mails globex");
     let link =
         mails["mails"].as_array().and_then(|all| all.last()).expect("an email")["link"].as_str().expect("a link");
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().expect("a client");
     let page = http.get(link).send().await.expect("a page").text().await.expect("text");
     let question = page.split(r#"name="question" value=""#).nth(1).and_then(|rest| rest.split('"').next());

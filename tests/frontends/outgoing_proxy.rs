@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use pitlane::model::time::Time;
+use pitlane::net::tls::crypto_provider;
 use pitlane::sim::SimCluster;
 use rustls::pki_types::PrivateKeyDer;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
@@ -117,11 +118,14 @@ fn check_channel(dir: &Path, channel: &str, options: &[&str]) -> (i32, String) {
 }
 
 async fn start_tunnel_proxy() -> TunnelProxy {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let issued = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("a certificate");
     let key = PrivateKeyDer::Pkcs8(issued.signing_key.serialize_der().into());
-    let tls =
-        rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(vec![issued.cert.der().clone()], key);
+    let tls = rustls::ServerConfig::builder_with_provider(crypto_provider().into())
+        .with_safe_default_protocol_versions()
+        .expect("TLS versions")
+        .with_no_client_auth()
+        .with_single_cert(vec![issued.cert.der().clone()], key);
     let acceptor = TlsAcceptor::from(Arc::new(tls.expect("the key fits")));
 
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");

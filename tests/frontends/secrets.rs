@@ -153,7 +153,7 @@ fn create_fixture() -> SecretsFixture {
     secrets.extend(key.lines().filter(|line| !line.starts_with('-')).map(str::to_owned));
     let chain = vec![CertificateDer::from_pem_slice(pair.cert.pem().as_bytes()).expect("PEM")];
     let private = PrivateKeyDer::from_pem_slice(key.as_bytes()).expect("PEM");
-    let tls = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    let tls = rustls::ServerConfig::builder_with_provider(Arc::new(pitlane::net::tls::crypto_provider()))
         .with_safe_default_protocol_versions()
         .and_then(|b| b.with_no_client_auth().with_single_cert(chain, private))
         .expect("they fit");
@@ -383,7 +383,7 @@ fn https_request(url: &str, token: &str, path: &str, dir: &Path) -> String {
     let mut roots = rustls::RootCertStore::empty();
     let pem = fs::read(dir.join("cert.pem")).expect("readable");
     roots.add(CertificateDer::from_pem_slice(&pem).expect("PEM")).expect("an authority");
-    let config = rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    let config = rustls::ClientConfig::builder_with_provider(Arc::new(pitlane::net::tls::crypto_provider()))
         .with_safe_default_protocol_versions()
         .expect("versions")
         .with_root_certificates(roots)

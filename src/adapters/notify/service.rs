@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use futures::future::try_join_all;
-use minijinja::Value as TemplateValue;
+use minijinja::value::{Serde, Value as TemplateValue};
 use pitlane_model::customers::{LetterMessage, RouteOutcome};
 use pitlane_model::notice::{Notice, NoticeId, NoticeUrgency};
 use pitlane_model::seen::PortError;
@@ -129,9 +129,9 @@ impl ServiceChannel {
             .with_variable("title", TemplateValue::from(title))
             .with_variable("urgency", TemplateValue::from(notice.urgency.name()))
             .with_variable("at", TemplateValue::from(notice.at.to_string()))
-            .with_variable("node", TemplateValue::from_serialize(&notice.node))
-            .with_variable("case", TemplateValue::from_serialize(notice.case))
-            .with_variable("link", TemplateValue::from_serialize(link))
+            .with_variable("node", TemplateValue::from(Serde(&notice.node)))
+            .with_variable("case", TemplateValue::from(Serde(notice.case)))
+            .with_variable("link", TemplateValue::from(Serde(link)))
             .with_variable("to", TemplateValue::from(()))
             .with_variable("key", self.incident_key(&notice.id))
     }
@@ -298,7 +298,7 @@ impl CustomerChannel for ServiceChannel {
             links_to: None,
             downtime: None,
         };
-        let to = TemplateValue::from_serialize(Some(address).filter(|address| !address.is_empty()));
+        let to = TemplateValue::from(Serde(Some(address).filter(|address| !address.is_empty())));
         let template_context =
             self.template_values(&notice).with_variable("link", TemplateValue::from(link)).with_variable("to", to);
         let NoticeTemplate { method, path, body, .. } = &self.template;

@@ -77,7 +77,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 fn new_client(url: Url, timeout: Duration) -> PrometheusClient {
     // Ignore the error: another test may already have installed the provider.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane_net::tls::install_crypto_provider();
     let config = PrometheusConfig {
         url,
         login: HttpAuth::Bearer("s3cret".into()),

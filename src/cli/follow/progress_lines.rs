@@ -15,14 +15,14 @@ pub(crate) fn format_progress_line(line: &JournalLine) -> Option<Message> {
     if is_bookkeeping(event) || is_start_of_planned_step(event) {
         return None;
     }
-    let time = line.at.to_zoned(TimeZone::system()).strftime("%H:%M:%S").to_string();
+    let time = line.at.to_zoned_datetime(TimeZone::system()).strftime("%H:%M:%S").to_string();
     Some(format_log_line_with_time(line, &time))
 }
 
 /// `None` unless the case is in its soak.
 pub(crate) fn describe_soak(case: &Case) -> Option<Message> {
     let Some(Wait::Repair(RepairWait::Soaking { until })) = &case.wait else { return None };
-    let until = until.to_zoned(TimeZone::system()).strftime("%H:%M").to_string();
+    let until = until.to_zoned_datetime(TimeZone::system()).strftime("%H:%M").to_string();
     Some(message!(
         "{} is healthy, and must stay so until {until}. Without the service, Ctrl-C restarts this wait.",
         case.node

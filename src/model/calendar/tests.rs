@@ -247,7 +247,7 @@ proptest::prop_compose! {
         offset in 0_i64..4320,
     ) -> (Calendar, Time) {
         let (name, around) = ZONES[zone];
-        let first = parse_time(around).to_zoned(jiff::tz::TimeZone::UTC).date();
+        let first = parse_time(around).to_zoned_datetime(jiff::tz::TimeZone::UTC).date();
         let day = |n: i64| CalendarDate(first + jiff::Span::new().days(n));
         let calendar = Calendar {
             name: "x".into(),

@@ -19,7 +19,7 @@ const ZONES: [&str; 8] = [
 ];
 
 /// A zone and a whole minute in the years 2026 to 2029. Every second one is within two hours of a clock change.
-fn zoned_minute() -> impl Strategy<Value = jiff::Zoned> {
+fn zoned_minute() -> impl Strategy<Value = jiff::ZonedDateTime> {
     (0..ZONES.len(), 29_453_760_i64..31_500_000, any::<bool>(), -120_i64..120).prop_map(
         |(zone, minute, is_near_change, shift)| {
             let zone = TimeZone::get(ZONES[zone]).expect("a zone");
@@ -27,7 +27,7 @@ fn zoned_minute() -> impl Strategy<Value = jiff::Zoned> {
             // Some databases list a change at the end of 32-bit time, which is no whole minute.
             let next_change = zone.following(at).next().map(|change| change.timestamp());
             let change = next_change.filter(|change| is_near_change && change.as_second() % 60 == 0);
-            change.map_or(at, |change| change + SignedDuration::from_mins(shift)).to_zoned(zone)
+            change.map_or(at, |change| change + SignedDuration::from_mins(shift)).to_zoned_datetime(zone)
         },
     )
 }

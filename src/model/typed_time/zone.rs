@@ -117,7 +117,7 @@ impl<'a> WrittenZone<'a> {
     }
 
     fn format_in_zone(&self, at: Time, pattern: &str) -> String {
-        at.to_zoned(self.zone.clone()).strftime(pattern).to_string()
+        at.to_zoned_datetime(self.zone.clone()).strftime(pattern).to_string()
     }
 }
 

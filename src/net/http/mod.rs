@@ -92,9 +92,8 @@ impl HttpClient {
     /// # Errors
     /// The certificates are invalid, or the token is not a valid header value.
     pub fn new(settings: HttpClientSettings) -> Result<Self, HttpSetupError> {
-        // reqwest needs a process-wide default crypto provider for TLS, even if every client has its own. Installing
-        // the default a second time has no effect.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        // reqwest needs a process-wide default crypto provider for TLS, even if every client has its own.
+        crate::tls::install_crypto_provider();
         if matches!(&settings.login, HttpAuth::Bearer(token) if HeaderValue::from_str(token).is_err()) {
             return Err(HttpSetupError::Token);
         }

@@ -47,7 +47,7 @@ fn parse_retry_after(text: &str, now: SystemTime) -> Option<Duration> {
         return Some(Duration::from_secs(seconds));
     }
     let at = jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(text.trim()).ok()?;
-    Some(SystemTime::from(at).duration_since(now).unwrap_or_default())
+    Some(SystemTime::try_from(at).ok()?.duration_since(now).unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ pub use node::NodeTrust;
 pub use pins::{BadFingerprint, CertificateFingerprint, NotPinned};
 use pitlane_model::locks::MutexExt;
 pub use reason::{describe_tls_error, find_untrusted_fingerprint};
-use rustls::crypto::ring;
+use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, RootCertStore};
@@ -96,7 +96,7 @@ impl TlsTrust {
     /// A file is unreadable or holds no certificate, there is nothing to trust, or the client certificate does not
     /// match its key.
     pub fn client_config(&self, client_certificate: Option<&ClientCertificate>) -> Result<ClientConfig, TlsSetupError> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(crypto_provider());
         let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
             .map_err(|e| TlsSetupError(format!("TLS cannot be set up: {e}")))?;
@@ -190,6 +190,16 @@ fn add_pem_roots(
         roots.add(certificate.clone()).map_err(|e| wrong(e.to_string()))?;
     }
     Ok((Arc::new(roots), all))
+}
+
+#[expect(deprecated, reason = "deny.toml says why the provider is ring")]
+pub fn crypto_provider() -> CryptoProvider {
+    ring::default_provider()
+}
+
+/// Sets the default provider of the process, unless it has one.
+pub fn install_crypto_provider() {
+    drop(crypto_provider().install_default());
 }
 
 #[cfg(test)]

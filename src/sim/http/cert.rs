@@ -45,6 +45,7 @@ impl SimCertAuthority {
         let leaf: CertificateDer<'static> = params.signed_by(&key, &self.issuer)?.into();
         let fingerprint = sha256_fingerprint(&leaf);
         let secret = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.serialize_der()));
+        #[expect(deprecated, reason = "deny.toml says why the provider is ring")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         // No ALPN is offered: Proxmox supports only HTTP/1.1 and does not advertise it.
         let tls = ServerConfig::builder_with_provider(provider)

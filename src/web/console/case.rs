@@ -3,7 +3,7 @@
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::CaseId;
@@ -44,7 +44,7 @@ async fn render_case_page(
     caller: &Caller,
     id: CaseId,
     query: RequestQuery,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let mut case_view = load_case_view(web_state, id).await?;
     case_view.objections = customers::objections::load_objections(web_state, caller, id).await;
     let case = &case_view.case;
@@ -139,7 +139,7 @@ fn plan_awaiting_approval<'a>(case: &Case, snapshot: &'a TurnSnapshot) -> Option
     snapshot.display.plans.get(&case.node).filter(|plan| &plan.approval_hash() == wanted)
 }
 
-fn render_plan_for_approval(case: &Case, current_plan: Option<&Plan>, snapshot: &TurnSnapshot, now: Time) -> Markup {
+fn render_plan_for_approval(case: &Case, current_plan: Option<&Plan>, snapshot: &TurnSnapshot, now: Time) -> Html {
     html! {
         @if let Some(current_plan) = current_plan {
             section.card { (plan::render_plan(current_plan, snapshot.observed.pve.first.last_value()))

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::observation::Observed;
@@ -23,7 +23,7 @@ use crate::recovery::vendor::render_vendor_form;
 const TROUBLED_GUESTS_SHOWN: usize = 8;
 
 /// Offers a plan with shutdowns, if only guests that cannot move keep the case from starting.
-pub(crate) fn render_shutdown_offer(base_path: &str, caller: &Caller, case: &Case) -> Markup {
+pub(crate) fn render_shutdown_offer(base_path: &str, caller: &Caller, case: &Case) -> Html {
     let offer = case.wait.as_ref().and_then(Wait::shutdown_offer);
     let Some(offer) = offer.filter(|_| caller.role.has_right(AccessRight::Operate)) else { return html! {} };
 
@@ -44,8 +44,8 @@ pub(crate) fn render_case_form(
     case: CaseId,
     request_name: &str,
     css_class: &str,
-    fields: Markup,
-) -> Markup {
+    fields: Html,
+) -> Html {
     html! {
         form class=[(!css_class.is_empty()).then_some(css_class)] method="post" action={ (base_path) "/cases/" (case) "/" (request_name) } {
             (render_idempotency_key_field())
@@ -60,8 +60,8 @@ pub(crate) fn render_case_decision_form(
     case: &Case,
     request_name: &str,
     css_class: &str,
-    fields: Markup,
-) -> Markup {
+    fields: Html,
+) -> Html {
     let fields = html! { (render_revision_field(&case.facts())) (fields) };
     render_case_form(base_path, case.id, request_name, css_class, fields)
 }
@@ -72,7 +72,7 @@ pub(crate) fn may_cancel_case(caller: &Caller, case: &Case) -> bool {
     case.may_be_aborted(false) && case.pending_cancellation().is_none() && caller.role.has_right(AccessRight::Operate)
 }
 
-pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &str) -> Markup {
+pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &str) -> Html {
     render_case_form(
         base_path,
         case.id,
@@ -94,7 +94,7 @@ pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &
 }
 
 /// The form that closes the case instead of approving its plan.
-pub(crate) fn render_decline_card(base_path: &str, caller: &Caller, case: &Case) -> Markup {
+pub(crate) fn render_decline_card(base_path: &str, caller: &Caller, case: &Case) -> Html {
     html! {
         @if case.approvable_plan().is_some() && caller.role.has_right(AccessRight::Operate) {
             section.card { h2 { "Not now?" } (render_case_decision_form(base_path, case, "abort", "", html! {
@@ -133,7 +133,7 @@ pub(crate) fn render_retry_card(
     caller: &Caller,
     case: &Case,
     cluster: Option<&ClusterSnapshot>,
-) -> Markup {
+) -> Html {
     let troubled = describe_troubled_guests(case);
     let operates = caller.role.has_right(AccessRight::Operate);
     let fields = html! {
@@ -159,7 +159,7 @@ pub(crate) fn render_secondary_case_actions(
     observed: &Observed,
     offers_cancel: bool,
     site: SiteFeatures,
-) -> Markup {
+) -> Html {
     let may = |right| case.is_open() && caller.role.has_right(right);
     html! { section.card {
         @if may(AccessRight::Report) {
@@ -195,12 +195,12 @@ fn may_retire_node(case: &Case, is_offline: bool) -> bool {
     is_offline && case.is_in_phase_to_retire() && !is_retiring && case.conversation.undecided_report().is_none()
 }
 
-fn render_rare_operator_forms(base_path: &str, case: &Case, observed: &Observed) -> Markup {
+fn render_rare_operator_forms(base_path: &str, case: &Case, observed: &Observed) -> Html {
     let cluster = observed.pve.first.last_value();
     let is_offline = cluster.is_some_and(|cluster| !cluster.is_online(&case.node));
     // A guest that is known to be in trouble has a button of its own. A step that Proxmox refuses shows only in the wait.
     let is_stuck = case.wait.as_ref().is_some_and(Wait::needs_operator_action);
-    let fold = |title: &str, request_name: &str, fields: Markup| {
+    let fold = |title: &str, request_name: &str, fields: Html| {
         html! { details.fold { summary { (title) } (render_case_decision_form(base_path, case, request_name, "", fields)) } }
     };
     html! {

@@ -1,7 +1,7 @@
 //! The banner at the top of a case page, which says who must act and how. live.js refreshes its texts but not its
 //! forms.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::assessment::{Concern, ConcernKind};
 use pitlane_model::case::{Case, CaseEnding, Phase};
@@ -28,7 +28,7 @@ pub(crate) fn render_case_banner(
     plan: Option<&Plan>,
     snapshot: &TurnSnapshot,
     now: Time,
-) -> Markup {
+) -> Html {
     let case = &case_view.case;
     let concern = find_overriding_concern(case, snapshot);
     let (mark, title, text) = match concern {
@@ -130,7 +130,7 @@ pub(crate) fn banner_mark_title_and_text(
     case_view: &CaseView,
     plan: Option<&Plan>,
     now: Time,
-) -> (StatusMark, String, Markup) {
+) -> (StatusMark, String, Html) {
     let case = &case_view.case;
     let node = &case.node;
     // Skip routine waits, which are shown elsewhere or pass within a minute.

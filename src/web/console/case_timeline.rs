@@ -1,6 +1,6 @@
 //! The timeline of one case: its phases, how long each took, and the journal entries of each.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{self, CaseView, JournalLine};
 use pitlane_model::case::{Case, PhaseName};
 use pitlane_model::report::phase_started_by;
@@ -30,7 +30,7 @@ struct TimelinePhase<'a> {
     entries: Vec<&'a JournalLine>,
 }
 
-pub(crate) fn render_case_timeline(case_view: &CaseView, now: Time) -> Markup {
+pub(crate) fn render_case_timeline(case_view: &CaseView, now: Time) -> Html {
     let case = &case_view.case;
     let parts = split_into_phases(case, &case_view.story);
     let here = case.phase.name();
@@ -52,7 +52,7 @@ fn is_phase_expected(case: &Case, phase: PhaseName) -> bool {
 }
 
 /// Renders when a future phase is expected, if the case's time box gives a time for that phase.
-fn render_expected_time(phase: PhaseName, case_view: &CaseView, now: Time) -> Markup {
+fn render_expected_time(phase: PhaseName, case_view: &CaseView, now: Time) -> Html {
     let at = |at: Option<Time>, words: &str| html! { @if let Some(at) = at { (words) " " (formatting::render_time(now, at)) } };
     let Some(time_box) = case_view.time_box else { return html! {} };
     match phase {
@@ -87,7 +87,7 @@ fn split_into_phases<'a>(case: &Case, journal: &'a [JournalLine]) -> Vec<Timelin
     parts
 }
 
-fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case_view: &CaseView, now: Time) -> Markup {
+fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case_view: &CaseView, now: Time) -> Html {
     let case = &case_view.case;
     let runs = timeline_phase.until.is_none() && case.is_open();
     let took = age_at(timeline_phase.until.unwrap_or(now), timeline_phase.since).as_secs();
@@ -121,6 +121,6 @@ fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case_view: &CaseVie
     }
 }
 
-fn render_journal_entries(lines: &[&JournalLine], now: Time) -> Markup {
+fn render_journal_entries(lines: &[&JournalLine], now: Time) -> Html {
     html! { ol.story { @for line in lines { li { (formatting::render_time_with_seconds(now, line.at)) span { (words::format_journal_entry(line, now)) } } } } }
 }

@@ -1,7 +1,7 @@
 //! The cards of a case page about the technician's work: the checklist, whether the machine may be switched off, and
 //! the time left.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::time_box::TimeBox;
 use pitlane_model::case::{Case, DoneClaim, Phase, Worker};
@@ -19,7 +19,7 @@ use super::{formatting, words};
 use crate::WebState;
 use crate::auth::Caller;
 
-pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case_view: &CaseView, now: Time) -> Markup {
+pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case_view: &CaseView, now: Time) -> Html {
     let case = &case_view.case;
     let claim = match &case.phase {
         Phase::HandedOver { claim, .. } => claim.as_ref(),
@@ -59,7 +59,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
     }
 }
 
-fn render_choices_to_leave_guests(case: &Case) -> Markup {
+fn render_choices_to_leave_guests(case: &Case) -> Html {
     let choice = |field: &str, words: &str, kind| {
         html! { label.pick { input type="checkbox" name=(field) value="yes"; span {
             (words)
@@ -74,14 +74,14 @@ fn render_choices_to_leave_guests(case: &Case) -> Markup {
     }
 }
 
-fn render_done_claim(claim: &DoneClaim, now: Time) -> Markup {
+fn render_done_claim(claim: &DoneClaim, now: Time) -> Html {
     html! {
         p { b { (claim.by) } " said “done” at " (formatting::render_time(now, claim.at))
             @if !claim.note.is_empty() { ": “" (words::truncate_line(&claim.note, 600)) "”" } "." }
     }
 }
 
-fn render_job_sheet_link(web_state: &WebState, caller: &Caller, case: &Case) -> Markup {
+fn render_job_sheet_link(web_state: &WebState, caller: &Caller, case: &Case) -> Html {
     html! {
         p { a.btn href={ (web_state.base_path()) "/job/" (web_state.jobs.current_access_code(case)) } { "Open the job sheet" } }
         @if let Some(link) = web_state.jobs.sheet_url(case) {
@@ -101,7 +101,7 @@ fn render_job_sheet_link(web_state: &WebState, caller: &Caller, case: &Case) -> 
 
 /// Renders whether the machine may be switched off. It shows "safe" only if the check is recent at render time. It
 /// includes the time of the check, because the page may stay open.
-fn render_power_off_status(case_view: &CaseView, now: Time) -> Markup {
+fn render_power_off_status(case_view: &CaseView, now: Time) -> Html {
     let line = |judged: &Result<Time, String>, yes: &str, no: &str| match judged {
         Ok(at) => {
             html! { p { (StatusMark::Good.render_inline(yes)) br; small { "checked at " (formatting::render_time_with_seconds(now, *at)) ". Check again just before you do it." } } }
@@ -118,7 +118,7 @@ fn render_power_off_status(case_view: &CaseView, now: Time) -> Markup {
 
 /// Renders how much of the case's time limit is left, with the latest times for finishing the work and for calling it
 /// off.
-pub(crate) fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Markup {
+pub(crate) fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Html {
     if time_box.is_suspended() {
         return html! { h2 { "Time limit" } p { "The work is reported as done. The limit applies again if a health check fails." } };
     }

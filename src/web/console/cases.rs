@@ -1,7 +1,7 @@
 //! The list of all cases, open ones first.
 
 use axum::extract::State;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::message::message;
 use pitlane_model::node_state::{NodeSituation, OperatorNeed};
@@ -34,7 +34,7 @@ pub(crate) async fn show_case_list(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Query(query): Query<CaseListQuery>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let now = web_state.clock.now();
     let base_path = web_state.base_path();
     let wanted = query.q.trim().to_lowercase();
@@ -64,7 +64,7 @@ pub(crate) async fn show_case_list(
     ))
 }
 
-fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, now: Time) -> Markup {
+fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, now: Time) -> Html {
     html! {
         @if cases.is_empty() { p.dim { "None." } }
         @else { table.stack {
@@ -82,7 +82,7 @@ fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, n
     }
 }
 
-fn render_closed_cases(base_path: &str, cases: &[Case], now: Time) -> Markup {
+fn render_closed_cases(base_path: &str, cases: &[Case], now: Time) -> Html {
     html! {
         @if cases.is_empty() { p.dim { "None." } }
         @else { table.stack {
@@ -97,14 +97,14 @@ fn render_closed_cases(base_path: &str, cases: &[Case], now: Time) -> Markup {
     }
 }
 
-fn render_node_and_subject_cells(base_path: &str, case: &Case) -> Markup {
+fn render_node_and_subject_cells(base_path: &str, case: &Case) -> Html {
     html! {
         th scope="row" { a href={ (base_path) "/cases/" (case.id) } { (case.node) } " " small { "case " (case.id) } }
         td { (words::to_sentence(&words::describe_case_reason(case), 200)) }
     }
 }
 
-fn render_open_case_tag(case: &Case, situation: &NodeSituation) -> Markup {
+fn render_open_case_tag(case: &Case, situation: &NodeSituation) -> Html {
     let label = match (&situation.failure, situation.most_urgent_need()) {
         (Some(failure), _) if !is_at_a_station(case, situation) => failed_node::failure_label(failure),
         (_, Some(OperatorNeed::Approval)) => "Waits for approval",

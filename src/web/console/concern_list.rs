@@ -1,6 +1,6 @@
 //! The overview's list of everything that needs a person, the worst first, and of what pitlane watches meanwhile.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::NodeSummary;
 use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind};
 use pitlane_model::case::Case;
@@ -43,7 +43,7 @@ pub(super) fn address_headline(concern: &Concern, caller: &Caller) -> String {
 }
 
 /// A link to the page of the main choice; nothing if the concern has none.
-pub(super) fn render_choice_button(base_path: &str, concern: &Concern, caller: &Caller, is_main: bool) -> Markup {
+pub(super) fn render_choice_button(base_path: &str, concern: &Concern, caller: &Caller, is_main: bool) -> Html {
     let Some(choice) = concern.main_choice() else { return html! {} };
     html! { a.btn.main[is_main] href={ (base_path) (choice.page.path()) } {
         @if awaits_approval_of(concern, caller) { "Look at the plan and approve" }
@@ -54,7 +54,7 @@ pub(super) fn render_choice_button(base_path: &str, concern: &Concern, caller: &
 
 impl ConcernList<'_> {
     /// The card of a large cluster, in which no tile tells what is wrong with a node.
-    pub(super) fn render_with_watched(&self, nodes: &[NodeSummary]) -> Markup {
+    pub(super) fn render_with_watched(&self, nodes: &[NodeSummary]) -> Html {
         let needs = self.render_need_rows();
         let watched = self.render_watched_rows(nodes);
         html! { section.card #concerns data-live="concerns" {
@@ -67,12 +67,12 @@ impl ConcernList<'_> {
     }
 
     /// The card of a small cluster. It is empty while the banner says all.
-    pub(super) fn render_if_several(&self) -> Markup {
+    pub(super) fn render_if_several(&self) -> Html {
         let needs = self.render_need_rows();
         html! { section.card #concerns data-live="concerns" { @if needs.len() > 1 { (self.render_needs(&needs)) } } }
     }
 
-    fn render_needs(&self, rows: &[Markup]) -> Markup {
+    fn render_needs(&self, rows: &[Html]) -> Html {
         let title = if self.caller.role.has_right(AccessRight::Operate) { "Needs you" } else { "Needs an operator" };
         html! { div.head { h2 { (title) } @if rows.len() > 1 { small { (rows.len()) " things, the worst first" } } } (render_rows("list why does", rows)) }
     }
@@ -81,11 +81,11 @@ impl ConcernList<'_> {
         self.open_cases.iter().find(|case| Some(case.id) == concern.case)
     }
 
-    fn render_need_rows(&self) -> Vec<Markup> {
+    fn render_need_rows(&self) -> Vec<Html> {
         self.assessment.operator_concerns().map(|concern| self.render_need(concern)).collect()
     }
 
-    fn render_need(&self, concern: &Concern) -> Markup {
+    fn render_need(&self, concern: &Concern) -> Html {
         let mark = mark_of_concern(concern);
         let case = self.find_case(concern);
         let title = match case {
@@ -119,9 +119,9 @@ impl ConcernList<'_> {
     }
 
     /// The concerns that need no operator, and the alerts that no concern is about.
-    fn render_watched_rows(&self, nodes: &[NodeSummary]) -> Vec<Markup> {
+    fn render_watched_rows(&self, nodes: &[NodeSummary]) -> Vec<Html> {
         let watched = self.assessment.concerns.iter().filter(|concern| !concern.needs_operator());
-        let mut rows: Vec<Markup> = watched.map(|concern| self.render_watched_concern(concern)).collect();
+        let mut rows: Vec<Html> = watched.map(|concern| self.render_watched_concern(concern)).collect();
         let has_concern = |node: &NodeName| self.assessment.concerns_of_node(node).next().is_some();
         for summary in nodes {
             if let Some(fault) = tiles::find_firing_fault(summary).filter(|_| !has_concern(&summary.name)) {
@@ -133,7 +133,7 @@ impl ConcernList<'_> {
         rows
     }
 
-    fn render_watched_concern(&self, concern: &Concern) -> Markup {
+    fn render_watched_concern(&self, concern: &Concern) -> Html {
         let text = match self.find_case(concern).filter(|_| concern.kind.is_routine()) {
             Some(case) => html! {
                 a href={ (self.base_path) "/cases/" (case.id) } { b { (case.node) } } " "
@@ -153,11 +153,11 @@ impl ConcernList<'_> {
     }
 }
 
-fn render_watched_row(mark: StatusMark, text: &Markup) -> Markup {
+fn render_watched_row(mark: StatusMark, text: &Html) -> Html {
     html! { li class=(mark.css_class()) { (mark.render_icon()) div.whole { (text) } } }
 }
 
-fn render_rows(list_class: &str, rows: &[Markup]) -> Markup {
+fn render_rows(list_class: &str, rows: &[Html]) -> Html {
     let (shown, more) = rows.split_at(rows.len().min(ROWS_SHOWN));
     html! {
         ul class=(list_class) { @for row in shown { (row) } }

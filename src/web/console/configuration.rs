@@ -1,6 +1,6 @@
 //! The card that shows the active configuration, with the reload button.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::ActiveConfig;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::format_list;
@@ -19,7 +19,7 @@ pub(crate) fn render_configuration_card(
     caller: &Caller,
     config: Option<&ActiveConfig>,
     now: Time,
-) -> Markup {
+) -> Html {
     let may = caller.role.has_right(AccessRight::Operate) && caller.clusters.is_none();
     let Some(config) = config.filter(|_| may) else { return html! {} };
     html! {

@@ -1,7 +1,7 @@
 //! The forms for the date of planned work: setting it, changing it, and starting without waiting for it.
 
 use jiff::tz::TimeZone;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::assessment::Concern;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::roles::AccessRight;
@@ -15,7 +15,7 @@ use crate::WebState;
 use crate::auth::Caller;
 
 /// The date and duration fields of the `/drain` form.
-pub(crate) fn render_date_fields(required: bool, now: Time) -> Markup {
+pub(crate) fn render_date_fields(required: bool, now: Time) -> Html {
     let zone = TimeZone::system().iana_name().map_or_else(|| formatting::format_local_time_zone(now), str::to_owned);
     html! {
         label { "It begins at " small.dim { (zone) } input type="datetime-local" name="at" required[required]; }
@@ -25,7 +25,7 @@ pub(crate) fn render_date_fields(required: bool, now: Time) -> Markup {
 
 /// Renders the panel with the date of planned work and the forms that change it. It is empty unless the case is still
 /// preparing a drain.
-pub(crate) fn render_date_card(web_state: &WebState, caller: &Caller, case: &Case, now: Time) -> Markup {
+pub(crate) fn render_date_card(web_state: &WebState, caller: &Caller, case: &Case, now: Time) -> Html {
     let base = web_state.base_path();
     let date = case.schedule.pending_date();
     let customers = web_state.rules.customers.is_some();
@@ -69,7 +69,7 @@ pub(crate) fn render_fault_choices(
     concern: &Concern,
     case: &Case,
     snapshot: &TurnSnapshot,
-) -> Markup {
+) -> Html {
     let may_choose = caller.role.has_right(AccessRight::Operate);
     let Some(date) = case.schedule.pending_date().filter(|_| may_choose) else { return html! {} };
     let facts = case.facts().with_objections(case.id, &snapshot.state.answers);

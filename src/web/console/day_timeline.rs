@@ -1,6 +1,6 @@
 //! The chart of the last 24 hours: when each node had a fault, and when it was out of service.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::NodeSummary;
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::NodeName;
@@ -39,7 +39,7 @@ pub(crate) fn render_day_timeline<'a>(
     snapshot: &TurnSnapshot,
     cases: impl Iterator<Item = &'a Case> + Clone,
     now: Time,
-) -> Markup {
+) -> Html {
     let part_histories = snapshot.part_histories();
     let row = |summary: &'a NodeSummary| NodeTimeline {
         node: &summary.name,
@@ -84,7 +84,7 @@ pub(crate) fn render_day_timeline<'a>(
     }
 }
 
-fn render_timeline_row(row: &NodeTimeline<'_>) -> Markup {
+fn render_timeline_row(row: &NodeTimeline<'_>) -> Html {
     let label = match (row.faults.len(), row.out.is_empty()) {
         _ if row.down.iter().any(|(_, until)| *until == 0) => format!("{}: has failed", row.node),
         _ if !row.down.is_empty() => format!("{}: had failed", row.node),

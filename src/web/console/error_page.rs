@@ -4,7 +4,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::layout::{self, NavTab, PageMeta, render_page};
 use super::marks::StatusMark;
@@ -31,7 +31,7 @@ pub(crate) fn render_refusal_page(web_state: &WebState, caller: &Caller, refusal
         .into_response()
 }
 
-fn render_refusal_body(base_path: &str, refusal: &HttpRefusal) -> Markup {
+fn render_refusal_body(base_path: &str, refusal: &HttpRefusal) -> Html {
     let missing = matches!(refusal, HttpRefusal::Missing(_));
     let (title, cause) = match refusal {
         HttpRefusal::Missing(_) => ("Not found", refusal.to_string()),
@@ -48,7 +48,7 @@ fn render_refusal_body(base_path: &str, refusal: &HttpRefusal) -> Markup {
 }
 
 /// Renders each line of a message as a sentence of its own.
-pub(super) fn render_sentences(message: &str) -> Markup {
+pub(super) fn render_sentences(message: &str) -> Html {
     html! { @for line in message.lines().take(MESSAGE_LINES_MAX) { p.whole { (words::to_sentence(line.trim_end_matches('.'), 600)) "." } } }
 }
 

@@ -1,6 +1,6 @@
 //! How a failed node looks in the console: its red banner, its strip above the lane, and the link to its next step.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::node_state::{FailureCause, NodeFailure, NodeSituation, RecoveryStep};
 use pitlane_model::recovery::AutomaticRecoveryStage;
 use pitlane_model::time::Time;
@@ -45,7 +45,7 @@ fn next_step_page(base_path: &str, situation: &NodeSituation) -> (String, &'stat
 }
 
 /// Renders since when the node has failed, and what to do next.
-pub(crate) fn render_failure_text(failure: &NodeFailure, now: Time) -> Markup {
+pub(crate) fn render_failure_text(failure: &NodeFailure, now: Time) -> Html {
     html! { "Since " (formatting::render_time_and_age(now, failure.since)) ". " (failure.describe_next_step()) "." }
 }
 
@@ -55,7 +55,7 @@ pub(crate) fn render_failure_banner(
     situation: &NodeSituation,
     now: Time,
     is_page_heading: bool,
-) -> Markup {
+) -> Html {
     let Some(failure) = &situation.failure else { return html! {} };
     let title = failure.headline(&situation.node);
     let (address, link_text) = next_step_page(base_path, situation);
@@ -69,14 +69,14 @@ pub(crate) fn render_failure_banner(
 }
 
 /// Renders the next step as a link, for the node's tile.
-pub(crate) fn render_next_step_link(base_path: &str, situation: &NodeSituation, failure: &NodeFailure) -> Markup {
+pub(crate) fn render_next_step_link(base_path: &str, situation: &NodeSituation, failure: &NodeFailure) -> Html {
     let mark = if situation.needs_operator() { StatusMark::ActionNeeded } else { StatusMark::Working };
     let (address, _) = next_step_page(base_path, situation);
     html! { span class={ "say " (mark.css_class()) } { (mark.render_icon()) a href=(address) { (next_step_label(failure)) } } }
 }
 
 /// Renders the steps of the recovery as a strip; nothing if the node has not failed.
-pub(crate) fn render_failure_strip(base_path: &str, situation: &NodeSituation, now: Time) -> Markup {
+pub(crate) fn render_failure_strip(base_path: &str, situation: &NodeSituation, now: Time) -> Html {
     let Some(failure) = &situation.failure else { return html! {} };
     let (address, _) = next_step_page(base_path, situation);
     // Steps that were not needed are left out, so that none is shown as done although nobody did it.

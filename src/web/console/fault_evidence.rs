@@ -1,6 +1,6 @@
 //! The card that shows the evidence for a fault: each time the part failed, and how the fault was confirmed.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{JournalLine, PartHistory};
 use pitlane_model::case::Case;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
@@ -13,7 +13,7 @@ use super::{formatting, words};
 const SPAN_MIN: jiff::SignedDuration = jiff::SignedDuration::from_hours(1);
 const MARKS_MAX: usize = 100;
 
-pub(crate) fn render_fault_evidence(case: &Case, journal: &[JournalLine], parts: &[PartHistory], now: Time) -> Markup {
+pub(crate) fn render_fault_evidence(case: &Case, journal: &[JournalLine], parts: &[PartHistory], now: Time) -> Html {
     let parts: Vec<&PartHistory> = parts.iter().filter(|history| case.faults.contains(&history.part)).collect();
     let first = parts.iter().filter_map(|history| history.failed.first()).map(|failure| failure.from).min();
     let Some(first) = first else { return html! {} };

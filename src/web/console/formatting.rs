@@ -4,7 +4,7 @@
 use std::sync::LazyLock;
 
 use jiff::tz::TimeZone;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::rates::RoundedSeconds;
 use pitlane_model::time::{Period, Time, age_at};
 
@@ -14,7 +14,7 @@ static ZONE: LazyLock<TimeZone> = LazyLock::new(TimeZone::system);
 
 /// Formats the local time zone, such as `Europe/Berlin (UTC+01:00)`.
 pub(crate) fn format_local_time_zone(now: Time) -> String {
-    let offset = now.to_zoned(ZONE.clone()).strftime("%:z").to_string();
+    let offset = now.to_zoned_datetime(ZONE.clone()).strftime("%:z").to_string();
     let offset = if offset == "+00:00" { "UTC".to_owned() } else { format!("UTC{offset}") };
     match ZONE.iana_name() {
         Some(name) if name != "UTC" && name != "Etc/UTC" => format!("{name} ({offset})"),
@@ -23,17 +23,17 @@ pub(crate) fn format_local_time_zone(now: Time) -> String {
 }
 
 /// Renders a time such as `14:05`, with the date if it is not today.
-pub(crate) fn render_time(now: Time, at: Time) -> Markup {
+pub(crate) fn render_time(now: Time, at: Time) -> Html {
     render_time_element(now, at, &format_time(now, at))
 }
 
 pub(super) fn is_same_day(one: Time, other: Time) -> bool {
-    one.to_zoned(ZONE.clone()).date() == other.to_zoned(ZONE.clone()).date()
+    one.to_zoned_datetime(ZONE.clone()).date() == other.to_zoned_datetime(ZONE.clone()).date()
 }
 
 /// Formats a time such as `18 Dec 14:05`.
 pub(super) fn format_day_and_time(at: Time) -> String {
-    at.to_zoned(ZONE.clone()).strftime(DAY_AND_TIME).to_string()
+    at.to_zoned_datetime(ZONE.clone()).strftime(DAY_AND_TIME).to_string()
 }
 
 pub(super) fn format_time(now: Time, at: Time) -> String {
@@ -41,22 +41,22 @@ pub(super) fn format_time(now: Time, at: Time) -> String {
 }
 
 /// Renders a time such as `14:05:31`.
-pub(crate) fn render_time_with_seconds(now: Time, at: Time) -> Markup {
-    render_time_element(now, at, &at.to_zoned(ZONE.clone()).strftime("%H:%M:%S").to_string())
+pub(crate) fn render_time_with_seconds(now: Time, at: Time) -> Html {
+    render_time_element(now, at, &at.to_zoned_datetime(ZONE.clone()).strftime("%H:%M:%S").to_string())
 }
 
 /// Formats a time such as `14:00`, never with a date.
 pub(crate) fn format_time_of_day(at: Time) -> String {
-    at.to_zoned(ZONE.clone()).strftime("%H:%M").to_string()
+    at.to_zoned_datetime(ZONE.clone()).strftime("%H:%M").to_string()
 }
 
 /// Renders a date such as `9 Dec`.
-pub(crate) fn render_short_date(now: Time, at: Time) -> Markup {
-    render_time_element(now, at, &at.to_zoned(ZONE.clone()).strftime("%-d %b").to_string())
+pub(crate) fn render_short_date(now: Time, at: Time) -> Html {
+    render_time_element(now, at, &at.to_zoned_datetime(ZONE.clone()).strftime("%-d %b").to_string())
 }
 
 /// Renders a time and its age, such as `14:05, 12 min ago`.
-pub(crate) fn render_time_and_age(now: Time, at: Time) -> Markup {
+pub(crate) fn render_time_and_age(now: Time, at: Time) -> Html {
     html! { (render_time(now, at)) ", " (format_time_ago(now, at)) }
 }
 
@@ -67,22 +67,22 @@ pub(crate) fn format_time_ago(now: Time, at: Time) -> String {
 
 /// Formats a date such as `Friday 18 December 2026`.
 pub(crate) fn format_long_date(at: Time) -> String {
-    at.to_zoned(ZONE.clone()).strftime("%A %-d %B %Y").to_string()
+    at.to_zoned_datetime(ZONE.clone()).strftime("%A %-d %B %Y").to_string()
 }
 
 /// Formats a day such as `12 January`.
 pub(super) fn format_day_and_month(at: Time) -> String {
-    at.to_zoned(ZONE.clone()).strftime("%-d\u{a0}%B").to_string()
+    at.to_zoned_datetime(ZONE.clone()).strftime("%-d\u{a0}%B").to_string()
 }
 
 /// Formats a day such as `Tuesday 12 January`.
 pub(crate) fn format_weekday_and_date(at: Time) -> String {
-    at.to_zoned(ZONE.clone()).strftime("%A %-d\u{a0}%B").to_string()
+    at.to_zoned_datetime(ZONE.clone()).strftime("%A %-d\u{a0}%B").to_string()
 }
 
 /// Formats a time such as `18 Dec 2026, 14:05`, for a document that is read on another day.
 pub(crate) fn format_date_and_time(at: Time) -> String {
-    at.to_zoned(ZONE.clone()).strftime("%-d %b %Y, %H:%M").to_string()
+    at.to_zoned_datetime(ZONE.clone()).strftime("%-d %b %Y, %H:%M").to_string()
 }
 
 /// Like [`format_duration`], but never rounded down to days, because it is compared with a promise.
@@ -97,8 +97,8 @@ pub(crate) fn format_period(period: Period) -> String {
     words.trim_end_matches("\u{a0}0\u{a0}min").to_owned()
 }
 
-fn render_time_element(now: Time, at: Time, label: &str) -> Markup {
-    let whole = at.to_zoned(ZONE.clone()).strftime("%A %-d %B %Y, %H:%M:%S").to_string();
+fn render_time_element(now: Time, at: Time, label: &str) -> Html {
+    let whole = at.to_zoned_datetime(ZONE.clone()).strftime("%A %-d %B %Y, %H:%M:%S").to_string();
     html! { time datetime=(at.strftime("%Y-%m-%dT%H:%M:%SZ")) title={ (whole) ", " (format_local_time_zone(now)) } { (label) } }
 }
 

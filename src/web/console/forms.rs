@@ -4,7 +4,7 @@ use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::ids::{CaseId, GuestId, PlanHash};
 use pitlane_model::request::{RequestKind, RequestReply};
 use pitlane_model::revision::{REVISION_FIELD, SubjectFacts};
@@ -152,21 +152,21 @@ pub(crate) fn non_empty_idempotency_key(text: &str) -> Option<&str> {
 }
 
 /// Renders a form with a fresh idempotency key, so that sending it twice stores one request.
-pub(crate) fn render_form_with_idempotency_key(action: &str, fields: Markup) -> Markup {
+pub(crate) fn render_form_with_idempotency_key(action: &str, fields: Html) -> Html {
     html! { form method="post" action=(action) { (render_idempotency_key_field()) (fields) } }
 }
 
 /// For a form that needs attributes of its own.
-pub(crate) fn render_idempotency_key_field() -> Markup {
+pub(crate) fn render_idempotency_key_field() -> Html {
     html! { input type="hidden" name="key" value=(random_hex::<16>()); }
 }
 
 /// Renders a form that is refused if `facts` have changed by the time it arrives.
-pub(crate) fn render_decision_form(action: &str, facts: &SubjectFacts, fields: Markup) -> Markup {
+pub(crate) fn render_decision_form(action: &str, facts: &SubjectFacts, fields: Html) -> Html {
     render_form_with_idempotency_key(action, html! { (render_revision_field(facts)) (fields) })
 }
 
 /// Ties a form to what its page shows. `crate::revisions` hands the field to the handler.
-pub(crate) fn render_revision_field(facts: &SubjectFacts) -> Markup {
+pub(crate) fn render_revision_field(facts: &SubjectFacts) -> Html {
     html! { input type="hidden" name=(REVISION_FIELD) value=(facts.revision()); }
 }

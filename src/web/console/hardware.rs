@@ -1,6 +1,6 @@
 //! The hardware cards of a node's page: its parts by class, what is not watched, and the monitor's sources.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::hardware::{
     HardwareReport, NodeHardwareView, PartFinding, PartGroup, SourceState, WatchedPart, describe_part_health,
 };
@@ -54,7 +54,7 @@ pub(super) struct WorstPart {
     /// Such as `has failed`.
     pub state: &'static str,
     /// Since when, and how the other parts are.
-    pub text: Markup,
+    pub text: Html,
 }
 
 pub(super) fn describe_worst_part(report: &HardwareReport) -> Option<WorstPart> {
@@ -72,7 +72,7 @@ pub(super) fn describe_worst_part(report: &HardwareReport) -> Option<WorstPart> 
 }
 
 /// The classes of parts that are not good stand open, worst first. The good ones share one fold.
-pub(super) fn render_hardware_card(report: &HardwareReport) -> Markup {
+pub(super) fn render_hardware_card(report: &HardwareReport) -> Html {
     let groups = report.nodes.first().map(|view| view.groups.as_slice()).unwrap_or_default();
     let (good, others): (Vec<&PartGroup>, Vec<&PartGroup>) =
         groups.iter().partition(|group| group.health == PartHealth::Good);
@@ -91,7 +91,7 @@ pub(super) fn render_hardware_card(report: &HardwareReport) -> Markup {
     } }
 }
 
-fn render_group(group: &PartGroup, now: Time) -> Markup {
+fn render_group(group: &PartGroup, now: Time) -> Html {
     html! {
         div.head {
             h3 { (capitalize_first(group.title())) " " small { (count_good_parts(group)) } }
@@ -129,7 +129,7 @@ fn is_shown_as_chip(group: &PartGroup, part: &WatchedPart) -> bool {
     is_numerous && !part.is_bad() && !part.ignored && part.findings.len() == 1
 }
 
-fn render_group_parts(group: &PartGroup, now: Time) -> Markup {
+fn render_group_parts(group: &PartGroup, now: Time) -> Html {
     if group.class == Some(PartClass::Disk) {
         return render_disk_table(group, now);
     }
@@ -168,7 +168,7 @@ fn describe_finding(part: &WatchedPart, finding: &PartFinding, now: Time) -> Str
     )
 }
 
-fn render_disk_table(group: &PartGroup, now: Time) -> Markup {
+fn render_disk_table(group: &PartGroup, now: Time) -> Html {
     html! { table.stack.tight.fixed {
         thead { tr { @for title in ["Disk", "Used for", "Health", "Wear", "Reading"] { th scope="col" { (title) } } } }
         tbody { @for disk in &group.parts {
@@ -188,7 +188,7 @@ fn render_disk_table(group: &PartGroup, now: Time) -> Markup {
     } }
 }
 
-fn render_wear(percent: u64, is_disk_bad: bool) -> Markup {
+fn render_wear(percent: u64, is_disk_bad: bool) -> Html {
     html! {
         (percent) "\u{a0}%"
         svg.bar aria-hidden="true" { rect.you[is_disk_bad] x="0" width=(formatting::format_percent(percent, 100)) height="8" rx="2" {} }
@@ -196,7 +196,7 @@ fn render_wear(percent: u64, is_disk_bad: bool) -> Markup {
 }
 
 /// What is not watched, and the monitor's sources. Both are folded.
-pub(super) fn render_coverage_card(report: &HardwareReport) -> Markup {
+pub(super) fn render_coverage_card(report: &HardwareReport) -> Html {
     let Some(view) = report.nodes.first() else { return html! {} };
     html! { section.card {
         details.fold.parts #not-watched {
@@ -214,7 +214,7 @@ pub(super) fn render_coverage_card(report: &HardwareReport) -> Markup {
     } }
 }
 
-fn render_sources(view: &NodeHardwareView, now: Time) -> Markup {
+fn render_sources(view: &NodeHardwareView, now: Time) -> Html {
     let unanswered = view.sources.iter().filter(|source| !source.is_completely_read()).count();
     html! { details.fold {
         summary { "Sources" @if unanswered > 0 { " " small { (format_count(unanswered, "source")) " unknown" } } }

@@ -1,6 +1,6 @@
 //! What the overview says of each node's hardware. Only what a source has read is called good.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::hardware::SourceState;
 use pitlane_model::api::views::NodeSummary;
 use pitlane_model::fan_watch::WatchProblem;
@@ -35,7 +35,7 @@ impl HardwareState {
         Some(Self { mark, text })
     }
 
-    pub(super) fn render_row(&self) -> Markup {
+    pub(super) fn render_row(&self) -> Html {
         html! { dt { "Hardware" } dd { (self.mark.render_inline(&self.text)) } }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{CaseOrigin, Phase};
@@ -113,7 +113,7 @@ struct JobSheet<'a> {
     prints_serial: bool,
 }
 
-async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView, query: JobSheetQuery) -> Markup {
+async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView, query: JobSheetQuery) -> Html {
     let case = &case_view.case;
     let work_in_progress = matches!(case.phase, Phase::HandedOver { claim: None, .. });
     let sheet = JobSheet {
@@ -199,7 +199,7 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
 }
 
 impl JobSheet<'_> {
-    fn render_form(&self, action_name: &str, fields: Markup) -> Markup {
+    fn render_form(&self, action_name: &str, fields: Html) -> Html {
         html! {
             form method="post" action={ (self.address) "/" (action_name) } {
                 (render_idempotency_key_field())
@@ -209,7 +209,7 @@ impl JobSheet<'_> {
     }
 
     /// Renders the only card that the sheet has while the technician is at another machine.
-    fn render_find_machine_card(&self) -> Markup {
+    fn render_find_machine_card(&self) -> Html {
         let known = self.machine.split_serial_into_shown_and_hidden().is_some();
         html! {
             section.card { h2 { "Which server" } (self.render_machine_location())
@@ -218,7 +218,7 @@ impl JobSheet<'_> {
         }
     }
 
-    fn render_machine_location(&self) -> Markup {
+    fn render_machine_location(&self) -> Html {
         html! {
             p.big { (self.seen.case.node) }
             @if !self.machine.place.is_empty() { p { b { (self.machine.place) } } }
@@ -230,14 +230,14 @@ impl JobSheet<'_> {
         }
     }
 
-    fn render_serial_form(&self, button_label: &str) -> Markup {
+    fn render_serial_form(&self, button_label: &str) -> Html {
         self.render_form("serial", html! {
             label for="serial" { "Read the serial on the server. What are its last 4 characters?" }
             div.row { input #serial.code name="serial" maxlength="20" autocomplete="off" autocapitalize="characters" required; button.btn.main { (button_label) } }
         })
     }
 
-    fn render_machine_card(&self) -> Markup {
+    fn render_machine_card(&self) -> Html {
         let case = &self.seen.case;
         let known = self.machine.split_serial_into_shown_and_hidden().is_some();
         html! {
@@ -253,7 +253,7 @@ impl JobSheet<'_> {
         }
     }
 
-    fn render_work_reason_card(&self) -> Markup {
+    fn render_work_reason_card(&self) -> Html {
         let case = &self.seen.case;
         let text = words::to_sentence(&words::describe_case_reason(case), 400);
         let has_own_reason = matches!(&case.origin, CaseOrigin::Person { reason, .. } if !reason.trim().is_empty());
@@ -268,7 +268,7 @@ impl JobSheet<'_> {
         }
     }
 
-    fn render_checklist_form(&self, steps: &[String]) -> Markup {
+    fn render_checklist_form(&self, steps: &[String]) -> Html {
         let is_held = self.seen.case.conversation.hold().is_some();
         let locked = locked_step(&self.seen.case, steps);
         let may_finish = !is_held && !self.lacks_serial;
@@ -293,7 +293,7 @@ impl JobSheet<'_> {
 
     /// Renders the form with which the technician confirms having left the machine. It replaces the checklist once the
     /// work is called off.
-    fn render_technician_has_left_form(&self) -> Markup {
+    fn render_technician_has_left_form(&self) -> Html {
         let fields = html! {
             label { "Is it on or off, and is anything open? " textarea name="text" rows="2" maxlength="2000" {} }
             button.btn.main.wide { "I have left the server" }
@@ -302,7 +302,7 @@ impl JobSheet<'_> {
     }
 
     /// Tells the technician what is happening while there is nothing to do at the machine.
-    fn render_nothing_to_do_card(&self) -> Markup {
+    fn render_nothing_to_do_card(&self) -> Html {
         html! {
             @match self.seen.case.phase {
                 Phase::Proving { soaking_since: Some(_), .. } | Phase::GivingBack { .. } => {

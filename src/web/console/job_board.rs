@@ -1,6 +1,6 @@
 //! The large banner on a job sheet, which says what may be done to the machine right now.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{CaseView, JournalLine};
 use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
 use pitlane_model::ids::NodeName;
@@ -24,12 +24,12 @@ const CLEARANCE_VALID_FOR: std::time::Duration = std::time::Duration::from_secs(
 pub(crate) struct JobBanner {
     pub mark: StatusMark,
     title: &'static str,
-    text: Markup,
+    text: Html,
     /// When pitlane last checked that the work is safe.
     checked_at: Option<Time>,
 }
 
-fn new_banner(mark: StatusMark, title: &'static str, text: Markup) -> JobBanner {
+fn new_banner(mark: StatusMark, title: &'static str, text: Html) -> JobBanner {
     JobBanner { mark, title, text, checked_at: None }
 }
 
@@ -140,7 +140,7 @@ pub(crate) fn wrong_machine_banner(node: &NodeName) -> JobBanner {
     new_banner(StatusMark::Stop, "WRONG SERVER", html! { "Touch nothing at this one, and look for " (node) "." })
 }
 
-fn technician_may_leave_banner(text: Markup) -> JobBanner {
+fn technician_may_leave_banner(text: Html) -> JobBanner {
     new_banner(StatusMark::Good, "YOU CAN LEAVE", html! { "All checks are good. Thank you! " (text) })
 }
 
@@ -178,7 +178,7 @@ impl JobBanner {
     }
 
     /// `quotes` are the messages that the technician must see first.
-    pub(crate) fn render_banner(&self, now: Time, quotes: &Markup) -> Markup {
+    pub(crate) fn render_banner(&self, now: Time, quotes: &Html) -> Html {
         html! {
             section class={ "board screen " (self.mark.css_class()) } data-live="board" {
                 (self.mark.render_icon()) h1 { (self.title) } p { (self.text) }
@@ -200,7 +200,7 @@ impl JobBanner {
 }
 
 /// Lists the health checks that follow the repair, in words for the technician.
-pub(crate) fn render_proof_checks(check_statuses: &[ProofCheckStatus]) -> Markup {
+pub(crate) fn render_proof_checks(check_statuses: &[ProofCheckStatus]) -> Html {
     html! {
         div data-live="proof" { @if !check_statuses.is_empty() {
             @let repaired = check_statuses.iter().all(|line| line.why.is_none());

@@ -5,7 +5,7 @@ use axum::Form;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::conversation::SHEET_USER;
 use pitlane_model::ids::{NodeName, Person};
@@ -82,9 +82,9 @@ impl<'a> FailedNodeSheet<'a> {
     }
 
     /// `quotes` are the operator's unread messages.
-    pub(crate) fn render_board(&self, quotes: &Markup) -> Markup {
+    pub(crate) fn render_board(&self, quotes: &Html) -> Html {
         let node = self.node;
-        let render_board = |mark, title: &str, text: &Markup| render_board_with_quotes(mark, title, text, quotes);
+        let render_board = |mark, title: &str, text: &Html| render_board_with_quotes(mark, title, text, quotes);
         let why = html! { b { (node) " has failed and has to be switched off." } " Until then, " (format_count(self.failure.guests_down, "guest")) " cannot come back." };
         match self.task {
             FailedNodeTask::SwitchOff => render_board(StatusMark::Working, "READ THE SERIAL FIRST", &why),
@@ -101,7 +101,7 @@ impl<'a> FailedNodeSheet<'a> {
     }
 
     /// Renders which machine it is, and the steps. `may_work` is false while the operator has stopped the work.
-    pub(crate) fn render_machine_and_steps(&self, may_work: bool) -> Markup {
+    pub(crate) fn render_machine_and_steps(&self, may_work: bool) -> Html {
         let power_button = ("Hold its power button", "Until the fans stop.");
         let leave_off = ("Leave it off", "Until this sheet says otherwise.");
         let steps = match self.task {
@@ -129,7 +129,7 @@ impl<'a> FailedNodeSheet<'a> {
         }
     }
 
-    fn render_machine_card(&self, asks_for_serial: bool) -> Markup {
+    fn render_machine_card(&self, asks_for_serial: bool) -> Html {
         html! {
             section.card {
                 h2 { "Which server" }
@@ -145,7 +145,7 @@ impl<'a> FailedNodeSheet<'a> {
         }
     }
 
-    fn render_serial_result(&self, typed_serial: &str) -> Markup {
+    fn render_serial_result(&self, typed_serial: &str) -> Html {
         let node = self.node;
         let off_form =
             html! { input type="hidden" name="serial" value=(typed_serial); button.btn.main.wide { "It is off" } };
@@ -164,11 +164,11 @@ impl<'a> FailedNodeSheet<'a> {
     }
 }
 
-fn render_board(mark: StatusMark, title: &str, text: &Markup) -> Markup {
+fn render_board(mark: StatusMark, title: &str, text: &Html) -> Html {
     render_board_with_quotes(mark, title, text, &html! {})
 }
 
-fn render_board_with_quotes(mark: StatusMark, title: &str, text: &Markup, quotes: &Markup) -> Markup {
+fn render_board_with_quotes(mark: StatusMark, title: &str, text: &Html, quotes: &Html) -> Html {
     html! {
         section class={ "board screen " (mark.css_class()) } data-live="board" {
             (mark.render_icon()) h1 { (title) } p { (text) } (quotes)

@@ -5,7 +5,7 @@ use axum::Form;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{CaseView, RequestReceipt};
 use pitlane_model::case::Phase;
 use pitlane_model::conversation::{ConversationAction, ConversationSide, SHEET_USER};
@@ -63,7 +63,7 @@ pub(super) enum NextPage {
     /// The job sheet, with the reason why this request was refused.
     Refused(RequestId),
     /// A confirmation question, because some steps are not ticked.
-    ConfirmDone(Markup),
+    ConfirmDone(Html),
 }
 
 struct JobFormFields(Vec<(String, String)>);
@@ -188,12 +188,7 @@ async fn process_checklist(
 }
 
 /// Asks whether the work is done despite unticked steps. The typed text is kept in a hidden field.
-fn render_done_confirmation(
-    sheet_url: &str,
-    form_key: &str,
-    unticked_steps: &[(usize, &String)],
-    text: &str,
-) -> Markup {
+fn render_done_confirmation(sheet_url: &str, form_key: &str, unticked_steps: &[(usize, &String)], text: &str) -> Html {
     html! {
         section.card { h1 { "Is the work done?" } p { "These steps are not ticked:" }
             ul.list { @for (_, step) in unticked_steps { li { (step) } } }

@@ -1,13 +1,13 @@
 //! The print version of a job sheet. Paper cannot show whether the machine is safe, so it carries a warning and a QR
 //! code for the live sheet.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::case::Case;
 use qrcode::{Color, QrCode};
 
 use crate::WebState;
 
-pub(crate) fn render_print_warning(web_state: &WebState, case: &Case) -> Markup {
+pub(crate) fn render_print_warning(web_state: &WebState, case: &Case) -> Html {
     let link = web_state.jobs.sheet_url(case);
     let phone = &web_state.jobs.phone;
     html! {
@@ -27,7 +27,7 @@ pub(crate) fn render_print_warning(web_state: &WebState, case: &Case) -> Markup 
     }
 }
 
-pub(crate) fn render_qr_code(text: &str) -> Markup {
+pub(crate) fn render_qr_code(text: &str) -> Html {
     let Ok(code) = QrCode::new(text) else { return html! {} };
     let width = code.width();
     let dark = code.to_colors().into_iter().enumerate().filter(|(_, color)| *color == Color::Dark);

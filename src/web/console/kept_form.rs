@@ -8,7 +8,7 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::{Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::ids::RequestId;
 use pitlane_model::request::RequestReply;
 use pitlane_ports::random_hex;
@@ -156,7 +156,7 @@ async fn find_form_refusal(
 }
 
 /// Shows what was typed without a button, because the person must first see what has changed.
-fn render_typed_text(path: &str, typed: &TypedFields) -> Markup {
+fn render_typed_text(path: &str, typed: &TypedFields) -> Html {
     html! { section.card.narrow {
         h2 { "What you typed" }
         @for (name, value) in typed.0.iter().filter(|(_, value)| !value.trim().is_empty()) {
@@ -168,13 +168,13 @@ fn render_typed_text(path: &str, typed: &TypedFields) -> Markup {
     } }
 }
 
-fn render_link_to_case_of_node(web_state: &WebState, typed: &TypedFields) -> Markup {
+fn render_link_to_case_of_node(web_state: &WebState, typed: &TypedFields) -> Html {
     let snapshot = web_state.last_turn.borrow();
     let case = snapshot.state.cases.iter().find(|case| case.node.as_str() == typed.get("node"));
     html! { @if let Some(case) = case { p { a.btn.main href={ (web_state.base_path()) "/cases/" (case.id) } { "Open case " (case.id) } } } }
 }
 
-fn render_form_again(base_path: &str, path: &str, typed: &TypedFields, key: &str) -> Markup {
+fn render_form_again(base_path: &str, path: &str, typed: &TypedFields, key: &str) -> Html {
     html! { form method="post" action={ (base_path) (path) } {
         input type="hidden" name="key" value=(key);
         @for (name, value) in typed.0.iter().filter(|(name, _)| name != "key") {

@@ -1,7 +1,7 @@
 //! Draws the phases of a case as a racing pit lane, with one station for each of six phases. The lane's line dips at
 //! the phases in which the node is out of service.
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use pitlane_model::case::{Case, PhaseName, Worker};
 use pitlane_model::node_state::NodeSituation;
 use pitlane_model::text::words::format_count;
@@ -108,7 +108,7 @@ pub(crate) fn is_past_preparing(case: &Case) -> bool {
 }
 
 /// Renders a strip for each failed node, and the lane with every other open case at its station.
-pub(crate) fn render_pit_lane(base_path: &str, open_cases: &[Case], situations: &[NodeSituation], now: Time) -> Markup {
+pub(crate) fn render_pit_lane(base_path: &str, open_cases: &[Case], situations: &[NodeSituation], now: Time) -> Html {
     let situation_of = |case: &Case| situations.iter().find(|situation| situation.case == Some(case.id));
     let in_lane: Vec<(&Case, &NodeSituation)> = open_cases
         .iter()
@@ -131,12 +131,12 @@ pub(crate) fn render_pit_lane(base_path: &str, open_cases: &[Case], situations: 
     }
 }
 
-fn render_station(base_path: &str, station: &LaneStation, in_lane: &[(&Case, &NodeSituation)], now: Time) -> Markup {
+fn render_station(base_path: &str, station: &LaneStation, in_lane: &[(&Case, &NodeSituation)], now: Time) -> Html {
     let here: Vec<(&Case, &NodeSituation)> =
         in_lane.iter().copied().filter(|(case, _)| station.phases.contains(&case.phase.name())).collect();
     html! {
         li class={ (station.height) @if here.is_empty() { " none" } @else { " on" } } {
-            svg.seg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" { (PreEscaped(station.line)) }
+            svg.seg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" { (Html::from_already_escaped_const(station.line)) }
             h3 { (here.first().map_or(station.name, |(case, _)| case_phase_label(case, station.phases[0]))) }
             @if here.is_empty() { div { p.dim { (station.about) } } }
             @else {

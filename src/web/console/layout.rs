@@ -1,6 +1,6 @@
 //! The layout around every page: navigation, pitlane's own status, and the pause button.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::text::sanitize::is_deceptive_char;
@@ -35,7 +35,7 @@ pub(crate) struct PageMeta<'a> {
 }
 
 /// Renders a page of one cluster for a logged-in user.
-pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta<'_>, main: Markup) -> Markup {
+pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta<'_>, main: Html) -> Html {
     let base = web_state.base_path();
     let now = web_state.clock.now();
     let snapshot = web_state.last_turn.borrow().clone();
@@ -102,12 +102,12 @@ fn cluster_display_name(web_state: &WebState, snapshot: &TurnSnapshot) -> Option
 }
 
 /// Renders a page without navigation, such as the login or an error page.
-pub(crate) fn render_page_without_navigation(base_path: &str, title: &str, main: Markup) -> Markup {
+pub(crate) fn render_page_without_navigation(base_path: &str, title: &str, main: Html) -> Html {
     render_html_document(base_path, title, None, html! { main #main.tiny { (main) } })
 }
 
 /// Renders the layout of a technician's job sheet. An empty `form_set_id` turns live updates off.
-pub(crate) fn render_sheet_layout(web_state: &WebState, title: &str, form_set_id: &str, main: Markup) -> Markup {
+pub(crate) fn render_sheet_layout(web_state: &WebState, title: &str, form_set_id: &str, main: Html) -> Html {
     let phone = web_state.jobs.phone.as_deref();
     let call = |class: &str| html! { @if let Some(phone) = phone { a class=(class) href={ "tel:" (dialable_number(phone)) } { "Call the operator" } } };
     let body = html! {
@@ -126,7 +126,7 @@ pub(crate) fn dialable_number(phone: &str) -> String {
     phone.chars().filter(|c| c.is_ascii_digit() || *c == '+').collect()
 }
 
-pub(crate) fn render_fleet_layout(base: &str, title: &str, caller: &Caller, form_set_id: &str, main: Markup) -> Markup {
+pub(crate) fn render_fleet_layout(base: &str, title: &str, caller: &Caller, form_set_id: &str, main: Html) -> Html {
     let body = html! {
         header.top { div { a.logo href={ (base) "/" } { (render_logo()) "pitlane" } } }
         p.stale role="status" { "pitlane does not answer. What you see may be old." }
@@ -141,7 +141,7 @@ pub(crate) fn render_fleet_layout(base: &str, title: &str, caller: &Caller, form
     render_html_document(base, title, Some(form_set_id), body)
 }
 
-fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>, body: Markup) -> Markup {
+fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>, body: Html) -> Html {
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -158,10 +158,10 @@ fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>,
     };
     // Replace invisible and bidirectional control characters, so that untrusted text cannot reorder the text around it.
     let deceives = |c: char| c != '\n' && is_deceptive_char(c);
-    PreEscaped(page.into_string().replace(deceives, " "))
+    Html::from_already_escaped(page.into_string().replace(deceives, " "))
 }
 
-fn render_mode(mode: AutomationMode) -> Markup {
+fn render_mode(mode: AutomationMode) -> Html {
     let meaning = match mode {
         AutomationMode::Observe => "changes nothing",
         AutomationMode::Approve => "asks first",
@@ -170,7 +170,7 @@ fn render_mode(mode: AutomationMode) -> Markup {
     html! { "Mode " b { (mode) } ": " (meaning) }
 }
 
-fn describe_service_state(snapshot: &TurnSnapshot, now: Time) -> (StatusMark, Markup) {
+fn describe_service_state(snapshot: &TurnSnapshot, now: Time) -> (StatusMark, Html) {
     let looked = || formatting::format_time_ago(now, snapshot.turn_at);
     if snapshot.display.assessment.lost_quorum.is_some() {
         (StatusMark::Stop, html! { b { "No quorum" } })
@@ -191,7 +191,7 @@ fn describe_service_state(snapshot: &TurnSnapshot, now: Time) -> (StatusMark, Ma
     }
 }
 
-fn render_pause_button(base_path: &str) -> Markup {
+fn render_pause_button(base_path: &str) -> Html {
     html! {
         details.kill {
             summary.btn { span { "Pause" span.m { " pitlane" } } }

@@ -1,6 +1,6 @@
 //! The page for a cluster without quorum. The overview and the recovery plan of every node show it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::assessment::{LostQuorum, MissingNode, SPLIT_BRAIN_WARNING};
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::Outage;
@@ -39,7 +39,7 @@ impl<'a> LostQuorumPage<'a> {
     }
 
     /// The whole page, in place of the recovery plan of `node`.
-    pub(crate) fn render_as_plan_of(&self, node: &NodeName, request_result: &Markup) -> Markup {
+    pub(crate) fn render_as_plan_of(&self, node: &NodeName, request_result: &Html) -> Html {
         let base = self.web_state.base_path();
         let main = html! {
             p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ " (node) } }
@@ -52,12 +52,12 @@ impl<'a> LostQuorumPage<'a> {
         render_page(self.web_state, self.caller, &about, main)
     }
 
-    pub(crate) fn render_banner_and_cards(&self) -> Markup {
+    pub(crate) fn render_banner_and_cards(&self) -> Html {
         html! { (self.render_banner(true)) (self.render_votes()) (self.render_steps()) (self.render_customers()) }
     }
 
     /// `has_steps` says that the steps follow on this page, whose heading the banner then is.
-    pub(crate) fn render_banner(&self, has_steps: bool) -> Markup {
+    pub(crate) fn render_banner(&self, has_steps: bool) -> Html {
         let concern = self.lost.to_concern();
         let now = self.web_state.clock.now();
         let overview = if has_steps { String::new() } else { format!("{}/", self.web_state.base_path()) };
@@ -74,7 +74,7 @@ impl<'a> LostQuorumPage<'a> {
         }
     }
 
-    fn render_votes(&self) -> Markup {
+    fn render_votes(&self) -> Html {
         html! { section.card data-live="votes" {
             h2 { "Votes" }
             div.chips {
@@ -88,9 +88,9 @@ impl<'a> LostQuorumPage<'a> {
         } }
     }
 
-    fn render_steps(&self) -> Markup {
+    fn render_steps(&self) -> Html {
         let LostQuorum { member, missing, commands, .. } = &self.lost;
-        let step = |mark: StatusMark, title: &str, body: Markup| {
+        let step = |mark: StatusMark, title: &str, body: Html| {
             html! { li class=(mark.css_class()) { (mark.render_icon()) div { b { (title) } (body) } } }
         };
         let is_ready = !commands.is_empty();
@@ -114,7 +114,7 @@ impl<'a> LostQuorumPage<'a> {
         } }
     }
 
-    fn render_confirmation(&self, missing: &MissingNode) -> Markup {
+    fn render_confirmation(&self, missing: &MissingNode) -> Html {
         let node = &missing.node;
         let place = self.web_state.rules.recovery.machines.get(node).map(|machine| &machine.place);
         let name = html! { (node) @if let Some(place) = place.filter(|place| !place.is_empty()) { ", " (words::truncate_line(place, 200)) } };
@@ -135,7 +135,7 @@ impl<'a> LostQuorumPage<'a> {
         }
     }
 
-    fn render_customers(&self) -> Markup {
+    fn render_customers(&self) -> Html {
         let rendered = self.web_state.status_page.rendered.borrow();
         let Some(site) = rendered.as_ref().map(|rendered| &rendered.site) else { return html! {} };
         let headline = site.settings.default_wording().headline(site.service_status_level(None));

@@ -1,6 +1,6 @@
 //! Status marks. Each combines a word, an icon and a colour, so that no status relies on one of them alone.
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 /// A status, shown as an icon and a CSS class from style.css.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl StatusMark {
         }
     }
 
-    pub(crate) fn render_icon(self) -> Markup {
+    pub(crate) fn render_icon(self) -> Html {
         render_svg_icon(match self {
             Self::Good => r#"<circle cx="12" cy="12" r="9"/><path d="m8 12.4 2.8 2.8L16 9.6"/>"#,
             Self::Working => {
@@ -55,27 +55,27 @@ impl StatusMark {
     }
 
     /// Renders the icon and `label` as a framed badge.
-    pub(crate) fn render_tag(self, label: &str) -> Markup {
+    pub(crate) fn render_tag(self, label: &str) -> Html {
         html! { span class={ "tag " (self.css_class()) } { (self.render_icon()) (label) } }
     }
 
     /// Renders the icon and `label` for use inside a sentence.
-    pub(crate) fn render_inline(self, label: &str) -> Markup {
+    pub(crate) fn render_inline(self, label: &str) -> Html {
         html! { span class={ "say " (self.css_class()) } { (self.render_icon()) (label) } }
     }
 }
 
-pub(crate) fn render_progress_bar(percent: u8) -> Markup {
+pub(crate) fn render_progress_bar(percent: u8) -> Html {
     html! { svg.bar aria-hidden="true" { rect.new width={ (percent.min(100)) "%" } height="8" rx="2" {} } }
 }
 
 /// The arrow between a guest and its target node.
-pub(crate) fn render_arrow() -> Markup {
+pub(crate) fn render_arrow() -> Html {
     render_svg_icon(r#"<path d="M4 12h15M13 6l6 6-6 6"/>"#)
 }
 
 /// The logo: a lane with a dip, and a node in the dip.
-pub(crate) fn render_logo() -> Markup {
+pub(crate) fn render_logo() -> Html {
     html! {
         svg viewBox="0 0 44 24" fill="none" stroke="currentColor" stroke-width="3.2" stroke-linecap="round" aria-hidden="true" {
             path d="M2 7C10 7 9 20 17 20H27C35 20 34 7 42 7" {}
@@ -84,6 +84,6 @@ pub(crate) fn render_logo() -> Markup {
     }
 }
 
-fn render_svg_icon(shapes: &'static str) -> Markup {
-    html! { svg.i viewBox="0 0 24 24" aria-hidden="true" { (PreEscaped(shapes)) } }
+fn render_svg_icon(shapes: &'static str) -> Html {
+    html! { svg.i viewBox="0 0 24 24" aria-hidden="true" { (Html::from_already_escaped_const(shapes)) } }
 }

@@ -1,6 +1,6 @@
 //! A large cluster at one glance: its figures, and a chip for each node.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{NodeLoad, NodeSummary};
 use pitlane_model::node_state::NodeCondition;
 use pitlane_model::text::words::format_count;
@@ -17,7 +17,7 @@ pub(super) fn render_member_card(
     nodes: &[NodeSummary],
     snapshot: &TurnSnapshot,
     is_seen: bool,
-) -> Markup {
+) -> Html {
     let prefix = find_common_prefix(nodes);
     html! { section.card data-live="members" {
         h2 { (format_count(nodes.len(), "node")) }
@@ -31,7 +31,7 @@ fn current_load(node: &NodeSummary) -> Option<NodeLoad> {
     node.load.filter(|_| node.online == Some(true))
 }
 
-fn render_figures(nodes: &[NodeSummary], snapshot: &TurnSnapshot) -> Markup {
+fn render_figures(nodes: &[NodeSummary], snapshot: &TurnSnapshot) -> Html {
     let online = nodes.iter().filter(|node| node.online == Some(true)).count();
     let loads = || nodes.iter().filter_map(current_load);
     let running: usize = nodes.iter().map(count_running_guests).sum();
@@ -74,7 +74,7 @@ fn find_common_prefix(nodes: &[NodeSummary]) -> &str {
     prefixes.take_while(is_common).last().unwrap_or_default().trim_end_matches(|c: char| c.is_ascii_digit())
 }
 
-fn render_chip(base_path: &str, node: &NodeSummary, prefix: &str, is_seen: bool) -> Markup {
+fn render_chip(base_path: &str, node: &NodeSummary, prefix: &str, is_seen: bool) -> Html {
     let (mark, state) = tiles::node_state_mark_and_label(node, is_seen);
     let name = node.name.as_str();
     let load = current_load(node).filter(|_| is_seen && node.situation.condition != NodeCondition::Failed);

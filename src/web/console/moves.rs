@@ -1,6 +1,6 @@
 //! The Gantt chart of a case's guest moves: dashed bars for the forecast, filled bars for what happened.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::GuestMove;
 use pitlane_model::guest_watch::{MoveSummary, MovedGuest};
 use pitlane_model::text::words::capitalize_first;
@@ -11,7 +11,7 @@ use super::marks::StatusMark;
 
 /// Renders the Gantt chart of the guest moves in one phase. `until` is the end of that phase, or `None` while it is
 /// running.
-pub(crate) fn render_moves_chart(moves: &[GuestMove], since: Time, until: Option<Time>, now: Time) -> Markup {
+pub(crate) fn render_moves_chart(moves: &[GuestMove], since: Time, until: Option<Time>, now: Time) -> Html {
     let expected = moves.iter().filter_map(|guest_move| guest_move.expected);
     let end = until.unwrap_or_else(|| expected.map(|(_, ends)| ends).fold(now, Time::max));
     let span = age_at(end, since).as_secs().max(1);
@@ -41,7 +41,7 @@ pub(crate) fn render_moves_chart(moves: &[GuestMove], since: Time, until: Option
 }
 
 /// One sentence for all guests, with the guests in trouble below it. Each guest's moves are folded.
-pub(crate) fn render_measured_moves(guests: &[MovedGuest]) -> Markup {
+pub(crate) fn render_measured_moves(guests: &[MovedGuest]) -> Html {
     let Some(summary) = MoveSummary::of_guests(guests).to_sentence() else { return html! {} };
     html! {
         p { (summary) }
@@ -63,7 +63,7 @@ fn move_css_class(guest_move: &GuestMove) -> &'static str {
     }
 }
 
-fn describe_move(guest_move: &GuestMove, now: Time) -> Markup {
+fn describe_move(guest_move: &GuestMove, now: Time) -> Html {
     let took = |from, to| formatting::format_duration(age_at(to, from).as_secs());
     html! {
         @match (guest_move.began, guest_move.ended) {

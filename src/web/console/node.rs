@@ -11,7 +11,7 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
 pub(crate) use checks::render_checks_table;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::hardware::HardwareReport;
 use pitlane_model::api::views::{NodeSummary, VerdictWithPlan};
 use pitlane_model::assessment::ClusterAssessment;
@@ -104,7 +104,7 @@ pub(crate) async fn show_node_page(
     }
 }
 
-async fn render_node_page(web_state: &WebState, caller: &Caller, request: &PageRequest) -> Result<Markup, HttpRefusal> {
+async fn render_node_page(web_state: &WebState, caller: &Caller, request: &PageRequest) -> Result<Html, HttpRefusal> {
     let node = match request {
         PageRequest::Whole(judged) => &judged.verdict.node,
         PageRequest::Refresh { node, .. } => node,
@@ -153,7 +153,7 @@ impl NodePage<'_> {
         may_ask && self.case.is_none() && self.asks_about_drain()
     }
 
-    async fn render_below_call(&self, judged: &VerdictWithPlan, has_call: bool) -> Result<Markup, HttpRefusal> {
+    async fn render_below_call(&self, judged: &VerdictWithPlan, has_call: bool) -> Result<Html, HttpRefusal> {
         let has_large_answer = !has_call && self.asks_about_drain();
         let patch_card = render_node_patch_card(self.web_state, self.node).await?;
         let cases = self.web_state.archive.list_cases(CASES_READ).await?;
@@ -173,7 +173,7 @@ impl NodePage<'_> {
     }
 
     /// live.js takes the live regions, and compares the form's revision.
-    fn render_refreshed_parts(&self, checked_at: Time) -> Markup {
+    fn render_refreshed_parts(&self, checked_at: Time) -> Html {
         let is_valid = self.web_state.recent_verdicts.is_still_valid(self.node, checked_at, self.last_turn, self.now);
         html! {
             (verdict::render_outdated_note(!(is_valid && tiles::is_cluster_seen(&self.assessment))))
@@ -183,7 +183,7 @@ impl NodePage<'_> {
         }
     }
 
-    fn render_cases(&self, newest_cases: &[Case]) -> Markup {
+    fn render_cases(&self, newest_cases: &[Case]) -> Html {
         let cases: Vec<&Case> = newest_cases.iter().filter(|case| &case.node == self.node).take(CASES_SHOWN).collect();
         html! { @if !cases.is_empty() { section.card { h2 { "Its cases" } ul.list { @for case in cases { li {
             b { a href={ (self.base_path) "/cases/" (case.id) } { (words::to_sentence(&words::describe_case_reason(case), 200)) } } br;

@@ -1,7 +1,7 @@
 //! The console's start page: whether somebody has to act, who, and what happens next.
 
 use axum::extract::State;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::explain_red_count;
 use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::assessment::ConcernKind;
@@ -36,7 +36,7 @@ pub(crate) async fn show_overview(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Query(query): Query<RequestQuery>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let snapshot = web_state.last_turn.borrow().clone();
     let now = web_state.clock.now();
     let cases = web_state.archive.list_cases(CASES_READ).await?;
@@ -128,7 +128,7 @@ pub(crate) async fn show_overview(
 }
 
 /// Lists problems that block nothing yet but will matter later.
-fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Markup {
+fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Html {
     let config = status.config.as_ref();
     let unplaced = status.unplaced.len() + status.unplaced_more;
     let mut lines: Vec<(String, &str)> = Vec::new();
@@ -176,7 +176,7 @@ fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Markup {
     }
 }
 
-fn render_recently_closed(base_path: &str, closed_cases: &[Case], now: Time) -> Markup {
+fn render_recently_closed(base_path: &str, closed_cases: &[Case], now: Time) -> Html {
     html! {
         div.head { h2 { "Recently closed" } a href={ (base_path) "/reports" } { "All reports" } }
         ul.list {

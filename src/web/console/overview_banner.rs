@@ -1,7 +1,7 @@
 //! The banner at the top of the overview, which shows the worst concern of the assessment. It adds what depends on the
 //! reader, such as customers' names, and judges nothing about the cluster.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::NodeSummary;
 use pitlane_model::assessment::{Concern, ConcernKind};
 use pitlane_model::case::Case;
@@ -27,7 +27,7 @@ pub(super) struct OverviewBanner {
     pub title: String,
     /// Identifies the forms in the banner, so that the page reloads when they change.
     pub form_set_id: String,
-    pub markup: Markup,
+    pub markup: Html,
 }
 
 /// Everything that the banner is made from.
@@ -43,7 +43,7 @@ pub(super) struct OverviewFacts<'a> {
 }
 
 /// Builds a banner. `link` is the address and the text of its button.
-fn new_banner(mark: StatusMark, title: String, text: Markup, link: Option<(String, &str)>) -> OverviewBanner {
+fn new_banner(mark: StatusMark, title: String, text: Html, link: Option<(String, &str)>) -> OverviewBanner {
     let is_calm = matches!(mark, StatusMark::Idle | StatusMark::Good);
     let is_main = matches!(mark, StatusMark::ActionNeeded | StatusMark::Stop);
     let markup = html! {
@@ -99,7 +99,7 @@ impl OverviewFacts<'_> {
         Some((format!("{}{}", self.web_state.base_path(), choice.page.path()), &choice.label))
     }
 
-    fn render_detail(&self, concern: &Concern) -> Markup {
+    fn render_detail(&self, concern: &Concern) -> Html {
         html! { @if !concern.detail.is_empty() { (messages::format_sentence(&concern.detail, None, self.now)) " " } }
     }
 
@@ -139,7 +139,7 @@ impl OverviewFacts<'_> {
         self.situations.iter().find(|situation| Some(&situation.node) == concern.node.as_ref())
     }
 
-    fn render_objections(&self, concern: &Concern) -> Markup {
+    fn render_objections(&self, concern: &Concern) -> Html {
         let objections = concern.case.and_then(|case| self.objections.get(&case)).filter(|all| !all.is_empty());
         let need = self.find_situation(concern).and_then(NodeSituation::customer_need);
         html! { @if let Some((need, objections)) = need.zip(objections) { (planned_work::render_objections(need, objections, self.now)) } }

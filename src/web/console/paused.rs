@@ -1,6 +1,6 @@
 //! The banner that says pitlane is paused, and the resume button.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::pause::OperatorPause;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
@@ -23,7 +23,7 @@ pub(crate) fn render_paused_banner(
     caller: &Caller,
     snapshot: &TurnSnapshot,
     now: Time,
-) -> Option<Markup> {
+) -> Option<Html> {
     let holds = snapshot.state.cases.iter().any(|case| !case.owed.is_settled());
     let still = html! { " It starts nothing new." @if holds { " It undoes no changes either." } };
     let Some(pause) = &snapshot.state.paused else {
@@ -52,7 +52,7 @@ pub(crate) fn render_paused_banner(
 }
 
 /// Put it beside the reasons of the pause, because it ends them all.
-pub(super) fn render_resume_form(base_path: &str, caller: &Caller, pause: &OperatorPause, is_main: bool) -> Markup {
+pub(super) fn render_resume_form(base_path: &str, caller: &Caller, pause: &OperatorPause, is_main: bool) -> Html {
     if !caller.role.has_right(AccessRight::Operate) {
         return html! {};
     }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::plan::{
@@ -46,11 +46,11 @@ fn fate_label_for_count(fate: GuestFate, count: usize) -> &'static str {
 
 /// Renders where each guest of the plan goes. `cluster` is the latest snapshot, which provides guest names and memory
 /// sizes.
-pub(crate) fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Markup {
+pub(crate) fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Html {
     html! { div.head { h2 { "Where the guests go" } small { (BAR_LEGEND) } } (render_moves(plan, cluster)) }
 }
 
-pub(crate) fn render_folded_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Markup {
+pub(crate) fn render_folded_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Html {
     html! { details.fold.parts {
         summary { "Where the guests go" }
         (render_moves(plan, cluster))
@@ -58,7 +58,7 @@ pub(crate) fn render_folded_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>)
     } }
 }
 
-fn render_moves(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Markup {
+fn render_moves(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Html {
     let effect = PlanEffect::from_plan(plan, cluster);
     let of = |ids: &mut dyn Iterator<Item = &GuestId>| -> Vec<(&GuestId, &AffectedGuest)> {
         ids.filter_map(|id| effect.guests.get_key_value(id)).collect()
@@ -106,7 +106,7 @@ fn render_target_node(
     node: &NodeName,
     moves: &[&PlannedMigration],
     memory_change: Option<&NodeMemoryChange>,
-) -> Markup {
+) -> Html {
     let special = |how: MoveMethod| {
         matches!(how, MoveMethod::LiveWithDisks | MoveMethod::RestartWithDisks | MoveMethod::ToReplica)
     };
@@ -125,7 +125,7 @@ fn render_target_node(
     }
 }
 
-fn render_guest_chips(guests: &[(&GuestId, &AffectedGuest)]) -> Markup {
+fn render_guest_chips(guests: &[(&GuestId, &AffectedGuest)]) -> Html {
     let one = |(id, guest): &(&GuestId, &AffectedGuest)| {
         let (mark, words) = guest_fate_mark_and_label(guest.fate);
         html! { span class={ "guest " (mark.css_class()) } { b { (guest.name) } small { (id) ", " (words) } } }
@@ -148,7 +148,7 @@ pub(crate) fn render_plan_warnings<'a>(
     plan: Option<&Plan>,
     snapshot: &TurnSnapshot,
     now: Time,
-) -> Markup {
+) -> Html {
     let list = render_warning_list(node, warnings, plan, snapshot, now);
     html! { @if let Some(list) = list { section.card { h2 { "Before you approve" } (list) } } }
 }
@@ -160,7 +160,7 @@ pub(crate) fn render_warning_list<'a>(
     plan: Option<&Plan>,
     snapshot: &TurnSnapshot,
     now: Time,
-) -> Option<Markup> {
+) -> Option<Html> {
     let cluster = snapshot.observed.pve.first.last_value();
     let mut restart: BTreeMap<RestartPause, Vec<String>> = BTreeMap::new();
     let mut off = Vec::new();

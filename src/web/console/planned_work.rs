@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use jiff::tz::TimeZone;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::case::Case;
 use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::customers::{ContactStatus, Correspondence};
@@ -28,7 +28,7 @@ pub(crate) type ObjectionsByCase = BTreeMap<CaseId, Vec<CustomerObjection>>;
 
 /// Formats a day such as `Tue 19 January`.
 pub(crate) fn format_day(at: Time) -> String {
-    at.to_zoned(TimeZone::system()).strftime("%a %-d\u{a0}%B").to_string()
+    at.to_zoned_datetime(TimeZone::system()).strftime("%a %-d\u{a0}%B").to_string()
 }
 
 /// Formats the hours of the work, such as `22:00 to 04:00`. The end has its day if the work lasts a day or more.
@@ -43,7 +43,7 @@ fn format_hours(date: WorkDate) -> String {
 }
 
 /// Renders what a person must know before approving: when the work happens, and how many customers are written to.
-pub(crate) fn render_date_and_letters(case: &Case, letters_on_approval: Option<usize>) -> Markup {
+pub(crate) fn render_date_and_letters(case: &Case, letters_on_approval: Option<usize>) -> Html {
     html! {
         @if let Some(date) = case.schedule.pending_date() { b { "On " (format_day(date.begins)) ", " (format_hours(date)) "." } " " }
         @match letters_on_approval {
@@ -57,7 +57,7 @@ pub(crate) fn render_date_and_letters(case: &Case, letters_on_approval: Option<u
 }
 
 /// Says why the approval is asked for again, or which new warnings it outlasts for the present.
-fn render_changes_since_approval(case: &Case) -> Markup {
+fn render_changes_since_approval(case: &Case) -> Html {
     let schedule = &case.schedule;
     let Some(approved) = &schedule.approval_for_date else { return html! {} };
     let deferred: Vec<&str> = schedule.deferred_warnings.values().map(String::as_str).collect();
@@ -71,7 +71,7 @@ fn render_changes_since_approval(case: &Case) -> Markup {
 }
 
 /// Quotes the customers' objections. For users who may not see them, `objections` is empty and only `need` is shown.
-pub(crate) fn render_objections(need: OperatorNeed, objections: &[CustomerObjection], now: Time) -> Markup {
+pub(crate) fn render_objections(need: OperatorNeed, objections: &[CustomerObjection], now: Time) -> Html {
     html! {
         @if objections.is_empty() { p { (StatusMark::ActionNeeded.render_inline(&need.to_string())) } }
         @for objection in objections.iter().take(OBJECTIONS_SHOWN) {
@@ -93,13 +93,13 @@ pub(crate) fn render_planned_work(
     objections: &ObjectionsByCase,
     site: SiteFeatures,
     now: Time,
-) -> Markup {
+) -> Html {
     let case_row = |case: &Case| {
         let date = case.schedule.pending_date()?;
         let objections = objections.get(&case.id).map(Vec::as_slice).unwrap_or_default();
         Some((date.begins, render_case_row(base_path, snapshot, case, date, objections, site, now)))
     };
-    let mut rows: Vec<(Time, Markup)> = open_cases.iter().filter_map(case_row).collect();
+    let mut rows: Vec<(Time, Html)> = open_cases.iter().filter_map(case_row).collect();
     rows.extend(
         snapshot.state.unfinished_rounds().filter_map(|round| render_round_row(base_path, snapshot, round, site, now)),
     );
@@ -123,7 +123,7 @@ fn render_case_row(
     objections: &[CustomerObjection],
     site: SiteFeatures,
     now: Time,
-) -> Markup {
+) -> Html {
     let situation = snapshot.node_situation(&case.node, Some(case));
     let address = format!("{base_path}/cases/{}", case.id);
     html! { tr {
@@ -168,7 +168,7 @@ fn render_round_row(
     round: &Round,
     site: SiteFeatures,
     now: Time,
-) -> Option<(Time, Markup)> {
+) -> Option<(Time, Html)> {
     let begins = match (round.date, &round.wait) {
         (Some(date), _) if date.begins > now => date.begins,
         (_, Some(Wait::Budget(BudgetWait::OutsideWindow { shut }))) => shut.opens.as_ref()?.at,

@@ -5,7 +5,7 @@ mod outage;
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::customers::CustomerLedger;
 use pitlane_model::case::PhaseName;
 use pitlane_model::ids::CaseId;
@@ -109,7 +109,7 @@ fn render_report_or_refusal<T>(
     web_state: &WebState,
     caller: &Caller,
     report_result: Result<T, HttpRefusal>,
-    render_body: impl Fn(&T, Time) -> Markup,
+    render_body: impl Fn(&T, Time) -> Html,
     title: &str,
 ) -> Response {
     match report_result {
@@ -121,7 +121,7 @@ fn render_report_or_refusal<T>(
     }
 }
 
-fn render_case_report(base_path: &str, report: &CaseReport, ledger: Option<&CustomerLedger>, now: Time) -> Markup {
+fn render_case_report(base_path: &str, report: &CaseReport, ledger: Option<&CustomerLedger>, now: Time) -> Html {
     html! {
         div.rep.narrow {
             @match report.summarize_outage() {
@@ -147,7 +147,7 @@ fn render_case_report(base_path: &str, report: &CaseReport, ledger: Option<&Cust
     }
 }
 
-fn render_maintenance(report: &CaseReport, now: Time) -> Markup {
+fn render_maintenance(report: &CaseReport, now: Time) -> Html {
     let summary = CaseSummary::from_report(report, now);
     let began = report.began_at().unwrap_or(now);
     html! {
@@ -165,7 +165,7 @@ fn render_maintenance(report: &CaseReport, now: Time) -> Markup {
 }
 
 /// The case's own part in an outage.
-fn render_repair(report: &CaseReport, now: Time) -> Markup {
+fn render_repair(report: &CaseReport, now: Time) -> Html {
     html! {
         @if !report.is_outage_only() { section.card { h2 { "The maintenance" } (render_guest_counts(report)) (render_interrupted_guests(report)) } }
         details.fold.card { summary { "The repair: phases and health checks" }
@@ -175,7 +175,7 @@ fn render_repair(report: &CaseReport, now: Time) -> Markup {
     }
 }
 
-fn render_guest_counts(report: &CaseReport) -> Markup {
+fn render_guest_counts(report: &CaseReport) -> Html {
     let guests = &report.guests;
     let interruptions =
         [("restarted", guests.restarted), ("shut down", guests.shut_down), ("did not move back", guests.stay)];
@@ -186,7 +186,7 @@ fn render_guest_counts(report: &CaseReport) -> Markup {
 }
 
 /// Renders the time spent in each phase as one bar with a legend.
-fn render_phase_durations(phases: &[PhaseSpan]) -> Markup {
+fn render_phase_durations(phases: &[PhaseSpan]) -> Html {
     let secs = |span: &PhaseSpan| span.took.0.as_secs();
     let class = |phase: PhaseName| match phase {
         PhaseName::HandedOver => "you",
@@ -207,7 +207,7 @@ fn render_phase_durations(phases: &[PhaseSpan]) -> Markup {
     }
 }
 
-fn render_promised_durations_table(promises: &[PromisedDuration], now: Time) -> Markup {
+fn render_promised_durations_table(promises: &[PromisedDuration], now: Time) -> Html {
     html! { table.stack {
         thead { tr { th scope="col" { "What" } th scope="col" { "Expected" } th scope="col" { "Took" } th scope="col" { "Kept?" } } }
         tbody { @for promise in promises { tr {
@@ -219,7 +219,7 @@ fn render_promised_durations_table(promises: &[PromisedDuration], now: Time) -> 
     } }
 }
 
-fn render_guest_downtime(report: &CaseReport) -> Markup {
+fn render_guest_downtime(report: &CaseReport) -> Html {
     let died = report.guests.aboard_when_it_died;
     let measured = report.summarize_moves();
     let was_any_off =
@@ -237,7 +237,7 @@ fn secs_off(guest: &GuestImpact) -> u64 {
 }
 
 /// Lists the guests that were off, each with its downtime. Guests that only migrated live are left out.
-fn render_interrupted_guests(report: &CaseReport) -> Markup {
+fn render_interrupted_guests(report: &CaseReport) -> Html {
     let all: Vec<&GuestImpact> = report.interrupted_guests().collect();
     html! { @if !all.is_empty() { ul.list { @for one in all {
         li.head { b { (one.name) } span { "off for " (formatting::format_duration(secs_off(one))) } }
@@ -246,7 +246,7 @@ fn render_interrupted_guests(report: &CaseReport) -> Markup {
 
 const SPANS: [(&str, &str); 3] = [("7d", "a week"), ("30d", "a month"), ("1y", "a year")];
 
-fn render_report_list(base_path: &str, reports: &CaseReportList, selected_period: &str, now: Time) -> Markup {
+fn render_report_list(base_path: &str, reports: &CaseReportList, selected_period: &str, now: Time) -> Html {
     let sum = |of: fn(&CaseSummary) -> usize| reports.cases.iter().map(of).sum::<usize>();
     let promised = sum(|case| case.promised);
     let kept = sum(|case| case.kept);

@@ -1,7 +1,7 @@
 //! The banner that shows the result of a request. It appears on the page to which the user is redirected after sending
 //! a form.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::ids::RequestId;
 use pitlane_model::request::RequestReply;
 use serde::Deserialize;
@@ -20,7 +20,7 @@ pub(crate) struct RequestQuery {
 pub(crate) async fn render_request_result(
     web_state: &WebState,
     request_id: Option<String>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let Some(id) = request_id else { return Ok(html! {}) };
     let reply = web_state.store.find_reply(&RequestId(id)).await?;
     let (mark, text) = match reply {

@@ -1,6 +1,6 @@
 //! Names who must act, for users whose own role does not allow it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::roles::{AccessRight, Role};
 
 use crate::auth::Caller;
@@ -12,7 +12,7 @@ pub(crate) fn who_may(right: AccessRight) -> String {
 }
 
 /// Renders a line that says who must act. It is empty if the caller has the right.
-pub(crate) fn render_who_must_act(caller: &Caller, right: AccessRight) -> Markup {
+pub(crate) fn render_who_must_act(caller: &Caller, right: AccessRight) -> Html {
     html! { @if !caller.role.has_right(right) {
         p { small { "This needs " (who_may(right)) ". Your role is " (caller.role.name()) "." } }
     } }

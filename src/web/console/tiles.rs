@@ -1,6 +1,6 @@
 //! The node tiles on the overview.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{LastFault, LastVerdict, NodeLoad, NodeSummary, VerdictOutcome};
 use pitlane_model::assessment::{ClusterAssessment, ConcernKind};
 use pitlane_model::case::PhaseName;
@@ -85,7 +85,7 @@ pub(crate) fn render_node_tiles(
     assessment: &ClusterAssessment,
     snapshot: &TurnSnapshot,
     now: Time,
-) -> Markup {
+) -> Html {
     let is_seen = is_cluster_seen(assessment);
     html! { @if !nodes.is_empty() {
         ul class={ "tiles" @if nodes.len() <= WIDE_TILES_MAX { " by5" } } data-live="nodes" {
@@ -109,7 +109,7 @@ pub(crate) fn order_nodes(nodes: &[NodeSummary]) -> Vec<&NodeSummary> {
 }
 
 /// A member without quorum reports old readings, so the tile has none.
-fn render_tile_without_quorum(base_path: &str, node_summary: &NodeSummary, assessment: &ClusterAssessment) -> Markup {
+fn render_tile_without_quorum(base_path: &str, node_summary: &NodeSummary, assessment: &ClusterAssessment) -> Html {
     let (mark, word) = node_state_mark_and_label(node_summary, false);
     let missing = assessment.lost_quorum.as_ref().and_then(|lost| lost.find_missing(&node_summary.name));
     let guests = missing.map(|missing| missing.guests.len());
@@ -126,7 +126,7 @@ fn render_node_tile(
     is_seen: bool,
     snapshot: &TurnSnapshot,
     now: Time,
-) -> Markup {
+) -> Html {
     let paused = paused::is_paused(snapshot);
     let hardware = HardwareState::of_node(node_summary, snapshot).filter(|_| is_seen);
     let is_hardware_good = hardware.as_ref().is_none_or(|hardware| hardware.mark == StatusMark::Good);
@@ -164,7 +164,7 @@ fn render_node_tile(
 }
 
 /// Takes the place of the memory and the guests, because Proxmox goes on listing the values from before the failure.
-fn render_failure_readings(failure: &NodeFailure, now: Time) -> Markup {
+fn render_failure_readings(failure: &NodeFailure, now: Time) -> Html {
     let what = if failure.cause == FailureCause::Offline { "no answer since " } else { "since " };
     html! {
         div { (render_stacked_bar(&[], 0)) small { (what) (formatting::render_time(now, failure.since)) } }
@@ -174,7 +174,7 @@ fn render_failure_readings(failure: &NodeFailure, now: Time) -> Markup {
     }
 }
 
-fn render_whether_node_may_leave(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
+fn render_whether_node_may_leave(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Html {
     if node_summary.situation.condition == NodeCondition::ClusterStopped {
         return StatusMark::Idle.render_inline("Not now");
     }
@@ -229,7 +229,7 @@ pub(crate) fn segment_start_offsets(lengths: impl Iterator<Item = u64>) -> impl 
 }
 
 /// Renders a stacked bar. Each part is a size and a CSS class.
-pub(crate) fn render_stacked_bar(sizes_and_css_classes: &[(u64, &str)], total_size: u64) -> Markup {
+pub(crate) fn render_stacked_bar(sizes_and_css_classes: &[(u64, &str)], total_size: u64) -> Html {
     let starts = segment_start_offsets(sizes_and_css_classes.iter().map(|(part, _)| *part));
     html! {
         svg.bar aria-hidden="true" {
@@ -240,7 +240,7 @@ pub(crate) fn render_stacked_bar(sizes_and_css_classes: &[(u64, &str)], total_si
     }
 }
 
-fn render_guest_squares(guests: usize, stopped: usize) -> Markup {
+fn render_guest_squares(guests: usize, stopped: usize) -> Html {
     let running = guests - stopped;
     html! {
         svg.pips aria-hidden="true" {

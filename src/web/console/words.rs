@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{JournalLine, OwedView};
 use pitlane_model::case::parts::CaseHardware;
 use pitlane_model::case::{Case, CaseOrigin, Worker};
@@ -100,15 +100,15 @@ pub(crate) fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
 }
 
 /// Lists what pitlane still owes the cluster for these cases.
-pub(crate) fn render_debts(cases: &[Case], now: Time) -> Markup {
-    let lines: Vec<Markup> = cases.iter().flat_map(|case| render_case_debts(case, now)).collect();
+pub(crate) fn render_debts(cases: &[Case], now: Time) -> Html {
+    let lines: Vec<Html> = cases.iter().flat_map(|case| render_case_debts(case, now)).collect();
     html! {
         @if lines.is_empty() { p.dim { "There is nothing to undo." } }
         @else { ul.list { @for line in &lines { li { (line) } } } }
     }
 }
 
-fn render_case_debts(case: &Case, now: Time) -> Vec<Markup> {
+fn render_case_debts(case: &Case, now: Time) -> Vec<Html> {
     let owed = &case.owed;
     let since = |at: Time| html! { br; small { "since " (formatting::render_time_and_age(now, at)) } };
     let mut lines = Vec::new();
@@ -144,7 +144,7 @@ fn render_case_debts(case: &Case, now: Time) -> Vec<Markup> {
 }
 
 /// Renders, collapsed, the shell commands that undo the debts by hand.
-pub(crate) fn render_manual_undo_commands(cases: &[Case]) -> Markup {
+pub(crate) fn render_manual_undo_commands(cases: &[Case]) -> Html {
     let shell: Vec<String> = cases.iter().filter_map(OwedView::from_case).flat_map(|owed| owed.shell).collect();
     html! {
         @if !shell.is_empty() {

@@ -1,6 +1,6 @@
 //! The conversation on a case's page: the banner with the field for the answer, and the card with all messages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::conversation::{ConversationMessage, ConversationView};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::conversation::ConversationSide;
@@ -60,7 +60,7 @@ impl CaseConversation<'_> {
         format!("{} {has_banner} {has_sheet} {renewals}", self.view.newest)
     }
 
-    pub(crate) fn render_banner(&self) -> Markup {
+    pub(crate) fn render_banner(&self) -> Html {
         let Some(title) = self.banner_title() else { return html! {} };
         let photos: Vec<String> =
             self.view.open_messages().flat_map(|message| message.photos.clone()).take(BANNER_PHOTOS_MAX).collect();
@@ -79,7 +79,7 @@ impl CaseConversation<'_> {
         self.view.hold.is_some() && matches!(self.case.phase, Phase::GivingBack { .. })
     }
 
-    fn render_drain_again_form(&self) -> Markup {
+    fn render_drain_again_form(&self) -> Html {
         html! {
             form.under method="post" action={ (self.base_path) "/drain" } {
                 (render_idempotency_key_field())
@@ -91,7 +91,7 @@ impl CaseConversation<'_> {
         }
     }
 
-    fn render_banner_text(&self) -> Markup {
+    fn render_banner_text(&self) -> Html {
         let node = &self.case.node;
         let mut open = self.view.open_messages();
         let first = open.next();
@@ -112,7 +112,7 @@ impl CaseConversation<'_> {
         }
     }
 
-    fn render_answer_form(&self, css_class: &str) -> Markup {
+    fn render_answer_form(&self, css_class: &str) -> Html {
         let action = format!("{}/cases/{}", self.base_path, self.case.id);
         let stop = if may_stay_off(self.case) {
             format!("Send, and keep {} off", self.case.node)
@@ -141,7 +141,7 @@ impl CaseConversation<'_> {
         }
     }
 
-    pub(crate) fn render_card(&self) -> Markup {
+    pub(crate) fn render_card(&self) -> Html {
         let ConversationView { messages, photos, .. } = &self.view;
         if messages.is_empty() && photos.is_empty() && !has_job_sheet(self.case) {
             return html! {};

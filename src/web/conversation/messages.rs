@@ -1,6 +1,6 @@
 //! Renders the list of messages, which the case page and the job sheet share.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::conversation::ConversationMessage;
 use pitlane_model::conversation::{ConversationSide, SHEET_USER, WorkDecision};
 use pitlane_model::time::Time;
@@ -18,7 +18,7 @@ pub(super) fn render_messages(
     reader: ConversationSide,
     photo_path: &str,
     now: Time,
-) -> Markup {
+) -> Html {
     let left_out = messages.len().saturating_sub(MESSAGES_SHOWN);
     html! {
         @if left_out > 0 { p.dim { "Only the newest " (MESSAGES_SHOWN) " messages are shown." } }
@@ -42,7 +42,7 @@ fn author_label(message: &ConversationMessage, reader: ConversationSide) -> Stri
     }
 }
 
-fn render_message_status(message: &ConversationMessage, reader: ConversationSide, now: Time) -> Markup {
+fn render_message_status(message: &ConversationMessage, reader: ConversationSide, now: Time) -> Html {
     let label = message.report.map(|problem| problem.label()).or(message.then.map(|decision| match decision {
         WorkDecision::Stop => "Stops the work",
         WorkDecision::GoOn => "Lets the work go on",
@@ -57,7 +57,7 @@ fn render_message_status(message: &ConversationMessage, reader: ConversationSide
     }
 }
 
-pub(super) fn render_thumbnails(names: &[String], photo_path: &str) -> Markup {
+pub(super) fn render_thumbnails(names: &[String], photo_path: &str) -> Html {
     html! { @for name in names {
         @let address = format!("{photo_path}/{name}");
         a href=(address) { img.photo.thumb src=(address) alt={ "Photo " (name) } loading="lazy"; }

@@ -1,6 +1,6 @@
 //! The conversation on the job sheet: the operator's answer inside the board, and the forms for writing back.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::conversation::{ConversationMessage, ConversationView};
 use pitlane_model::case::Case;
 use pitlane_model::conversation::{ConversationSide, ProblemKind, WorkDecision};
@@ -51,7 +51,7 @@ impl SheetConversation<'_> {
 
     /// Renders what the board quotes: every unread answer, newest first, and the report that still waits. The answer
     /// that stopped the work stays there after it was read.
-    pub(crate) fn render_board_quotes(&self) -> Markup {
+    pub(crate) fn render_board_quotes(&self) -> Html {
         let decided = self.answers().rfind(|answer| answer.then.is_some());
         let stop = decided.filter(|answer| answer.then == Some(WorkDecision::Stop)).and_then(|answer| answer.number);
         let is_shown = |answer: &&ConversationMessage| answer.read_at.is_none() || answer.number == stop;
@@ -74,7 +74,7 @@ impl SheetConversation<'_> {
         }
     }
 
-    fn render_answer(&self, answer: &ConversationMessage) -> Markup {
+    fn render_answer(&self, answer: &ConversationMessage) -> Html {
         let earlier =
             self.view.messages.iter().rfind(|message| message.number.is_some() && message.number < answer.number);
         let question =
@@ -98,7 +98,7 @@ impl SheetConversation<'_> {
     }
 
     /// Renders the card with the field for a message, and all messages so far.
-    pub(crate) fn render_card(&self) -> Markup {
+    pub(crate) fn render_card(&self) -> Html {
         let messages = &self.view.messages;
         let photo_path = format!("{}/photos", self.address);
         let fields = html! {
@@ -120,7 +120,7 @@ impl SheetConversation<'_> {
     }
 
     /// Renders the forms that stop the work until an operator decides.
-    pub(crate) fn render_report_forms(&self) -> Markup {
+    pub(crate) fn render_report_forms(&self) -> Html {
         let reports = [
             (ProblemKind::WrongMachine, "This is the wrong server", "What does its label say?"),
             (ProblemKind::CannotFinish, "I cannot finish", "What is missing?"),
@@ -143,7 +143,7 @@ impl SheetConversation<'_> {
 
     /// The photo field comes last, so that the text arrives even if the upload breaks off. `form_name` gives each form
     /// its own address, by which live.js tells their fields apart.
-    fn render_message_form(&self, form_name: &str, fields: Markup, button: Markup) -> Markup {
+    fn render_message_form(&self, form_name: &str, fields: Html, button: Html) -> Html {
         html! {
             form method="post" enctype="multipart/form-data" action={ (self.address) "/message" @if !form_name.is_empty() { "?" (form_name) } } {
                 (render_idempotency_key_field())

@@ -1,6 +1,6 @@
 //! A customer's page about one case: the date, the effect on each of their servers, and three possible answers.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::customers::{AnswerChoice, CustomerAnswer, LetterWording};
 use pitlane_model::harm::GuestHarm;
 use pitlane_model::revision::SubjectFacts;
@@ -26,7 +26,7 @@ pub(crate) struct AnswerPage<'a> {
 }
 
 impl AnswerPage<'_> {
-    pub(crate) fn render_page(&self, provider: &HostingProvider) -> Markup {
+    pub(crate) fn render_page(&self, provider: &HostingProvider) -> Html {
         let LetterWording { letter, language, zone, .. } = self.wording;
         let frame = PublicLayout { provider, language, zone, root: "../" };
         let title = self.wording.title();
@@ -51,7 +51,7 @@ impl AnswerPage<'_> {
         frame.render_page(&title, main)
     }
 
-    fn render_work_details(&self) -> Markup {
+    fn render_work_details(&self) -> Html {
         let LetterWording { letter, language, .. } = self.wording;
         let effects: Vec<_> =
             letter.guests.values().filter_map(|guest| Some((guest, self.wording.describe_effect(guest)?))).collect();
@@ -75,7 +75,7 @@ impl AnswerPage<'_> {
         }
     }
 
-    fn render_choice_form(&self) -> Markup {
+    fn render_choice_form(&self) -> Html {
         let language = self.wording.language;
         html! {
             form method="post" {

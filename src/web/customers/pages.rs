@@ -3,7 +3,7 @@
 use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::customers::{CustomerLedgerRow, RecordedAnswer, ReportedAnswer};
 use pitlane_model::customers::{AnswerHistory, ContactStatus, CustomerAnswer, CustomerLetter};
 use pitlane_model::ids::{CaseId, CustomerId};
@@ -46,7 +46,7 @@ pub(crate) fn customer_page_routes() -> Routes<WebState> {
 }
 
 /// The summary on the case page. It contains no customer names, because every role can read that page.
-pub(crate) async fn render_customers_card(web_state: &WebState, caller: &Caller, case: CaseId) -> Markup {
+pub(crate) async fn render_customers_card(web_state: &WebState, caller: &Caller, case: CaseId) -> Html {
     let summary = match api::get_customer_ledger(State(web_state.clone()), Path(case.0)).await {
         Ok(Json(ledger)) => ledger.summary_sentences().join(" "),
         Err(HttpRefusal::Missing(_)) => return html! {},
@@ -62,7 +62,7 @@ async fn show_customers_of_round(
     state: State<WebState>,
     user: ConsoleUser,
     Path(name): Path<String>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let number = announcement_number_or_error(&find_round_by_name(&state, &name).await?)?;
     show_customer_list(state, user, Path(number.0)).await
 }
@@ -71,7 +71,7 @@ async fn show_customer_list(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Path(case): Path<u64>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let Json(ledger) = api::get_customer_ledger(State(web_state.clone()), Path(case)).await?;
     let subject = LetterSubject::find(&web_state, CaseId(case)).await?;
     let base = web_state.base_path();
@@ -103,7 +103,7 @@ async fn show_customer_list(
     Ok(render_page(&web_state, &caller, &about, main))
 }
 
-fn render_waiver_form(action: &str, facts: &SubjectFacts) -> Markup {
+fn render_waiver_form(action: &str, facts: &SubjectFacts) -> Html {
     html! {
         details.fold.card.screen { summary { "Answers are missing" } (render_decision_form(action, facts, html! {
             p { "The rolling update goes on without them, where the policy allows that. An objection still stops it." }
@@ -133,7 +133,7 @@ async fn submit_waiver_for_round(
     submit_and_redirect(&web_state, &caller, request, &form.key, &format!("/rounds/{}", round.key())).await
 }
 
-fn render_customer_table(case_path: &str, rows: &[&CustomerLedgerRow], now: Time) -> Markup {
+fn render_customer_table(case_path: &str, rows: &[&CustomerLedgerRow], now: Time) -> Html {
     html! {
         table.stack {
             thead { tr { @for head in ["Customer", "State", "Effect", "Telephone"] { th scope="col" { (head) } } } }
@@ -145,7 +145,7 @@ fn render_customer_table(case_path: &str, rows: &[&CustomerLedgerRow], now: Time
     }
 }
 
-fn render_contact_status(row: &CustomerLedgerRow, now: Time) -> Markup {
+fn render_contact_status(row: &CustomerLedgerRow, now: Time) -> Html {
     let mark = match row.standing {
         ContactStatus::Answered => StatusMark::Good,
         ContactStatus::Objected | ContactStatus::WantsACall | ContactStatus::Bounced | ContactStatus::NotReached => {
@@ -164,7 +164,7 @@ fn render_contact_status(row: &CustomerLedgerRow, now: Time) -> Markup {
     }
 }
 
-fn render_phone_link(row: &CustomerLedgerRow) -> Markup {
+fn render_phone_link(row: &CustomerLedgerRow) -> Html {
     html! { @match &row.phone { Some(phone) => a href={ "tel:" (dialable_number(phone)) } { (phone) }, None => span.dim { "no number" } } }
 }
 
@@ -172,7 +172,7 @@ async fn show_customer_page(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Path((case, id)): CaseCustomerPath,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let subject = LetterSubject::find(&web_state, CaseId(case)).await?;
     // The revisions are read first. An answer that arrives while the page is made then refuses its forms.
     let facts = api::load_customer_facts(&web_state, &id, Some(subject.number)).await?;
@@ -224,7 +224,7 @@ async fn show_customer_page(
     Ok(render_in_cases_tab(&web_state, &caller, &line.name, main))
 }
 
-fn render_answer_history(history: &AnswerHistory, now: Time) -> Markup {
+fn render_answer_history(history: &AnswerHistory, now: Time) -> Html {
     html! { section.card { h2 { "Their answers, the newest first" } ul.list { @for answer in history.all.iter().rev() { li {
         b { (capitalize_first(answer.choice.describe())) } ", for the date " (formatting::render_time(now, answer.begins))
         p.dim {
@@ -235,7 +235,7 @@ fn render_answer_history(history: &AnswerHistory, now: Time) -> Markup {
     } } } } }
 }
 
-fn render_answer_form(action: &str, facts: &SubjectFacts) -> Markup {
+fn render_answer_form(action: &str, facts: &SubjectFacts) -> Html {
     let choices = [
         ("read", "They agree"),
         ("later", "They want another time"),
@@ -277,7 +277,7 @@ async fn submit_test_letter(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
     Path((case, id)): CaseCustomerPath,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let Json(to) = api::send_test_letter(State(web_state.clone()), Path((case, id.clone()))).await?;
     Ok(render_confirmation_page(
         &web_state,
@@ -291,7 +291,7 @@ async fn submit_forget_customer(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
     id: Path<CustomerId>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let Json(letters) =
         api::delete_customer_data_and_count_letters(State(web_state.clone()), caller.clone(), id).await?;
     Ok(render_confirmation_page(
@@ -302,11 +302,11 @@ async fn submit_forget_customer(
     ))
 }
 
-fn render_confirmation_page(web_state: &WebState, caller: &Caller, title: &str, back_path: &str) -> Markup {
+fn render_confirmation_page(web_state: &WebState, caller: &Caller, title: &str, back_path: &str) -> Html {
     let main = html! { section.call.calm.ok { (StatusMark::Good.render_icon()) h1 { (title) } a.btn href={ (web_state.base_path()) (back_path) } { "Back" } } };
     render_in_cases_tab(web_state, caller, title, main)
 }
 
-fn render_in_cases_tab(web_state: &WebState, caller: &Caller, title: &str, main: Markup) -> Markup {
+fn render_in_cases_tab(web_state: &WebState, caller: &Caller, title: &str, main: Html) -> Html {
     render_page(web_state, caller, &PageMeta { title, tab: NavTab::Cases, form_set_id: None }, main)
 }

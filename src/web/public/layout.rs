@@ -1,7 +1,7 @@
 //! The layout of every public page. Links are relative, so that the pages work under any URL and from a local disk.
 
 use jiff::tz::TimeZone;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use pitlane_model::settings::provider::HostingProvider;
 use pitlane_model::text::sanitize::is_deceptive_char;
 use pitlane_model::text::translations::LanguageTexts;
@@ -17,12 +17,12 @@ pub(crate) struct PublicLayout<'a> {
 }
 
 impl PublicLayout<'_> {
-    pub(crate) fn render_page(&self, title: &str, main: Markup) -> Markup {
+    pub(crate) fn render_page(&self, title: &str, main: Html) -> Html {
         self.render_page_at("", title, main, html! {})
     }
 
     /// Renders a public page. `path` selects the highlighted navigation link; `footer` holds additional links.
-    pub(crate) fn render_page_at(&self, path: &str, title: &str, main: Markup, footer: Markup) -> Markup {
+    pub(crate) fn render_page_at(&self, path: &str, title: &str, main: Html, footer: Html) -> Html {
         let Self { provider, language, zone, root } = *self;
         let tab = |to: &str, key| html! { a href={ (root) (to) } aria-current=[(path == to).then_some("page")] { (language.template_for_key(key)) } };
         let page = html! {
@@ -54,15 +54,15 @@ impl PublicLayout<'_> {
                 }
             }
         };
-        PreEscaped(page.into_string().replace(|c| c != '\n' && is_deceptive_char(c), " "))
+        Html::from_already_escaped(page.into_string().replace(|c| c != '\n' && is_deceptive_char(c), " "))
     }
 
     /// Renders a time with weekday, date and time zone.
-    pub(crate) fn render_moment(&self, at: Time) -> Markup {
+    pub(crate) fn render_moment(&self, at: Time) -> Html {
         html! { time datetime=(format_timestamp(at)) { (self.language.format_date_time(at, self.zone)) } }
     }
 
-    pub(crate) fn render_time_window(&self, begins: Time, ends: Time) -> Markup {
+    pub(crate) fn render_time_window(&self, begins: Time, ends: Time) -> Html {
         html! { time datetime=(format_timestamp(begins)) { (self.language.format_time_range(begins, ends, self.zone)) } }
     }
 }

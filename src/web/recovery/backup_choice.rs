@@ -2,7 +2,7 @@
 
 use std::hash::{DefaultHasher, Hash};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{GuestRestoreView, RecoveryPlan};
 use pitlane_model::observed::storage_name_of_volume;
 use pitlane_model::recovery::AUTOMATIC_BACKUP_CHOICE;
@@ -10,7 +10,7 @@ use pitlane_model::recovery::AUTOMATIC_BACKUP_CHOICE;
 use super::forms::RecoveryForms;
 use crate::console::formatting::format_date_and_time;
 
-pub(super) fn render_backup_choice_forms(forms: &RecoveryForms<'_>, plan: &RecoveryPlan) -> Markup {
+pub(super) fn render_backup_choice_forms(forms: &RecoveryForms<'_>, plan: &RecoveryPlan) -> Html {
     let lines: Vec<_> = plan.lines.iter().filter(|line| !line.backups.is_empty()).collect();
     html! { @if !lines.is_empty() { details.fold { summary { "Choose a backup" }
         p { "All disks in the backup go back to its time. A changed plan needs a new approval, or its new commands." }
@@ -18,7 +18,7 @@ pub(super) fn render_backup_choice_forms(forms: &RecoveryForms<'_>, plan: &Recov
     } } }
 }
 
-fn render_fields(line: &GuestRestoreView) -> Markup {
+fn render_fields(line: &GuestRestoreView) -> Html {
     html! {
         label { "Backup of " (line.name) " (" (line.guest) ")"
             select name="text" {

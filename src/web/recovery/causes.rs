@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::RecoveryView;
 use pitlane_model::ids::GuestId;
 use pitlane_model::recovery::{FindingKind, RecoveryFinding};
@@ -19,7 +19,7 @@ use crate::console::words;
 const CAUSES_SHOWN: usize = 10;
 const NAMES_SHOWN: usize = 3;
 
-pub(super) fn render_causes(base_path: &str, caller: &Caller, view: &RecoveryView) -> Markup {
+pub(super) fn render_causes(base_path: &str, caller: &Caller, view: &RecoveryView) -> Html {
     let names: BTreeMap<GuestId, &str> = view.cards.iter().map(|card| (card.guest, card.name.as_str())).collect();
     let name = |guest: &GuestId| words::truncate_line(names.get(guest).copied().unwrap_or_default(), 40);
     let may_start_test = has_automatic_tests(view) && caller.role.has_right(AccessRight::Operate);

@@ -3,7 +3,7 @@
 use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{
     GuestRestoreView, RecoveryAction, RecoveryInstruction, RecoveryPlan, RestoreTestPlan,
 };
@@ -39,20 +39,20 @@ pub(crate) struct RecoveryForms<'a> {
 }
 
 impl RecoveryForms<'_> {
-    pub(super) fn render_form(&self, name: &str, facts: &SubjectFacts, fields: Markup) -> Markup {
+    pub(super) fn render_form(&self, name: &str, facts: &SubjectFacts, fields: Html) -> Html {
         render_decision_form(&format!("{}/{name}", self.path), facts, fields)
     }
 
-    pub(super) fn render_confirmation_form(&self, fields: Markup) -> Markup {
+    pub(super) fn render_confirmation_form(&self, fields: Html) -> Html {
         self.render_form("off", &Outage::facts_of_confirmation(self.node, self.outages, self.blind_since), fields)
     }
 
     /// For `begin` and `close`.
-    pub(crate) fn render_outage_form(&self, name: &str, fields: Markup) -> Markup {
+    pub(crate) fn render_outage_form(&self, name: &str, fields: Html) -> Html {
         self.render_form(name, &Outage::facts_of_node(self.node, self.outages), fields)
     }
 
-    pub(super) fn render_guest_form(&self, name: &str, guest: GuestId, fields: Markup) -> Markup {
+    pub(super) fn render_guest_form(&self, name: &str, guest: GuestId, fields: Html) -> Html {
         let fields = html! { input type="hidden" name="guest" value=(guest); (fields) };
         self.render_form(name, &Outage::facts_of_guests([guest], self.outages), fields)
     }
@@ -154,14 +154,14 @@ pub(crate) async fn submit_start_test_form(
     submit_and_redirect(&web_state, &caller, request, &fields.key, &format!("/guests/{guest}")).await
 }
 
-pub(crate) fn render_start_test_form(base_path: &str, guest: GuestId, label: &str) -> Markup {
+pub(crate) fn render_start_test_form(base_path: &str, guest: GuestId, label: &str) -> Html {
     render_form_with_idempotency_key(
         &format!("{base_path}/guests/{guest}/test"),
         html! { button.btn.whole { (label) } },
     )
 }
 
-pub(crate) fn render_restore_test_form(base_path: &str, test_plan: &RestoreTestPlan) -> Markup {
+pub(crate) fn render_restore_test_form(base_path: &str, test_plan: &RestoreTestPlan) -> Html {
     render_form_with_idempotency_key(
         &format!("{base_path}/recovery"),
         html! {
@@ -180,7 +180,7 @@ pub(crate) fn render_instruction(
     step: &RecoveryInstruction,
     plan: &RecoveryPlan,
     forms: Option<&RecoveryForms<'_>>,
-) -> Markup {
+) -> Html {
     let form = forms.zip(step.action.as_ref()).and_then(|(forms, action)| {
         let power_form = |to| may_switch_power(plan, to).then(|| render_power_form(forms, plan, to, "btn"));
         match action {
@@ -205,12 +205,12 @@ pub(crate) fn render_instruction(
     }
 }
 
-pub(crate) fn render_begin_recovery_form(forms: &RecoveryForms<'_>) -> Markup {
+pub(crate) fn render_begin_recovery_form(forms: &RecoveryForms<'_>) -> Html {
     forms.render_outage_form("begin", html! { button.btn.main { "Begin the recovery" } })
 }
 
 /// The form names its guests, so that it does not move one that has become movable since.
-fn render_failback_form(forms: &RecoveryForms<'_>, guests: &[GuestId]) -> Markup {
+fn render_failback_form(forms: &RecoveryForms<'_>, guests: &[GuestId]) -> Html {
     let guests: Vec<String> = guests.iter().map(ToString::to_string).collect();
     let fields = html! {
         input type="hidden" name="guests" value=(guests.join(","));
@@ -219,7 +219,7 @@ fn render_failback_form(forms: &RecoveryForms<'_>, guests: &[GuestId]) -> Markup
     forms.render_form("failback", &Outage::facts_of_failback(forms.node, forms.outages), fields)
 }
 
-pub(crate) fn render_confirm_power_off_form(forms: &RecoveryForms<'_>) -> Markup {
+pub(crate) fn render_confirm_power_off_form(forms: &RecoveryForms<'_>) -> Html {
     let fields = html! {
         label { "The serial number on the server" input name="text" maxlength="100" autocomplete="off" required; }
         button.btn { "I have seen that it is off" }
@@ -227,7 +227,7 @@ pub(crate) fn render_confirm_power_off_form(forms: &RecoveryForms<'_>) -> Markup
     forms.render_confirmation_form(fields)
 }
 
-pub(crate) fn render_guest_restore_outcome_form(forms: &RecoveryForms<'_>, restore: &GuestRestoreView) -> Markup {
+pub(crate) fn render_guest_restore_outcome_form(forms: &RecoveryForms<'_>, restore: &GuestRestoreView) -> Html {
     let has_copy = restore.way_back.as_ref().is_some_and(|way| way.attempt_id().is_some());
     let fields = html! {
         label { "Why, if it failed or is skipped" textarea name="text" rows="1" maxlength="400" {} }
@@ -241,7 +241,7 @@ pub(crate) fn render_guest_restore_outcome_form(forms: &RecoveryForms<'_>, resto
 }
 
 /// Renders the folds for "More actions". A power switch is among them if no instruction of the plan offers it.
-pub(crate) fn render_rare_recovery_forms(forms: &RecoveryForms<'_>, plan: &RecoveryPlan, site: SiteFeatures) -> Markup {
+pub(crate) fn render_rare_recovery_forms(forms: &RecoveryForms<'_>, plan: &RecoveryPlan, site: SiteFeatures) -> Html {
     let node = || plan.node.clone();
     let is_instructed =
         |action: &RecoveryAction| plan.first.iter().chain(&plan.home).any(|step| step.action.as_ref() == Some(action));

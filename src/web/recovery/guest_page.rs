@@ -1,7 +1,7 @@
 //! The page of one guest: how it would come back, everything that stands in the way, and its restore test.
 
 use axum::extract::State;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{RecoveryAction, RecoveryQuery, RecoveryView, RestoreTestPlan};
 use pitlane_model::ids::GuestId;
 use pitlane_model::message::message;
@@ -30,7 +30,7 @@ pub(super) async fn show_guest_page(
     ConsoleUser(caller): ConsoleUser,
     Path(guest): Path<u32>,
     Query(query): Query<RequestQuery>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let guest = GuestId(guest);
     let base = web_state.base_path();
     let now = web_state.clock.now();
@@ -88,7 +88,7 @@ pub(super) async fn show_guest_page(
 }
 
 /// Renders the guest's running test, or else the button that starts one.
-fn render_automatic_test(base_path: &str, caller: &Caller, view: &RecoveryView, guest: GuestId, now: Time) -> Markup {
+fn render_automatic_test(base_path: &str, caller: &Caller, view: &RecoveryView, guest: GuestId, now: Time) -> Html {
     let Some(schedule) = &view.tests else { return html! {} };
     let running = schedule.running.iter().find(|test| test.guest == guest);
     html! {
@@ -105,7 +105,7 @@ fn render_automatic_test(base_path: &str, caller: &Caller, view: &RecoveryView, 
 }
 
 /// Renders the commands of a restore test. The form takes the place of the command that notes the result.
-fn render_restore_test_steps(base_path: &str, caller: &Caller, test_plan: &RestoreTestPlan) -> Markup {
+fn render_restore_test_steps(base_path: &str, caller: &Caller, test_plan: &RestoreTestPlan) -> Html {
     html! { @for step in &test_plan.steps {
         @if step.action == Some(RecoveryAction::RecordRestoreTest) {
             div.advice { p { "See in its console that it boots. Then note the “real” time that the shell printed." }

@@ -1,6 +1,6 @@
 //! The table of guests on the recovery pages: red and yellow first, green folded, with a filter and pages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{DataLossOutlook, GuestCard, RecoveryOutlook, RecoveryView, describe_test_result};
 use pitlane_model::recovery::{CardColour, FindingKind, RestoreTest, RestoreTestResult};
 use pitlane_model::text::words::capitalize_first;
@@ -64,7 +64,7 @@ pub(super) fn status_mark_for_card_colour(colour: CardColour) -> StatusMark {
 }
 
 /// Renders the guests of the whole cluster. The length of the page does not grow with their number.
-pub(super) fn render_filtered_guests(base_path: &str, view: &RecoveryView, filter: &GuestFilter, now: Time) -> Markup {
+pub(super) fn render_filtered_guests(base_path: &str, view: &RecoveryView, filter: &GuestFilter, now: Time) -> Html {
     let matching = filter.matching_cards(view);
     let count = |colour: CardColour| matching.iter().filter(|card| card.colour == colour).count();
     let folds_green = filter.colour.is_none() && filter.search.trim().is_empty();
@@ -110,7 +110,7 @@ pub(super) fn render_filtered_guests(base_path: &str, view: &RecoveryView, filte
 }
 
 /// Renders all guests of one node, because its page is meant to be printed.
-pub(super) fn render_guests_of_node(base_path: &str, view: &RecoveryView, now: Time) -> Markup {
+pub(super) fn render_guests_of_node(base_path: &str, view: &RecoveryView, now: Time) -> Html {
     let (green, others): (Vec<&GuestCard>, Vec<&GuestCard>) =
         view.cards.iter().partition(|card| card.colour == CardColour::Green);
     html! { @if !view.cards.is_empty() { section.card { h2 { "If its node died now" }
@@ -119,7 +119,7 @@ pub(super) fn render_guests_of_node(base_path: &str, view: &RecoveryView, now: T
     } } }
 }
 
-fn render_green_count(count: usize) -> Markup {
+fn render_green_count(count: usize) -> Html {
     StatusMark::Good.render_inline(&if count == 1 {
         "1 guest is green".to_owned()
     } else {
@@ -127,7 +127,7 @@ fn render_green_count(count: usize) -> Markup {
     })
 }
 
-fn render_green_fold(base_path: &str, cards: &[&GuestCard], now: Time) -> Markup {
+fn render_green_fold(base_path: &str, cards: &[&GuestCard], now: Time) -> Html {
     let longest = cards.iter().filter_map(|card| card.back_in).max();
     // `None` is the smallest, so one guest without a test leaves no date.
     let oldest_test = cards.iter().map(|card| card.last_test.as_ref().map(|test| test.at)).min().flatten();
@@ -139,7 +139,7 @@ fn render_green_fold(base_path: &str, cards: &[&GuestCard], now: Time) -> Markup
     } } }
 }
 
-fn render_table(base_path: &str, cards: &[&GuestCard], now: Time) -> Markup {
+fn render_table(base_path: &str, cards: &[&GuestCard], now: Time) -> Html {
     html! { table.stack.tight.fixed.tested {
         thead { tr { @for head in ["Guest", "Recovery method", "Recovery time (RTO)", "Data loss (RPO)", "Last restore test"] { th scope="col" { (head) } } } }
         tbody { @for card in cards { tr {
@@ -154,7 +154,7 @@ fn render_table(base_path: &str, cards: &[&GuestCard], now: Time) -> Markup {
     } }
 }
 
-pub(super) fn render_recovery_time(card: &GuestCard) -> Markup {
+pub(super) fn render_recovery_time(card: &GuestCard) -> Html {
     let outlook = card.recovery_outlook();
     let class = match outlook {
         RecoveryOutlook::AsPromised | RecoveryOutlook::NothingPromised => None,
@@ -167,7 +167,7 @@ pub(super) fn render_recovery_time(card: &GuestCard) -> Markup {
     }
 }
 
-pub(super) fn render_data_loss(card: &GuestCard, now: Time) -> Markup {
+pub(super) fn render_data_loss(card: &GuestCard, now: Time) -> Html {
     let outlook = card.data_loss_outlook();
     let class = match outlook {
         DataLossOutlook::AsPromised | DataLossOutlook::NothingPromised => None,
@@ -192,7 +192,7 @@ pub(super) fn status_mark_for_test_result(result: RestoreTestResult) -> StatusMa
     }
 }
 
-pub(super) fn render_test_result(test: Option<&RestoreTest>, now: Time) -> Markup {
+pub(super) fn render_test_result(test: Option<&RestoreTest>, now: Time) -> Html {
     let Some(test) = test else { return html! { span.dim { "Never tested" } } };
     let words = match test.result() {
         RestoreTestResult::Failed => "Restore failed".to_owned(),

@@ -9,7 +9,7 @@ mod stuck;
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{
     GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryApprovalView, RecoveryInstruction,
     RecoveryOffer, RecoveryPlan,
@@ -57,8 +57,8 @@ pub(super) async fn render_outage_page(
     plan: &RecoveryPlan,
     approval: &RecoveryApprovalView,
     forms: RecoveryForms<'_>,
-    request_result: Markup,
-) -> Markup {
+    request_result: Html,
+) -> Html {
     let base = web_state.base_path();
     let now = web_state.clock.now();
     // The case only adds its log and the job sheet. The recovery must not depend on them.
@@ -186,11 +186,11 @@ impl<'a> OutagePage<'a> {
         }
     }
 
-    fn render_instructions(&self, id: &str, title: &str, instructions: &[RecoveryInstruction]) -> Markup {
+    fn render_instructions(&self, id: &str, title: &str, instructions: &[RecoveryInstruction]) -> Html {
         html! { @if !instructions.is_empty() { section.card id=(id) { h2 { (title) } (self.render_instruction_list(instructions)) } } }
     }
 
-    fn render_instruction_list(&self, instructions: &[RecoveryInstruction]) -> Markup {
+    fn render_instruction_list(&self, instructions: &[RecoveryInstruction]) -> Html {
         let forms = self.may_operate().then_some(&self.forms);
         html! { @for instruction in instructions { (render_instruction(instruction, self.plan, forms)) } }
     }

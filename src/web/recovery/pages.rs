@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use axum::extract::State;
 use axum::response::{IntoResponse, Redirect, Response};
 use jiff::tz::TimeZone;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView, ReportMonth};
 use pitlane_model::ids::NodeName;
 use pitlane_model::roles::AccessRight::{Approve, Operate, View};
@@ -97,7 +97,7 @@ async fn show_recovery_overview(
     Ok(render_page(&web_state, &caller, &about, main).into_response())
 }
 
-fn render_plan_chooser(base_path: &str, nodes: &BTreeSet<NodeName>) -> Markup {
+fn render_plan_chooser(base_path: &str, nodes: &BTreeSet<NodeName>) -> Html {
     html! { section.card { h2 { "Recovery plan for each node" }
         p { "Print them. On the day, pitlane may be down, too." }
         @if nodes.len() > NODE_BUTTONS_MAX {
@@ -109,7 +109,7 @@ fn render_plan_chooser(base_path: &str, nodes: &BTreeSet<NodeName>) -> Markup {
     } }
 }
 
-fn render_report_chooser(base_path: &str, view: &RecoveryView, now: Time) -> Markup {
+fn render_report_chooser(base_path: &str, view: &RecoveryView, now: Time) -> Html {
     let customers: BTreeSet<_> = view.cards.iter().filter_map(|card| card.owner.as_ref()).collect();
     let month = ReportMonth::parse_or_previous(None, now, &TimeZone::system()).map(|period| period.month).ok();
     html! { section.card { h2 { "Monthly report" } details.fold { summary { "Make a report" }

@@ -3,7 +3,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use axum::extract::State;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{
     GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryInstruction, RecoveryPlan, RecoveryQuery,
 };
@@ -49,7 +49,7 @@ pub(crate) async fn show_restore_plan(
     ConsoleUser(caller): ConsoleUser,
     Path(node): Path<NodeName>,
     Query(query): Query<PlanPageQuery>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let last_turn = web_state.last_turn.borrow().clone();
     let wants_steps = query.format.is_none() && last_turn.member_names().contains(&node);
     if let Some(page) = LostQuorumPage::find(&web_state, &caller, &last_turn).filter(|_| wants_steps) {
@@ -128,7 +128,7 @@ fn hash_restore_plan_commands(plan: &RecoveryPlan) -> String {
     format!("recovery {:x}", hasher.finish())
 }
 
-fn render_power_off_evidence(plan: &RecoveryPlan) -> Markup {
+fn render_power_off_evidence(plan: &RecoveryPlan) -> Html {
     html! {
         h2 { "Evidence that the guests do not run on " (plan.node) }
         table.stack { thead { tr { th { "Source" } th { "Result" } th { "Why" } } } tbody { @for one in &plan.witnesses { tr {
@@ -139,7 +139,7 @@ fn render_power_off_evidence(plan: &RecoveryPlan) -> Markup {
     }
 }
 
-fn render_guest_restore(restore: &GuestRestoreView, guest_forms: Option<&RecoveryForms<'_>>, now: Time) -> Markup {
+fn render_guest_restore(restore: &GuestRestoreView, guest_forms: Option<&RecoveryForms<'_>>, now: Time) -> Html {
     let mark = match restore.state {
         GuestRestoreState::Waits => StatusMark::NotStarted,
         GuestRestoreState::Ready => StatusMark::ActionNeeded,

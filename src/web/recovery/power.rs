@@ -1,6 +1,6 @@
 //! The buttons that switch a failed node's power through its BMC, and the state of the last order.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{RecoveryAction, RecoveryPlan};
 use pitlane_model::message::message;
 use pitlane_model::on_off::OnOff;
@@ -22,12 +22,7 @@ pub(super) fn may_switch_power(plan: &RecoveryPlan, to: OnOff) -> bool {
 
 /// Renders nothing if the order would be refused. The form of an online node carries the guests that it names, so that
 /// the order does not stop a guest that has arrived since.
-pub(super) fn render_power_form(
-    forms: &RecoveryForms<'_>,
-    plan: &RecoveryPlan,
-    to: OnOff,
-    button_class: &str,
-) -> Markup {
+pub(super) fn render_power_form(forms: &RecoveryForms<'_>, plan: &RecoveryPlan, to: OnOff, button_class: &str) -> Html {
     let Some(power) = plan.power.as_ref().filter(|_| may_switch_power(plan, to)) else { return html! {} };
     let node = &plan.node;
     let state = power_state_name(to);
@@ -53,15 +48,15 @@ pub(super) fn render_power_form(
 }
 
 /// For a place that says itself which guests the node starts.
-pub(super) fn render_power_on_button(forms: &RecoveryForms<'_>, button_class: &str) -> Markup {
+pub(super) fn render_power_on_button(forms: &RecoveryForms<'_>, button_class: &str) -> Html {
     render_power_on_form(forms, html! { button class=(button_class) { "Switch " (forms.node) " on through its BMC" } })
 }
 
-fn render_power_on_form(forms: &RecoveryForms<'_>, fields: Markup) -> Markup {
+fn render_power_on_form(forms: &RecoveryForms<'_>, fields: Html) -> Html {
     forms.render_form("power-on", &Outage::facts_of_power_on(forms.node, forms.outages), fields)
 }
 
-pub(super) fn render_power_order(plan: &RecoveryPlan, now: Time) -> Markup {
+pub(super) fn render_power_order(plan: &RecoveryPlan, now: Time) -> Html {
     let Some(order) = plan.power.as_ref().and_then(|power| power.order.as_ref()) else { return html! {} };
     let mark = match order.state {
         PowerOrderState::NeedsSecondPerson => StatusMark::ActionNeeded,

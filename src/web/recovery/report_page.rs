@@ -4,7 +4,7 @@
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use pitlane_model::api::recovery::{
     DataLossOutlook, MonthlyRecoveryReport, RecoveryOutlook, ReportedGuest, ReportedOutage, ReportedTest,
 };
@@ -26,17 +26,17 @@ pub(super) fn report_as_html(report: &MonthlyRecoveryReport) -> Response {
         "default-src 'none'; style-src 'sha256-{style_hash}'; form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
     );
     let page = render_report(report).into_string().replace(|c: char| c != '\n' && is_deceptive_char(c), " ");
-    ([(header::CONTENT_SECURITY_POLICY, policy)], PreEscaped(page)).into_response()
+    ([(header::CONTENT_SECURITY_POLICY, policy)], Html::from_already_escaped(page)).into_response()
 }
 
-fn render_report(report: &MonthlyRecoveryReport) -> Markup {
+fn render_report(report: &MonthlyRecoveryReport) -> Html {
     let month = report.period.to_string();
     html! { (DOCTYPE) html lang="en" {
         head {
             meta charset="utf-8";
             meta name="viewport" content="width=device-width,initial-scale=1";
             title { (report.title()) }
-            style { (PreEscaped(STYLE)) }
+            style { (Html::from_already_escaped_const(STYLE)) }
         }
         body { main {
             h1 { (report.title()) }
@@ -55,18 +55,18 @@ fn render_report(report: &MonthlyRecoveryReport) -> Markup {
     } }
 }
 
-fn render_table(heads: &[&str], rows: impl ExactSizeIterator<Item = Markup>) -> Markup {
+fn render_table(heads: &[&str], rows: impl ExactSizeIterator<Item = Html>) -> Html {
     html! { @if rows.len() == 0 { p { "None recorded." } } @else { table {
         thead { tr { @for head in heads { th scope="col" { (head) } } } }
         tbody { @for row in rows { tr { (row) } } }
     } } }
 }
 
-fn render_promise(promised: Option<Period>) -> Markup {
+fn render_promise(promised: Option<Period>) -> Html {
     html! { small { @if let Some(promised) = promised { "promised " (format_period(promised)) } @else { "nothing promised" } } }
 }
 
-fn render_guest(guest: &ReportedGuest) -> Markup {
+fn render_guest(guest: &ReportedGuest) -> Html {
     let time_class = match guest.recovery_outlook {
         RecoveryOutlook::Late | RecoveryOutlook::NoSureWay => Some("no"),
         RecoveryOutlook::Unknown => Some("you"),
@@ -85,11 +85,11 @@ fn render_guest(guest: &ReportedGuest) -> Markup {
     }
 }
 
-fn render_result(test: &ReportedTest) -> Markup {
+fn render_result(test: &ReportedTest) -> Html {
     html! { b class=(status_mark_for_test_result(test.result).css_class()) { (capitalize_first(&test.describe_result())) } }
 }
 
-fn render_test(test: &ReportedTest) -> Markup {
+fn render_test(test: &ReportedTest) -> Html {
     html! {
         th scope="row" { (test.name) }
         td { (format_date_and_time(test.at)) }
@@ -101,7 +101,7 @@ fn render_test(test: &ReportedTest) -> Markup {
     }
 }
 
-fn render_outage(outage: &ReportedOutage, now: Time) -> Markup {
+fn render_outage(outage: &ReportedOutage, now: Time) -> Html {
     let is_late = outage.is_promise_kept() == Some(false);
     html! {
         th scope="row" { (outage.name) }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{RecoveryView, RestoreTestSchedule, RunningRestoreTest};
 use pitlane_model::ids::GuestId;
 use pitlane_model::message::Message;
@@ -29,7 +29,7 @@ pub(super) fn form_set_id_while_testing(view: &RecoveryView) -> Option<String> {
     (!tests.is_empty()).then(|| tests.join(" "))
 }
 
-pub(super) fn render_restore_tests_card(web_state: &WebState, view: &RecoveryView) -> Markup {
+pub(super) fn render_restore_tests_card(web_state: &WebState, view: &RecoveryView) -> Html {
     let base = web_state.base_path();
     let now = web_state.clock.now();
     html! { section.card #tests {
@@ -44,7 +44,7 @@ pub(super) fn render_restore_tests_card(web_state: &WebState, view: &RecoveryVie
     } }
 }
 
-fn render_schedule(web_state: &WebState, schedule: &RestoreTestSchedule, now: Time) -> Markup {
+fn render_schedule(web_state: &WebState, schedule: &RestoreTestSchedule, now: Time) -> Html {
     let base = web_state.base_path();
     let link = |guest: GuestId, name: &str| html! { a href={ (base) "/guests/" (guest) } { (name) } };
     html! {
@@ -66,7 +66,7 @@ fn render_schedule(web_state: &WebState, schedule: &RestoreTestSchedule, now: Ti
     }
 }
 
-fn render_test_rules(rules: &RestoreTestRules) -> Markup {
+fn render_test_rules(rules: &RestoreTestRules) -> Html {
     let storages: BTreeSet<&String> = rules.storage.iter().chain(rules.storage_by_node.values()).collect();
     html! {
         dt { "When" } dd {
@@ -77,7 +77,7 @@ fn render_test_rules(rules: &RestoreTestRules) -> Markup {
     }
 }
 
-pub(super) fn render_running_test(test: &RunningRestoreTest, now: Time) -> Markup {
+pub(super) fn render_running_test(test: &RunningRestoreTest, now: Time) -> Html {
     let mark = if test.problem.is_some() { StatusMark::Warning } else { StatusMark::Working };
     html! {
         (mark.render_inline(&capitalize_first(&test.stage.to_string())))

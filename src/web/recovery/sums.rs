@@ -1,7 +1,7 @@
 //! The top of the recovery page: one sentence about all guests, and the sums of recovery time, data loss and restore
 //! tests.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{DataLossOutlook, GuestCard, RecoveryOutlook, RecoveryView};
 use pitlane_model::recovery::{CardColour, FindingKind, RestoreTest, RestoreTestResult};
 use pitlane_model::text::words::{format_count, format_list};
@@ -17,7 +17,7 @@ struct Share {
     words: String,
 }
 
-pub(super) fn render_recovery_banner(view: &RecoveryView, now: Time) -> Markup {
+pub(super) fn render_recovery_banner(view: &RecoveryView, now: Time) -> Html {
     let [red, yellow, green] = CardColour::ALL.map(|colour| view.count_cards(colour));
     let all = format_count(view.cards.len(), "guest");
     let in_time = view.cards.iter().filter(|card| card.recovery_outlook().is_in_time()).count();
@@ -81,7 +81,7 @@ fn has_promises(view: &RecoveryView) -> bool {
     view.cards.iter().any(|card| card.promised.is_some())
 }
 
-pub(super) fn render_sums(view: &RecoveryView) -> Markup {
+pub(super) fn render_sums(view: &RecoveryView) -> Html {
     html! { @if !view.cards.is_empty() { div.side {
         (render_sum("Recovery time (RTO)", &recovery_time_shares(view)))
         (render_sum("Data loss (RPO)", &data_loss_shares(view)))
@@ -167,7 +167,7 @@ fn restore_test_shares(view: &RecoveryView) -> [Share; 5] {
 }
 
 /// The first share is the good one. It gives the large number, and the others are listed below the bar.
-fn render_sum(title: &str, shares: &[Share]) -> Markup {
+fn render_sum(title: &str, shares: &[Share]) -> Html {
     let Some((good, others)) = shares.split_first() else { return html! {} };
     let total: usize = shares.iter().map(|share| share.count).sum();
     html! { section.card { h2 { (title) }

@@ -4,7 +4,7 @@ use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::ids::CaseId;
 use pitlane_model::message::Message;
 use pitlane_model::recovery::VendorEntry;
@@ -70,7 +70,7 @@ pub(crate) async fn submit_vendor_form(
 
 /// Renders the hardware vendor's promises and deadlines for a case. The panel is empty until something about the vendor
 /// is recorded.
-pub(crate) fn render_vendor_deadlines(web_state: &WebState, case: CaseId) -> Markup {
+pub(crate) fn render_vendor_deadlines(web_state: &WebState, case: CaseId) -> Html {
     let snapshot = web_state.last_turn.borrow().clone();
     let now = web_state.clock.now();
     html! { section.card data-live="vendor" { @if let Some(entry) = snapshot.state.vendor_entry(case) {
@@ -79,7 +79,7 @@ pub(crate) fn render_vendor_deadlines(web_state: &WebState, case: CaseId) -> Mar
     } } }
 }
 
-pub(crate) fn render_vendor_form(base_path: &str, case: CaseId) -> Markup {
+pub(crate) fn render_vendor_form(base_path: &str, case: CaseId) -> Html {
     let fields = html! {
         p { small { "What you leave empty stays as it is." } }
         @for (name, label, time, when) in [

@@ -1,6 +1,6 @@
 //! The short forms in which other pages show a rolling update.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::rounds::{NodeProgress, NodeProgressState, RoundView};
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
@@ -18,7 +18,7 @@ use crate::console::messages;
 const NODES_NAMED_MAX: usize = 12;
 
 /// Renders a round's status line and the state of its nodes.
-pub(crate) fn render_round_card(base_path: &str, round: &RoundView, now: Time) -> Markup {
+pub(crate) fn render_round_card(base_path: &str, round: &RoundView, now: Time) -> Html {
     let is_named = |line: &&NodeProgress| {
         round.nodes.len() <= NODES_NAMED_MAX
             || matches!(node_progress_mark(line), StatusMark::Working | StatusMark::ActionNeeded)
@@ -33,7 +33,7 @@ pub(crate) fn render_round_card(base_path: &str, round: &RoundView, now: Time) -
     }
 }
 
-pub(super) fn render_round_link(base_path: &str, round: &RoundView, now: Time) -> Markup {
+pub(super) fn render_round_link(base_path: &str, round: &RoundView, now: Time) -> Html {
     html! { a href={ (base_path) "/rounds/" (round.id) } { "Rolling update " (messages::format_phrase(now, &round.line)) } }
 }
 
@@ -51,7 +51,7 @@ pub(super) fn node_progress_mark(progress: &NodeProgress) -> StatusMark {
 }
 
 /// Renders the last output lines of a failed job.
-pub(crate) fn render_job_output(lines: &[String]) -> Markup {
+pub(crate) fn render_job_output(lines: &[String]) -> Html {
     html! { @if !lines.is_empty() { pre tabindex="0" { (lines.join("\n")) } } }
 }
 
@@ -62,7 +62,7 @@ pub(crate) fn expected_return_of_node(web_state: &WebState, case: &Case) -> Opti
 }
 
 /// Says which rolling update comes next, for the cluster or for `node`. It is empty if none is known.
-pub(super) fn render_next_update(web_state: &WebState, node: Option<&NodeName>) -> Markup {
+pub(super) fn render_next_update(web_state: &WebState, node: Option<&NodeName>) -> Html {
     let base = web_state.base_path();
     let snapshot = web_state.last_turn.borrow().clone();
     let has_node = |round: &&Round| round.remaining_nodes().any(|entry| node.is_none_or(|node| entry.node == *node));

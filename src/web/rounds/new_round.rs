@@ -4,7 +4,7 @@ use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::request::{RequestKind, RequestReply};
 use pitlane_model::roles::AccessRight;
 use pitlane_model::rounds::{RoundDate, RoundRequest};
@@ -49,7 +49,7 @@ pub(super) async fn submit_plan_only_form(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
     Form(typed): Form<TypedFields>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let mut fields = RoundFields::new(&typed);
     let (file, date) = parse_new_round(&web_state, &mut fields);
     fields.ensure_no_mistakes().map_err(HttpRefusal::Malformed)?;
@@ -98,7 +98,7 @@ pub(super) fn prefilled_fields(last_round: Option<&RoundFile>, now: Time) -> Typ
     fill_round_fields(last_round.unwrap_or(&RoundFile::new("", RoundWork::Upgrade)), vec![name])
 }
 
-pub(super) fn render_new_round_form(web_state: &WebState, caller: &Caller, typed: &TypedFields) -> Markup {
+pub(super) fn render_new_round_form(web_state: &WebState, caller: &Caller, typed: &TypedFields) -> Html {
     let base = web_state.base_path();
     let operates = caller.role.has_right(AccessRight::Operate);
     let is_another_running = web_state.last_turn.borrow().state.round.is_some();

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::roles::AccessRight::{Operate, View};
 use serde::Deserialize;
 
@@ -39,7 +39,7 @@ pub(crate) fn round_page_routes() -> Routes<WebState> {
 }
 
 /// Renders the form for a schedule or a new rolling update again, with each mistake beside its field.
-pub(crate) fn render_refused_form(web_state: &WebState, caller: &Caller, route: &str, typed: &TypedFields) -> Markup {
+pub(crate) fn render_refused_form(web_state: &WebState, caller: &Caller, route: &str, typed: &TypedFields) -> Html {
     match route {
         "/schedules" => schedule_form::render_schedule_form(web_state, typed),
         _ => new_round::render_new_round_form(web_state, caller, typed),
@@ -86,7 +86,7 @@ async fn show_round_list(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Query(query): Query<RequestQuery>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let all = api::list_round_views(&web_state).await?;
     let base = web_state.base_path();
     let now = web_state.clock.now();

@@ -1,6 +1,6 @@
 //! The nodes' patch state: a table of all nodes, a summary for the overview, and a card for one node.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::patches::{NodePatchView, PatchReport, PatchStatus};
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::Message;
@@ -20,7 +20,7 @@ use crate::patches::{build_patch_report, load_node_patch_report};
 const NODES_SHOWN: usize = 12;
 const REASONS_SHOWN: usize = 6;
 
-fn render_patch_status(status: PatchStatus) -> Markup {
+fn render_patch_status(status: PatchStatus) -> Html {
     let mark = match status {
         PatchStatus::UpToDate => StatusMark::Good,
         PatchStatus::UpdatesPending => StatusMark::Idle,
@@ -53,7 +53,7 @@ fn summarize_patch_state(report: &PatchReport) -> String {
 }
 
 /// The card of the list page, with a row for each node.
-pub(super) fn render_patch_table_card(web_state: &WebState) -> Markup {
+pub(super) fn render_patch_table_card(web_state: &WebState) -> Html {
     let base = web_state.base_path();
     let report = build_patch_report(web_state);
     let mut nodes: Vec<&NodePatchView> = report.nodes.iter().collect();
@@ -71,7 +71,7 @@ pub(super) fn render_patch_table_card(web_state: &WebState) -> Markup {
     } } }
 }
 
-fn render_patch_table(base_path: &str, nodes: &[&NodePatchView], now: Time) -> Markup {
+fn render_patch_table(base_path: &str, nodes: &[&NodePatchView], now: Time) -> Html {
     html! { table.stack.tight.fixed {
         thead { tr { @for head in ["Node", "State", "Pending packages", "Running kernel"] { th scope="col" { (head) } } } }
         tbody { @for view in nodes { @let software = view.current_software(); tr {
@@ -87,7 +87,7 @@ fn render_patch_table(base_path: &str, nodes: &[&NodePatchView], now: Time) -> M
     } }
 }
 
-fn render_differences_and_doubts(report: &PatchReport) -> Markup {
+fn render_differences_and_doubts(report: &PatchReport) -> Html {
     let reasons = report.unknown_reasons_with_nodes();
     let kept_back = report.kept_back_with_nodes();
     html! {
@@ -106,7 +106,7 @@ fn render_differences_and_doubts(report: &PatchReport) -> Markup {
 }
 
 /// The overview's card. It is empty until a node has been read.
-pub(crate) fn render_patch_summary_card(web_state: &WebState) -> Markup {
+pub(crate) fn render_patch_summary_card(web_state: &WebState) -> Html {
     let base = web_state.base_path();
     let report = build_patch_report(web_state);
     html! { section.card data-live="patches" { @if report.nodes.iter().any(|view| view.read_at.is_some()) {
@@ -117,7 +117,7 @@ pub(crate) fn render_patch_summary_card(web_state: &WebState) -> Markup {
 }
 
 /// The card on a node's page.
-pub(crate) async fn render_node_patch_card(web_state: &WebState, node: &NodeName) -> Result<Markup, HttpRefusal> {
+pub(crate) async fn render_node_patch_card(web_state: &WebState, node: &NodeName) -> Result<Html, HttpRefusal> {
     let report = load_node_patch_report(web_state, node).await?;
     let Some(view) = report.nodes.first() else { return Ok(html! {}) };
     let software = view.current_software();
@@ -144,7 +144,7 @@ pub(crate) async fn render_node_patch_card(web_state: &WebState, node: &NodeName
     } })
 }
 
-fn render_pending_package(package: &PendingPackage) -> Markup {
+fn render_pending_package(package: &PendingPackage) -> Html {
     html! { li.head {
         span.whole { (package.name) @if package.security == Some(true) { " " small.say.you { "security" } } }
         (render_version_change(package.installed.as_deref(), package.candidate.as_deref().unwrap_or("removed")))
@@ -152,6 +152,6 @@ fn render_pending_package(package: &PendingPackage) -> Markup {
 }
 
 /// Renders `old → new`, or only the new version if there is no old one.
-pub(super) fn render_version_change(old: Option<&str>, new: &str) -> Markup {
+pub(super) fn render_version_change(old: Option<&str>, new: &str) -> Html {
     html! { span.num.whole { @if let Some(old) = old { span.dim { (old) " →" } " " } (new) } }
 }

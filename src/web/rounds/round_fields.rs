@@ -1,7 +1,7 @@
 //! The fields that the form for a rolling update shares with the form for a schedule: one for every key of the round
 //! file that can vary.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::rounds::{FleetPrecedent, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn};
 use pitlane_model::time::{Period, Time, format_in_days};
@@ -166,14 +166,14 @@ impl<'a> RoundFields<'a> {
     }
 
     /// Renders `control` with its label, and below it the mistake of its field.
-    fn render_labelled(&self, field: &str, hint: &str, control: Markup) -> Markup {
+    fn render_labelled(&self, field: &str, hint: &str, control: Html) -> Html {
         html! { div {
             label { (label_of(field)) @if !hint.is_empty() { " " small.dim { (hint) } } (control) }
             (self.render_mistake(field))
         } }
     }
 
-    pub(super) fn render_mistake(&self, field: &str) -> Markup {
+    pub(super) fn render_mistake(&self, field: &str) -> Html {
         html! { @if let Some(remedy) = self.mistake_of(field) { p.say.no.whole id={ (field) "-mistake" } { (words::to_sentence(remedy, 600)) "." } } }
     }
 
@@ -181,7 +181,7 @@ impl<'a> RoundFields<'a> {
         self.mistake_of(field).map(|_| format!("{field}-mistake"))
     }
 
-    pub(super) fn render_input(&self, field: &str, hint: &str, kind: &str, is_required: bool) -> Markup {
+    pub(super) fn render_input(&self, field: &str, hint: &str, kind: &str, is_required: bool) -> Html {
         let id = self.mistake_id(field);
         self.render_labelled(field, hint, html! {
             input type=(kind) name=(field) value=(self.typed.get(field)) maxlength=[(kind == "text").then_some(2000)] required[is_required]
@@ -189,11 +189,11 @@ impl<'a> RoundFields<'a> {
         })
     }
 
-    pub(super) fn render_text(&self, field: &str, hint: &str) -> Markup {
+    pub(super) fn render_text(&self, field: &str, hint: &str) -> Html {
         self.render_input(field, hint, "text", false)
     }
 
-    fn render_select<'o>(&self, field: &str, options: impl Iterator<Item = (&'o str, &'o str)>) -> Markup {
+    fn render_select<'o>(&self, field: &str, options: impl Iterator<Item = (&'o str, &'o str)>) -> Html {
         let id = self.mistake_id(field);
         self.render_labelled(field, "", html! {
             select name=(field) aria-invalid=[id.as_ref().map(|_| "true")] aria-describedby=[id.as_ref()] {
@@ -202,12 +202,12 @@ impl<'a> RoundFields<'a> {
         })
     }
 
-    pub(super) fn render_checkbox(&self, field: &str, words: &str) -> Markup {
+    pub(super) fn render_checkbox(&self, field: &str, words: &str) -> Html {
         html! { label.pick { input type="checkbox" name=(field) value="yes" checked[self.given_text(field).is_some()]; span { (words) } } }
     }
 
     /// Renders the fields of the round file, except for its name. `no_calendar` is the first choice of the hours.
-    pub(super) fn render_round_fields(&self, web_state: &WebState, no_calendar: &str) -> Markup {
+    pub(super) fn render_round_fields(&self, web_state: &WebState, no_calendar: &str) -> Html {
         let calendars =
             web_state.rules.rounds.calendars.iter().map(|calendar| (calendar.name.as_str(), calendar.name.as_str()));
         let reboots = [("", "As the work needs")].into_iter().chain(REBOOTS.map(|(_, value, words)| (value, words)));
@@ -247,7 +247,7 @@ fn label_of(field: &str) -> &str {
 }
 
 /// The required field for a rolling update's date.
-pub(super) fn render_begin_field(now: Time) -> Markup {
+pub(super) fn render_begin_field(now: Time) -> Html {
     let typed = TypedFields::default();
     RoundFields::new(&typed).render_input("at", &formatting::format_local_time_zone(now), "datetime-local", true)
 }

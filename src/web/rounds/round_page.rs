@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::State;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::customers::CustomerLedger;
 use pitlane_model::api::rounds::RoundView;
 use pitlane_model::calendar::Calendar;
@@ -68,7 +68,7 @@ pub(super) async fn show_round_page(
     ConsoleUser(caller): ConsoleUser,
     Path(name): Path<String>,
     Query(query): Query<RequestQuery>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let round = api::find_round_by_name(&web_state, &name).await?;
     let mut facts = RoundFacts::new(&web_state, &caller, &round);
     facts.add_customers(load_round_ledger(&web_state, &round).await);
@@ -104,7 +104,7 @@ pub(super) async fn show_round_page(
 }
 
 /// The cards of a plan that is only shown.
-pub(super) fn render_plan_preview(web_state: &WebState, caller: &Caller, round: &Round) -> Markup {
+pub(super) fn render_plan_preview(web_state: &WebState, caller: &Caller, round: &Round) -> Html {
     let mut facts = RoundFacts::new(web_state, caller, round);
     facts.view.to_approve = None;
     html! { div.cols { div { (facts.render_main_cards()) } div { (facts.render_packages_card()) } } }
@@ -173,7 +173,7 @@ impl<'a> RoundFacts<'a> {
     }
 
     /// Before the work, the effects on guests come first. During it, the bars do.
-    fn render_main_cards(&self) -> Markup {
+    fn render_main_cards(&self) -> Html {
         let has_ended = self.view.end.is_some();
         html! {
             @if self.is_plan_changed() { (self.render_plan_differences()) }
@@ -194,7 +194,7 @@ impl<'a> RoundFacts<'a> {
         }
     }
 
-    fn render_progress_numbers(&self) -> Markup {
+    fn render_progress_numbers(&self) -> Html {
         let off = self.list_guests_shut_down().len();
         html! { dl.nums {
             div { dt { "nodes updated" } dd.big { (self.round.completion_times().len()) " of " (self.count_nodes_with_work()) } }
@@ -204,7 +204,7 @@ impl<'a> RoundFacts<'a> {
         } }
     }
 
-    fn render_node_list(&self) -> Markup {
+    fn render_node_list(&self) -> Html {
         html! { ol.list.why { @for line in &self.view.nodes { @let mark = node_progress_mark(line);
             li class=(mark.css_class()) { (mark.render_icon()) div {
                 div.head { b { (line.node) " " (line.state) } @if let Some(case) = line.case { a href={ (self.base) "/cases/" (case) } { "Case " (case) } } }
@@ -215,7 +215,7 @@ impl<'a> RoundFacts<'a> {
     }
 }
 
-fn render_report_cards(report: &RoundReport, now: Time) -> Markup {
+fn render_report_cards(report: &RoundReport, now: Time) -> Html {
     let span =
         |took: Period| if took.0.is_zero() { "no".to_owned() } else { formatting::format_duration(took.0.as_secs()) };
     let interrupted: Vec<_> = report.guests.iter().filter(|one| !(one.restarting.0 + one.off.0).is_zero()).collect();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::request::RequestKind;
 use pitlane_model::revision::{REVISION_FIELD, Revision};
 use pitlane_model::rounds::RoundRequest;
@@ -136,7 +136,7 @@ pub(super) fn fill_schedule_fields(schedule: &UpdateSchedule) -> TypedFields {
     fill_round_fields(&schedule.file, own.chain(ticked.map(|field| (field, "yes".to_owned()))).collect())
 }
 
-pub(super) fn render_schedule_form(web_state: &WebState, typed: &TypedFields) -> Markup {
+pub(super) fn render_schedule_form(web_state: &WebState, typed: &TypedFields) -> Html {
     let mut fields = RoundFields::new(typed);
     let sent = fields.was_sent().then(|| parse_schedule(web_state, &mut fields));
     let snapshot = web_state.last_turn.borrow().clone();
@@ -177,7 +177,7 @@ pub(super) fn render_schedule_form(web_state: &WebState, typed: &TypedFields) ->
 }
 
 /// What the form would change in a schedule that somebody else has saved or removed since it was loaded.
-fn render_differences(saved: Option<&UpdateSchedule>, sent: &UpdateSchedule) -> Markup {
+fn render_differences(saved: Option<&UpdateSchedule>, sent: &UpdateSchedule) -> Html {
     html! { section.card.narrow { h2 { "What your form would change" }
         @if let Some(saved) = saved {
             @let settings = saved.describe_settings().into_iter().zip(sent.describe_settings());

@@ -3,7 +3,7 @@
 use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::rounds::{ComingDate, LastDate, ScheduleSource, ScheduleView};
 use pitlane_model::message::Message;
 use pitlane_model::request::RequestKind;
@@ -32,7 +32,7 @@ pub(super) async fn show_schedule_list(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Query(query): Query<RequestQuery>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let main = html! {
         (render_request_result(&web_state, query.request).await?)
         div { h1 { "Scheduled updates" } p.dim { "Before each date, pitlane makes the plan and sends it to you. What the standing approval covers runs without asking." } }
@@ -44,7 +44,7 @@ pub(super) async fn show_schedule_list(
 pub(super) async fn show_new_schedule_page(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
-) -> Markup {
+) -> Html {
     let main = html! {
         h1 { "A new schedule" }
         @if web_state.rules.rounds.calendars.is_empty() {
@@ -59,7 +59,7 @@ pub(super) async fn show_schedule_page(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Path(name): Path<String>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let mut views = api::list_schedule_views(&web_state).await?;
     views.retain(|view| view.name == name);
     // The configuration's schedule comes first. It can hide a saved one, which can then only be removed.
@@ -110,8 +110,8 @@ fn render_schedule_page(
     caller: &Caller,
     title: &str,
     form_set_id: Option<&str>,
-    main: Markup,
-) -> Markup {
+    main: Html,
+) -> Html {
     let main = html! { p { a href={ (web_state.base_path()) "/rounds" } { "Rolling updates" } " " span.dim { "/ " (title) } } (main) };
     render_page(
         web_state,
@@ -126,7 +126,7 @@ pub(super) async fn render_schedule_card(
     web_state: &WebState,
     caller: &Caller,
     only: Option<&str>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let base = web_state.base_path();
     let now = web_state.clock.now();
     let mut views = api::list_schedule_views(web_state).await?;
@@ -142,7 +142,7 @@ pub(super) async fn render_schedule_card(
     } } })
 }
 
-fn render_schedule_row(base_path: &str, view: &ScheduleView, now: Time) -> Markup {
+fn render_schedule_row(base_path: &str, view: &ScheduleView, now: Time) -> Html {
     let approval = if view.schedule.standing_approval.is_some() { "with a standing approval" } else { "always asks" };
     html! { tr {
         th scope="row" { a href={ (base_path) "/schedules/" (view.name) } { (view.name) } " "
@@ -170,14 +170,14 @@ fn explain_missing_date(view: &ScheduleView) -> &'static str {
     }
 }
 
-fn render_schedule_mistakes(view: &ScheduleView) -> Markup {
+fn render_schedule_mistakes(view: &ScheduleView) -> Html {
     html! {
         @for text in &view.mistakes { p { (StatusMark::Stop.render_inline(&words::to_sentence(text, 600))) } }
         @for text in &view.notes { p { (words::to_sentence(text, 600)) } }
     }
 }
 
-fn render_next_date(base_path: &str, date: &ComingDate, now: Time) -> Markup {
+fn render_next_date(base_path: &str, date: &ComingDate, now: Time) -> Html {
     html! {
         (formatting::format_weekday_and_date(date.begins.at)) ", " (formatting::format_time_of_day(date.begins.at)) " "
         @match (&date.round, &date.blocked_by) {
@@ -188,7 +188,7 @@ fn render_next_date(base_path: &str, date: &ComingDate, now: Time) -> Markup {
     }
 }
 
-fn render_last_result(base_path: &str, last: &LastDate, now: Time) -> Markup {
+fn render_last_result(base_path: &str, last: &LastDate, now: Time) -> Html {
     let mark = match last.outcome {
         DateOutcome::Finished => StatusMark::Good,
         DateOutcome::Started => StatusMark::Working,

@@ -6,7 +6,7 @@ use axum::extract::State;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_ports::{PasswordSignIn, SignInRefusal};
 use serde::{Deserialize, Serialize};
 
@@ -162,7 +162,7 @@ pub(super) async fn refuse_sign_in(gate: &AccessGate, forms: &SignInForms, failu
     response
 }
 
-async fn render_sign_in_page(gate: &AccessGate, forms: &SignInForms, notice: Markup) -> Markup {
+async fn render_sign_in_page(gate: &AccessGate, forms: &SignInForms, notice: Html) -> Html {
     let base = gate.base_path();
     let providers = &gate.sign_in.providers;
     let proxmox_fields = match &providers.proxmox {
@@ -205,7 +205,7 @@ async fn render_sign_in_page(gate: &AccessGate, forms: &SignInForms, notice: Mar
     render_page_without_navigation(&base, "Sign in", main)
 }
 
-async fn render_proxmox_fields(proxmox: &dyn PasswordSignIn, forms: &SignInForms) -> Markup {
+async fn render_proxmox_fields(proxmox: &dyn PasswordSignIn, forms: &SignInForms) -> Html {
     let realms = tokio::time::timeout(REALMS_TIMEOUT, proxmox.realms()).await.ok().and_then(Result::ok);
     html! {
         label { "User name"

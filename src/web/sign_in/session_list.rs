@@ -7,7 +7,7 @@ use axum::extract::rejection::BytesRejection;
 use axum::extract::{FromRef, State};
 use axum::http::HeaderMap;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::sessions::{SessionSelector, SessionSummary};
 use pitlane_model::people::PersonMatch;
 use pitlane_model::roles::AccessRight::{Operate, View};
@@ -121,7 +121,7 @@ pub(crate) async fn show_session_page(
     State(web_state): State<WebState>,
     caller: Caller,
     headers: HeaderMap,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let main = render_session_list(&web_state.access_gate(), &caller, &headers).await?;
     Ok(render_page(&web_state, &caller, &PageMeta { title: "Sessions", tab: NavTab::None, form_set_id: None }, main))
 }
@@ -130,7 +130,7 @@ pub(crate) async fn render_session_list(
     gate: &AccessGate,
     caller: &Caller,
     headers: &HeaderMap,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let sessions = visible_sessions(gate, caller).await?;
     let now = gate.sign_in.clock.now();
     let own_key = session_secret(headers).map(sha256_hex);

@@ -1,6 +1,6 @@
 //! The banner of the console's status page tab. It is green only if no incident is open and no guest is or may be down.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::assessment::ConcernKind;
 use pitlane_model::status_page::StatusPageData;
 use pitlane_model::text::words::format_list;
@@ -15,7 +15,7 @@ pub(super) fn render_status_banner(
     site: &StatusPageData,
     last_turn: &TurnSnapshot,
     now: Time,
-) -> Markup {
+) -> Html {
     let words = site.settings.default_wording();
     let situations = last_turn.node_situations();
     let cluster = last_turn.observed.pve.first.last_value();

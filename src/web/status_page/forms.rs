@@ -1,6 +1,6 @@
 //! Renders and parses the forms for status page posts, withdrawals and shifts.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::status_page::{Impact, NAME_MAX, PostDraft, Sentence, StatusPageData, StatusPost, TEXT_MAX};
 use serde::Deserialize;
 
@@ -56,12 +56,12 @@ pub(crate) fn follow_up_draft(latest_post: &StatusPost) -> PostDraft {
     PostDraft { incident: Some(incident), say, title, impact: Some(impact), services, ..PostDraft::default() }
 }
 
-pub(crate) fn render_post_form(base_path: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
+pub(crate) fn render_post_form(base_path: &str, site: &StatusPageData, draft: &PostDraft) -> Html {
     render_extended_post_form(base_path, site, draft, html! {})
 }
 
 /// The post form after a refusal, with a checkbox that allows names of nodes, guests and customers.
-pub(crate) fn render_rejected_post_form(base_path: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
+pub(crate) fn render_rejected_post_form(base_path: &str, site: &StatusPageData, draft: &PostDraft) -> Html {
     let allow = html! { label.pick {
         input type="checkbox" name="allow_names" checked[draft.allow_names];
         span { "Allow names of nodes, guests and customers" }
@@ -69,12 +69,7 @@ pub(crate) fn render_rejected_post_form(base_path: &str, site: &StatusPageData, 
     render_extended_post_form(base_path, site, draft, allow)
 }
 
-fn render_extended_post_form(
-    base_path: &str,
-    site: &StatusPageData,
-    draft: &PostDraft,
-    extra_fields: Markup,
-) -> Markup {
+fn render_extended_post_form(base_path: &str, site: &StatusPageData, draft: &PostDraft, extra_fields: Html) -> Html {
     let words = site.settings.default_wording();
     let new = draft.incident.as_deref() == Some("new");
     let sentences = if new { &[Sentence::Known, Sentence::Found] } else { Sentence::ALL };
@@ -101,12 +96,12 @@ fn render_extended_post_form(
 }
 
 /// Ties a form to the posts of the incident that has this post. It is empty for a new incident.
-fn render_incident_revision(site: &StatusPageData, post_id: &str) -> Markup {
+fn render_incident_revision(site: &StatusPageData, post_id: &str) -> Html {
     html! { @if let Some(incident) = site.find_incident_of_post(post_id) { (render_revision_field(&site.facts_of_incident(&incident, None))) } }
 }
 
 /// The button of a preview. It sends the previewed fields unchanged.
-pub(crate) fn render_publish_form(base_path: &str, fields: &PostFormFields, label: &str) -> Markup {
+pub(crate) fn render_publish_form(base_path: &str, fields: &PostFormFields, label: &str) -> Html {
     html! { form method="post" action={ (base_path) "/news/post" } {
         @for (name, value) in &fields.0 { input type="hidden" name=(name) value=(value); }
         button.btn.main { (label) }
@@ -114,7 +109,7 @@ pub(crate) fn render_publish_form(base_path: &str, fields: &PostFormFields, labe
 }
 
 /// `subject` is "incident" or "post".
-pub(crate) fn render_withdrawal_form(base_path: &str, site: &StatusPageData, id: &str, subject: &str) -> Markup {
+pub(crate) fn render_withdrawal_form(base_path: &str, site: &StatusPageData, id: &str, subject: &str) -> Html {
     html! { details.fold { summary { small { "Withdraw this " (subject) } }
         form method="post" action={ (base_path) "/news/withdraw" } {
             input type="hidden" name="id" value=(id);
@@ -127,7 +122,7 @@ pub(crate) fn render_withdrawal_form(base_path: &str, site: &StatusPageData, id:
     } }
 }
 
-fn render_title_impact_and_service_fields(site: &StatusPageData, draft: &PostDraft) -> Markup {
+fn render_title_impact_and_service_fields(site: &StatusPageData, draft: &PostDraft) -> Html {
     let impacts = [(Impact::Slow, "Slow"), (Impact::Partial, "Partly down"), (Impact::Down, "Down")];
     html! {
         label { "Title " small { "Without one, it names the services." } input name="title" maxlength=(NAME_MAX) value=[&draft.title]; }
@@ -142,7 +137,7 @@ fn render_title_impact_and_service_fields(site: &StatusPageData, draft: &PostDra
     }
 }
 
-pub(crate) fn render_correction_form(base_path: &str, site: &StatusPageData, post: &StatusPost) -> Markup {
+pub(crate) fn render_correction_form(base_path: &str, site: &StatusPageData, post: &StatusPost) -> Html {
     html! { form method="post" action={ (base_path) "/news/post" } {
         (render_idempotency_key_field())
         input type="hidden" name="corrects" value=(post.id);
@@ -152,7 +147,7 @@ pub(crate) fn render_correction_form(base_path: &str, site: &StatusPageData, pos
     } }
 }
 
-pub(crate) fn render_shift_form(base_path: &str) -> Markup {
+pub(crate) fn render_shift_form(base_path: &str) -> Html {
     html! { form method="post" action={ (base_path) "/news/shift" } {
         (render_idempotency_key_field())
         label { "Next shift lead " small { "Customers see this name." } input name="lead" required maxlength=(NAME_MAX); }

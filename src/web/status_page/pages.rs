@@ -4,7 +4,7 @@
 use axum::Form;
 use axum::extract::State;
 use axum::response::{IntoResponse, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::status_page::StatusPageView;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::status_page::{ID_BYTES, PostDraft, ShiftDraft, StatusIncident, StatusPageData, WithdrawalDraft};
@@ -30,7 +30,7 @@ const RESOLVED_SHOWN: usize = 3;
 pub(crate) async fn show_status_page_editor(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let view = api::load_status_page_view(&web_state).await?;
     let now = web_state.clock.now();
     // The path prefix for forms; `None` hides the forms from read-only users.
@@ -173,7 +173,7 @@ async fn show_rejected_post(
 }
 
 /// The reminder of the next status update, shown in the header of every page while an incident is open.
-pub(crate) fn describe_update_reminder(web_state: &WebState, now: Time) -> Option<(StatusMark, Markup)> {
+pub(crate) fn describe_update_reminder(web_state: &WebState, now: Time) -> Option<(StatusMark, Html)> {
     let promise =
         web_state.status_page.rendered.borrow().as_ref().and_then(|edition| edition.site.next_promised_post(now));
     let promise = promise?;
@@ -182,12 +182,7 @@ pub(crate) fn describe_update_reminder(web_state: &WebState, now: Time) -> Optio
     Some((mark, html! { b { "Status update" } " " (words) " " (formatting::render_time(now, promise.by)) }))
 }
 
-fn render_incident(
-    site: &StatusPageData,
-    incident: &StatusIncident,
-    form_base_path: Option<&str>,
-    now: Time,
-) -> Markup {
+fn render_incident(site: &StatusPageData, incident: &StatusIncident, form_base_path: Option<&str>, now: Time) -> Html {
     let words = site.settings.default_wording();
     html! {
         @if let Some(form_base_path) = form_base_path { (forms::render_post_form(form_base_path, site, &forms::follow_up_draft(incident.latest))) }
@@ -202,7 +197,7 @@ fn render_incident(
     }
 }
 
-fn render_withdrawals_card(view: &StatusPageView) -> Markup {
+fn render_withdrawals_card(view: &StatusPageView) -> Html {
     let words = view.site.settings.default_wording();
     html! { @if !view.withdrawals.is_empty() { section.card.whole {
         h2 { "Withdrawn" }
@@ -217,7 +212,7 @@ fn render_withdrawals_card(view: &StatusPageView) -> Markup {
     } } }
 }
 
-fn render_shift_card(view: &StatusPageView, form_base_path: Option<&str>, now: Time) -> Markup {
+fn render_shift_card(view: &StatusPageView, form_base_path: Option<&str>, now: Time) -> Html {
     html! { section.card.whole {
         h2 { "Shift" }
         p { @match view.site.shift_lead_name(now) { Some(lead) => { b { (lead) } " is the shift lead." } None => { "No shift lead is named." } } }
@@ -229,7 +224,7 @@ fn render_shift_card(view: &StatusPageView, form_base_path: Option<&str>, now: T
     } }
 }
 
-fn render_static_copy_card(view: &StatusPageView, now: Time) -> Markup {
+fn render_static_copy_card(view: &StatusPageView, now: Time) -> Html {
     html! { section.card { h2 { "Copy at another site" } div.whole data-live="copy" {
         @match view.copy.as_ref().map(|copy| (&copy.error, copy.good_at)) {
             Some((Some(error), _)) => { p { (StatusMark::Warning.render_inline("It cannot be updated")) } p { (error) } }

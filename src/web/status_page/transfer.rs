@@ -7,7 +7,7 @@ use axum::extract::{Multipart, State};
 use axum::response::Response;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::roles::AccessRight::{Operate, View};
 use pitlane_model::seen::PortError;
 use pitlane_model::status_page::{POSTS_DIR, STATE_FILE, StatusPageData, StatusPageFiles, StatusPost};
@@ -37,7 +37,7 @@ pub(crate) fn transfer_routes() -> Routes<WebState> {
         .with_limits(UPLOAD_BYTES_MAX, TRANSFER_TIMEOUT)
 }
 
-pub(super) fn render_transfer_card(base_path: &str, may_merge: bool) -> Markup {
+pub(super) fn render_transfer_card(base_path: &str, may_merge: bool) -> Html {
     html! { details.fold.card { summary { "More actions" }
         p { a href={ (base_path) "/news/export" } { "Download the status page" } br; small { "All of its files, for any web server." } }
         @if may_merge { form.rule method="post" action={ (base_path) "/news/merge" } enctype="multipart/form-data" {
@@ -75,7 +75,7 @@ async fn submit_merge_form(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
     form: Result<Multipart, MultipartRejection>,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let own_url = api::load_status_page_view(&web_state).await?.site.settings.provider.url;
     let no_file = || HttpRefusal::Malformed(format!("no file was chosen; choose the {STATE_FILE} of the copy"));
     let broken = |_: MultipartError| {

@@ -1,7 +1,7 @@
 //! The page of `pitlane alerts`: what fails now, alerts that match no node or policy, and unreadable deliveries.
 
 use axum::extract::State;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{ServiceStatus, UnreadableDeliveries};
 use pitlane_model::fault::Fault;
 use pitlane_model::text::words::format_count;
@@ -20,7 +20,7 @@ const DELIVERIES_SHOWN: usize = 20;
 const DELIVERY_LINES_SHOWN: usize = 12;
 const DELIVERY_LINE_CHARS: usize = 120;
 
-pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
+pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Html {
     let status = build_status(&web_state, &caller).await;
     let base = web_state.base_path();
     let unreadable = web_state.archive.list_unreadable_deliveries(DELIVERIES_SHOWN).await;
@@ -54,7 +54,7 @@ pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleU
 }
 
 /// Says that all is well only if the list of alerts is fresh and complete.
-fn render_alerts_banner(status: &ServiceStatus, firing: usize) -> Markup {
+fn render_alerts_banner(status: &ServiceStatus, firing: usize) -> Html {
     let mut doubts = status.alerts_unseen.clone();
     doubts.extend(status.led_by.iter().map(|holder| format!("instance {holder} manages the cluster; ask it")));
     doubts.extend(status.failing.iter().map(|why| format!("what is shown may be old: {why}")));
@@ -77,7 +77,7 @@ fn render_alerts_banner(status: &ServiceStatus, firing: usize) -> Markup {
     } }
 }
 
-fn render_unreadable_deliveries(deliveries: &UnreadableDeliveries, now: Time) -> Markup {
+fn render_unreadable_deliveries(deliveries: &UnreadableDeliveries, now: Time) -> Html {
     let beginning = |text: &str| {
         let lines = text.lines().take(DELIVERY_LINES_SHOWN).map(|line| words::truncate_line(line, DELIVERY_LINE_CHARS));
         lines.collect::<Vec<_>>().join("\n")

@@ -4,7 +4,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use futures::{StreamExt as _, stream};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::ids::CaseId;
 use pitlane_model::seen::PortError;
 use serde::Deserialize;
@@ -29,7 +29,7 @@ pub(super) struct ExportQuery {
     case: String,
 }
 
-pub(super) async fn show_audit_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
+pub(super) async fn show_audit_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Html {
     let text = "Each entry carries the hash of the one before it, so a changed or removed entry is found.";
     render_audit_page(&web_state, &caller, StatusMark::Idle, "Was the journal changed?", text)
 }
@@ -37,7 +37,7 @@ pub(super) async fn show_audit_page(State(web_state): State<WebState>, ConsoleUs
 pub(super) async fn submit_verify_form(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let _permit = web_state.rate_limiter.acquire_query_permit()?;
     let sentence = |why: &str| format!("{}.", words::to_sentence(why, 600));
     let (mark, title, text) = match web_state.archive.verify_and_summarize_journal().await {
@@ -48,7 +48,7 @@ pub(super) async fn submit_verify_form(
     Ok(render_audit_page(&web_state, &caller, mark, title, &text))
 }
 
-fn render_audit_page(web_state: &WebState, caller: &Caller, mark: StatusMark, title: &str, text: &str) -> Markup {
+fn render_audit_page(web_state: &WebState, caller: &Caller, mark: StatusMark, title: &str, text: &str) -> Html {
     let base = web_state.base_path();
     let main = html! {
         section class={ "call " (mark.css_class()) @if matches!(mark, StatusMark::Idle | StatusMark::Good) { " calm" } } {

@@ -1,7 +1,7 @@
 //! The page of `pitlane doctor`: what is missing in the setup, what may be taken away, and what could be added.
 
 use axum::extract::State;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::doctor::{DoctorFindings, describe_service_problems};
 use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::message::Message;
@@ -19,7 +19,7 @@ use crate::error::HttpRefusal;
 use crate::hardware::build_hardware_report;
 
 /// Shows what the service already knows. Outside systems are asked only when the button is pressed.
-pub(super) async fn show_doctor_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
+pub(super) async fn show_doctor_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Html {
     let status = build_status(&web_state, &caller).await;
     let text =
         html! { "The check asks Proxmox and every other configured system. It only reads, and sends no notification." };
@@ -33,7 +33,7 @@ pub(super) async fn show_doctor_page(State(web_state): State<WebState>, ConsoleU
 pub(super) async fn submit_doctor_form(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
-) -> Result<Markup, HttpRefusal> {
+) -> Result<Html, HttpRefusal> {
     let missing = || HttpRefusal::Missing("configuration file whose systems could be checked".to_owned());
     let doctor = web_state.doctor.as_ref().ok_or_else(missing)?;
     let _permit = web_state.rate_limiter.acquire_query_permit()?;
@@ -91,7 +91,7 @@ fn list_known_problems(status: &ServiceStatus) -> Vec<Message> {
     failures.chain(problems.into_iter().map(Message::from)).collect()
 }
 
-fn render_doctor_banner(web_state: &WebState, caller: &Caller, mark: StatusMark, title: &str, text: Markup) -> Markup {
+fn render_doctor_banner(web_state: &WebState, caller: &Caller, mark: StatusMark, title: &str, text: Html) -> Html {
     let configured = web_state.doctor.is_some();
     html! { section class={ "call " (mark.css_class()) @if mark != StatusMark::ActionNeeded { " calm" } } {
         (mark.render_icon())
@@ -105,7 +105,7 @@ fn render_doctor_banner(web_state: &WebState, caller: &Caller, mark: StatusMark,
     } }
 }
 
-fn render_finding_list(mark: StatusMark, title: &str, findings: &[Message]) -> Markup {
+fn render_finding_list(mark: StatusMark, title: &str, findings: &[Message]) -> Html {
     html! { @if !findings.is_empty() { section.card { h2 { (title) } ul.list.why { @for finding in findings {
         li class=(mark.css_class()) { (mark.render_icon()) span.whole { (words::truncate_line(finding, 2_000)) } }
     } } } } }

@@ -8,7 +8,7 @@ pub(crate) mod webhook_alerts;
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::roles::AccessRight::{Operate, View};
 
 use crate::access_table::RouteAccess::{Api, Page};
@@ -48,8 +48,8 @@ fn render_system_page(
     caller: &Caller,
     page: &SystemPage,
     form_set_id: Option<&str>,
-    main: Markup,
-) -> Markup {
+    main: Html,
+) -> Html {
     let main = html! {
         div.filter { nav.row aria-label="System" { @for other in [ALERTS_PAGE, DOCTOR_PAGE, AUDIT_PAGE] {
             a href={ (web_state.base_path()) (other.path) } aria-current=[(other.path == page.path).then_some("page")] { (other.title) }

@@ -6,7 +6,7 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::record::RecordFilter;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::seen::PortError;
@@ -84,7 +84,7 @@ async fn resolve_alert(web_state: &WebState, caller: &Caller, id: &str) -> Resul
 }
 
 /// The section of the alerts page. It is empty while no such alert fires.
-pub(super) async fn render_webhook_alerts(web_state: &WebState, caller: &Caller) -> Markup {
+pub(super) async fn render_webhook_alerts(web_state: &WebState, caller: &Caller) -> Html {
     let listed = list_firing_alerts(web_state).await;
     let now = web_state.clock.now();
     let title = html! { h2 { "Reported by other monitoring systems" } };

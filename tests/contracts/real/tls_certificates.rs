@@ -6,7 +6,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use pitlane::net::http::{HttpClient, HttpClientSettings};
-use pitlane::net::tls::{CertificateFingerprint, ClientCertificate, TlsTrust};
+use pitlane::net::tls::{CertificateFingerprint, ClientCertificate, TlsTrust, crypto_provider};
 use reqwest::Method;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -70,16 +70,20 @@ async fn start_https_server(made: &TestCertificate, clients: Option<&TestCertifi
 /// A TLS acceptor that presents this certificate. If `clients` is given, clients must present a certificate that it
 /// signed.
 pub fn tls_acceptor(made: &TestCertificate, clients: Option<&TestCertificate>) -> TlsAcceptor {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let chain = CertificateDer::pem_slice_iter(&made.pem).collect::<Result<Vec<_>, _>>().expect("PEM");
     let key = PrivateKeyDer::from_pem_slice(&made.key).expect("PEM");
-    let builder = ServerConfig::builder();
+    let builder = ServerConfig::builder_with_provider(crypto_provider().into())
+        .with_safe_default_protocol_versions()
+        .expect("TLS versions");
     let builder = match clients {
         None => builder.with_no_client_auth(),
         Some(clients) => {
             let mut roots = RootCertStore::empty();
             roots.add(CertificateDer::from_pem_slice(&clients.pem).expect("PEM")).expect("a certificate");
-            let verifier = WebPkiClientVerifier::builder(Arc::new(roots)).build().expect("it has a root");
+            let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), crypto_provider().into())
+                .build()
+                .expect("it has a root");
             builder.with_client_cert_verifier(verifier)
         }
     };

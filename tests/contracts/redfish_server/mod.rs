@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard};
 
-use pitlane::net::tls::CertificateFingerprint;
+use pitlane::net::tls::{CertificateFingerprint, crypto_provider};
 pub use power::{POWER_PASSWORD, POWER_USER};
 use rustls::ServerConfig;
 use rustls::pki_types::PrivateKeyDer;
@@ -29,13 +29,17 @@ pub const SESSIONS: &str = "/redfish/v1/SessionService/Sessions";
 
 /// One self-signed certificate for all servers.
 static CERTIFICATE: LazyLock<(TlsAcceptor, CertificateFingerprint)> = LazyLock::new(|| {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    pitlane::net::tls::install_crypto_provider();
     let key = rcgen::KeyPair::generate().expect("a key");
     let params = rcgen::CertificateParams::new(vec!["localhost".to_owned()]).expect("a name");
     let certificate = params.self_signed(&key).expect("it signs itself").der().clone();
     let fingerprint = CertificateFingerprint::from_certificate(&certificate);
     let key = PrivateKeyDer::try_from(key.serialize_der()).expect("PKCS #8");
-    let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate], key);
+    let config = ServerConfig::builder_with_provider(crypto_provider().into())
+        .with_safe_default_protocol_versions()
+        .expect("TLS versions")
+        .with_no_client_auth()
+        .with_single_cert(vec![certificate], key);
     (TlsAcceptor::from(Arc::new(config.expect("they belong together"))), fingerprint)
 });
 

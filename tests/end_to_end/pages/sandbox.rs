@@ -61,7 +61,7 @@ impl Drop for SandboxCluster {
 
 impl SandboxCluster {
     pub async fn serve(mut world: SimCluster, speed: f64) -> Self {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        pitlane::net::tls::install_crypto_provider();
         for (node, host) in world.nodes.values_mut().zip(11..) {
             node.address = format!("192.0.2.{host}");
         }

@@ -152,7 +152,7 @@ impl ServedTurn {
         let url = format!("http://{}", listener.local_addr().expect("its address"));
         let router = web::cluster_router(app, axum::Router::new());
         let server = tokio::spawn(async { axum::serve(listener, router).await.expect("it serves") });
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        pitlane::net::tls::install_crypto_provider();
         let client = reqwest::Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none());
         Self { store, url, client: client.build().expect("a client"), server }
     }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use minijinja::Value as TemplateValue;
+use minijinja::value::{Serde, Value as TemplateValue};
 use pitlane_model::notice::{Notice, NoticeDowntime};
 use pitlane_model::settings::notice_template::NoticeTemplate;
 use pitlane_model::time::Time;
@@ -46,7 +46,7 @@ impl ServiceChannel {
         let names = self.template.before.iter().flat_map(|request| request.keep.keys());
         let mut found: BTreeMap<&String, Option<Value>> = names.map(|name| (name, None)).collect();
         for request in &self.template.before {
-            let so_far = context.clone().with_variable("found", TemplateValue::from_serialize(&found));
+            let so_far = context.clone().with_variable("found", TemplateValue::from(Serde(&found)));
             let method = if request.body.is_some() { Method::POST } else { Method::GET };
             let response =
                 self.send_request_returning_response(method, &request.path, request.body.as_deref(), &so_far).await?;
@@ -54,17 +54,17 @@ impl ServiceChannel {
                 found.insert(name, non_null_value_at(&response, pointer).cloned());
             }
         }
-        Ok(context.with_variable("found", TemplateValue::from_serialize(&found)))
+        Ok(context.with_variable("found", TemplateValue::from(Serde(&found))))
     }
 }
 
 fn downtime_variables(downtime: &NoticeDowntime, start: Time, is_ending: bool) -> TemplateValue {
-    TemplateValue::from_serialize(json!({
+    TemplateValue::from(Serde(json!({
         "hosts": downtime.hosts,
         "start": format!("{start:.0}"),
         "end": format!("{:.0}", downtime.until),
         "start_unix": start.as_second(),
         "end_unix": downtime.until.as_second(),
         "is_ending": is_ending,
-    }))
+    })))
 }

@@ -127,7 +127,7 @@ impl BackupDirectory {
 /// The timestamp in a backup's file name, or `None` for any other file.
 fn time_from_backup_name(name: &str) -> Option<Time> {
     let stamp = name.strip_prefix(NAME_AFFIXES.0)?.strip_suffix(NAME_AFFIXES.1)?;
-    let at = DateTime::strptime(TIMESTAMP_FORMAT, stamp).ok()?.to_zoned(TimeZone::UTC).ok()?.timestamp();
+    let at = DateTime::strptime(TIMESTAMP_FORMAT, stamp).ok()?.to_zoned_datetime(TimeZone::UTC).ok()?.timestamp();
     // Accept only the exact format that pitlane writes.
     (at.strftime(TIMESTAMP_FORMAT).to_string() == stamp).then_some(at)
 }

@@ -136,7 +136,7 @@ async fn ask_for_certificate(
 
 fn generate_certificate(host: &str) -> Result<ServerCertificate, CliError> {
     let failed = |why: rcgen::Error| CliError::new(CliExit::Failed, format!("no certificate can be made: {why}"));
-    let year = i32::from(Time::now().to_zoned(jiff::tz::TimeZone::UTC).year());
+    let year = i32::from(Time::now().to_zoned_datetime(jiff::tz::TimeZone::UTC).year());
 
     let mut parameters = rcgen::CertificateParams::new([host.to_owned()]).map_err(failed)?;
     parameters.distinguished_name.push(rcgen::DnType::CommonName, host);

@@ -12,9 +12,10 @@ pub(crate) fn split_timestamp_secs_and_rest(line: &str) -> (Option<i64>, &str) {
     const TIMESTAMP_LEN: usize = "2026-01-01 00:00:00".len();
     let Some((stamp, rest)) = line.split_at_checked(TIMESTAMP_LEN) else { return (None, line) };
     match DateTime::strptime("%Y-%m-%d %H:%M:%S", stamp) {
-        Ok(at) => {
-            (at.to_zoned(jiff::tz::TimeZone::UTC).into_option().map(|at| at.timestamp().as_second()), rest.trim_start())
-        }
+        Ok(at) => (
+            at.to_zoned_datetime(jiff::tz::TimeZone::UTC).into_option().map(|at| at.timestamp().as_second()),
+            rest.trim_start(),
+        ),
         // If unknown, the line has no time and measures no duration.
         Err(_) => (None, line),
     }

@@ -113,12 +113,12 @@ impl ReportMonth {
     /// # Errors
     /// The text is not a month, or that month has not begun.
     pub fn parse_or_previous(text: Option<&str>, now: Time, zone: &TimeZone) -> Result<Self, String> {
-        let current = now.to_zoned(zone.clone()).date().first_of_month();
+        let current = now.to_zoned_datetime(zone.clone()).date().first_of_month();
         let first_day = match text {
             Some(text) => Self::parse_first_day(text),
             None => current.yesterday().ok().map(Date::first_of_month),
         };
-        let start_of = |day: Date| day.to_zoned(zone.clone()).ok().map(|start| start.timestamp());
+        let start_of = |day: Date| day.to_zoned_datetime(zone.clone()).ok().map(|start| start.timestamp());
         let month = first_day.and_then(|day| {
             Some(Self {
                 month: day.strftime("%Y-%m").to_string(),

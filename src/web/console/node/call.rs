@@ -1,6 +1,6 @@
 //! The one banner of a node's page: the worst concern that is about the node or the whole cluster, and its worst part.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::assessment::{Concern, ConcernKind};
 use pitlane_model::console_page::ConsolePage;
 
@@ -12,7 +12,7 @@ use crate::console::{concern_list, formatting, messages, paused, tiles, words};
 
 pub(super) struct NodeCall {
     pub title: String,
-    pub markup: Markup,
+    pub markup: Html,
 }
 
 impl NodePage<'_> {
@@ -77,7 +77,7 @@ impl NodePage<'_> {
     }
 }
 
-fn new_call(mark: StatusMark, title: String, text: &Markup, button: Option<Markup>) -> NodeCall {
+fn new_call(mark: StatusMark, title: String, text: &Html, button: Option<Html>) -> NodeCall {
     let markup = html! { section class={ "call " (mark.css_class()) @if mark == StatusMark::Idle { " calm" } } data-live="call" {
         (mark.render_icon())
         div { h2 { (title) } (text) }

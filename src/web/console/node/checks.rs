@@ -1,6 +1,6 @@
 //! The folded tables of a verdict: its checks, and the guests' backups.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::recovery::{LastBackup, RecoverabilityCard};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
@@ -10,7 +10,7 @@ use crate::console::formatting;
 use crate::console::marks::StatusMark;
 
 /// A collapsed table of all checks, with their counts in the summary line.
-pub(crate) fn render_checks_table(checks: &[VerdictCheck]) -> Markup {
+pub(crate) fn render_checks_table(checks: &[VerdictCheck]) -> Html {
     let of = |answer: CheckAnswer| checks.iter().filter(|check| check.answer == answer).count();
     let others = [
         (of(CheckAnswer::Warn), "with a warning"),
@@ -47,7 +47,7 @@ pub(super) fn count_good_backups(cards: &[RecoverabilityCard]) -> usize {
     cards.iter().filter(|card| matches!(card.backup, LastBackup::Good { .. })).count()
 }
 
-pub(super) fn render_backup_table(node: &str, cards: &[RecoverabilityCard], now: Time) -> Markup {
+pub(super) fn render_backup_table(node: &str, cards: &[RecoverabilityCard], now: Time) -> Html {
     let good = count_good_backups(cards);
     html! {
         details.fold {

@@ -1,6 +1,6 @@
 //! The top of a node's page: its name, state and place, and a row of figures.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::NodeLoad;
 use pitlane_model::node_state::NodeCondition;
 use pitlane_model::recovery::RecoverabilityCard;
@@ -10,7 +10,7 @@ use crate::console::{formatting, paused, tiles, words};
 use crate::patches::build_patch_report;
 
 impl NodePage<'_> {
-    pub(super) fn render_head(&self) -> Markup {
+    pub(super) fn render_head(&self) -> Html {
         let is_seen = tiles::is_cluster_seen(&self.assessment);
         let state = self.summary.as_ref().map(|summary| tiles::node_state_mark_and_label(summary, is_seen));
         html! { div.head.name data-live="head" {
@@ -50,7 +50,7 @@ impl NodePage<'_> {
     }
 
     /// The backups come with the verdict, so their figure is not live.
-    pub(super) fn render_figures(&self, cards: &[RecoverabilityCard]) -> Markup {
+    pub(super) fn render_figures(&self, cards: &[RecoverabilityCard]) -> Html {
         let load = self.current_load();
         let osds = self.summary.as_ref().and_then(|summary| summary.osds);
         let patches = build_patch_report(self.web_state);

@@ -3,7 +3,7 @@
 //! A verdict reads the cluster, so it is not renewed with the rest of the page. Once it is out of date, the style sheet
 //! hides everything of the class `judged`.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::views::{LastVerdict, VerdictOutcome, VerdictWithPlan};
 use pitlane_model::case::Case;
 use pitlane_model::message::Message;
@@ -21,7 +21,7 @@ use crate::console::{date, formatting, messages, paused, plan, tiles, words};
 
 impl NodePage<'_> {
     /// The large answer of a node that has neither a fault nor a case.
-    pub(super) fn render_large_answer(&self, judged: &VerdictWithPlan) -> Markup {
+    pub(super) fn render_large_answer(&self, judged: &VerdictWithPlan) -> Html {
         let verdict = &judged.verdict;
         let outcome = VerdictOutcome::from_verdict(verdict);
         let (mark, word) = tiles::verdict_mark_and_label(outcome);
@@ -46,13 +46,13 @@ impl NodePage<'_> {
     }
 
     /// The details below the large answer.
-    pub(super) fn render_answer_details(&self, judged: &VerdictWithPlan) -> Markup {
+    pub(super) fn render_answer_details(&self, judged: &VerdictWithPlan) -> Html {
         let title = if judged.verdict.is_clear() { "What a drain would do" } else { "What is in the way" };
         html! { section.card.judged { h2 { (title) } (self.render_reasons_and_plan(judged)) (self.render_tables(&judged.verdict)) } }
     }
 
     /// The verdict of a node whose page begins with a banner.
-    pub(super) fn render_verdict_card(&self, judged: &VerdictWithPlan) -> Markup {
+    pub(super) fn render_verdict_card(&self, judged: &VerdictWithPlan) -> Html {
         let outcome = VerdictOutcome::from_verdict(&judged.verdict);
         let (mark, word) = tiles::verdict_mark_and_label(outcome);
         let answer = match format_drain_duration(judged) {
@@ -72,7 +72,7 @@ impl NodePage<'_> {
     }
 
     /// For a node that is out of service or has failed, so that nobody asks whether it can be drained.
-    pub(super) fn render_checks_card(&self, verdict: &Verdict) -> Markup {
+    pub(super) fn render_checks_card(&self, verdict: &Verdict) -> Html {
         html! { section.card {
             h2 { "Checks" }
             (render_outdated_note(false))
@@ -81,14 +81,14 @@ impl NodePage<'_> {
         } }
     }
 
-    fn render_check_time(&self, verdict: &Verdict) -> Markup {
+    fn render_check_time(&self, verdict: &Verdict) -> Html {
         html! {
             span data-checked=(verdict.at) { "Checked at " (formatting::render_time_with_seconds(self.now, verdict.at)) ". " }
             a href={ (self.base_path) "/nodes/" (self.node) } { "Check again now" }
         }
     }
 
-    fn render_tables(&self, verdict: &Verdict) -> Markup {
+    fn render_tables(&self, verdict: &Verdict) -> Html {
         html! {
             (checks::render_checks_table(&verdict.checks))
             @if !verdict.cards.is_empty() { (checks::render_backup_table(self.node.as_str(), &verdict.cards, self.now)) }
@@ -96,7 +96,7 @@ impl NodePage<'_> {
     }
 
     /// Lists what blocks the drain; if nothing does, shows the warnings and the plan.
-    fn render_reasons_and_plan(&self, judged: &VerdictWithPlan) -> Markup {
+    fn render_reasons_and_plan(&self, judged: &VerdictWithPlan) -> Html {
         let Self { base_path, last_turn, now, .. } = *self;
         let verdict = &judged.verdict;
         let warnings = verdict.planned_downtime().chain(verdict.warnings());
@@ -118,7 +118,7 @@ impl NodePage<'_> {
         }
     }
 
-    pub(super) fn render_drain_form(&self, is_clear: bool) -> Markup {
+    pub(super) fn render_drain_form(&self, is_clear: bool) -> Html {
         let node = self.node;
         html! { @if self.offers_drain() {
             (render_decision_form(&format!("{}/drain", self.base_path), &Case::facts_of_node(node, None), html! {
@@ -136,7 +136,7 @@ impl NodePage<'_> {
     }
 }
 
-pub(super) fn render_outdated_note(is_outdated: bool) -> Markup {
+pub(super) fn render_outdated_note(is_outdated: bool) -> Html {
     html! { p data-live="outdated" { @if is_outdated { span.outdated { (StatusMark::Idle.render_inline("This check is out of date.")) } } } }
 }
 
@@ -147,7 +147,7 @@ fn format_drain_duration(judged: &VerdictWithPlan) -> Option<String> {
 /// Lists the reasons why the node may not leave. Known problems come before things that pitlane could not read. If
 /// another node is out of service, that is shown as the main cause. The other reasons are then collapsed, because they
 /// may go away when that node returns.
-fn render_blocking_reasons(base_path: &str, verdict: &Verdict, last_turn: &TurnSnapshot, now: Time) -> Markup {
+fn render_blocking_reasons(base_path: &str, verdict: &Verdict, last_turn: &TurnSnapshot, now: Time) -> Html {
     let unseen = |wait: &Wait| matches!(wait, Wait::Access(AccessWait::CannotSee { .. }));
     let (out, mut others): (Vec<Wait>, Vec<Wait>) = verdict
         .blocking_reasons()
@@ -169,7 +169,7 @@ fn render_blocking_reasons(base_path: &str, verdict: &Verdict, last_turn: &TurnS
     }
 }
 
-fn render_wait_for_other_node(base_path: &str, wait: &Wait, last_turn: &TurnSnapshot) -> Markup {
+fn render_wait_for_other_node(base_path: &str, wait: &Wait, last_turn: &TurnSnapshot) -> Html {
     let (names, why) = match wait {
         Wait::Budget(BudgetWait::NodesOut { out, max, .. }) => {
             (out.clone(), format!("At most {} may be out at once.", format_count(*max as usize, "node")))

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::customers::CustomerLedger;
 use pitlane_model::customers::RouteOutcome;
 use pitlane_model::message::Message;
@@ -26,7 +26,7 @@ pub(super) fn render_outage(
     summary: OutageSummary,
     ledger: Option<&CustomerLedger>,
     now: Time,
-) -> Markup {
+) -> Html {
     let began = report.outage.map_or(now, |outage| outage.since);
     let mut outcomes: Vec<&GuestOutcome> = report.recovered.iter().collect();
     outcomes.sort_by_key(|outcome| (outcome.down.is_some(), Reverse(outcome.down), !outcome.has_lost_data()));
@@ -109,7 +109,7 @@ fn describe_loss(outcome: &GuestOutcome, now: Time) -> String {
     }
 }
 
-fn render_figures(outcomes: &[&GuestOutcome], summary: OutageSummary) -> Markup {
+fn render_figures(outcomes: &[&GuestOutcome], summary: OutageSummary) -> Html {
     let losing = count_guests(outcomes, GuestOutcome::has_lost_data);
     let promised = count_guests(outcomes, |outcome| outcome.promised.is_some());
     let broken = count_guests(outcomes, GuestOutcome::has_broken_promise);
@@ -144,7 +144,7 @@ fn describe_method(outcome: &GuestOutcome, began: Time, now: Time) -> String {
 }
 
 /// Guests that fared alike share a row.
-fn render_downtimes(outcomes: &[&GuestOutcome], longest: Period, began: Time, now: Time) -> Markup {
+fn render_downtimes(outcomes: &[&GuestOutcome], longest: Period, began: Time, now: Time) -> Html {
     let mut rows: Vec<(String, Vec<&GuestOutcome>)> = Vec::new();
     for &outcome in outcomes {
         let method = describe_method(outcome, began, now);
@@ -177,11 +177,11 @@ fn render_downtimes(outcomes: &[&GuestOutcome], longest: Period, began: Time, no
     } }
 }
 
-fn render_lessons(outcomes: &[&GuestOutcome], began: Time) -> Markup {
+fn render_lessons(outcomes: &[&GuestOutcome], began: Time) -> Html {
     let red: Vec<_> = outcomes.iter().filter(|outcome| outcome.red_since.is_some()).collect();
     let red_since = red.iter().filter_map(|outcome| outcome.red_since).min();
     let incomplete = list_names(outcomes.iter().filter(|outcome| !outcome.losses.disks.is_empty()));
-    let lesson = |title: String, text: Markup| {
+    let lesson = |title: String, text: Html| {
         html! { li.you { (StatusMark::Warning.render_icon()) div { b { (title) } p { (text) } } } }
     };
     html! { @if red_since.is_some() || !incomplete.is_empty() { section.card { h2 { "What would have helped" } ul.list.why {
@@ -197,7 +197,7 @@ fn render_lessons(outcomes: &[&GuestOutcome], began: Time) -> Markup {
 }
 
 /// It names no customer, because every role can read a report.
-fn render_who_was_told(ledger: &CustomerLedger, outcomes: &[&GuestOutcome], began: Time) -> Markup {
+fn render_who_was_told(ledger: &CustomerLedger, outcomes: &[&GuestOutcome], began: Time) -> Html {
     let first_sent = ledger.customers.iter().filter_map(|customer| {
         let attempts = customer.letters.iter().flat_map(|letter| &letter.delivery.tries);
         let sent = attempts.filter(|attempt| attempt.outcome == RouteOutcome::Accepted).map(|attempt| attempt.last_at);

@@ -1,6 +1,6 @@
 //! The banner of a failed node's page, which asks for the next step, and the strip of all steps below it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryOffer};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::roles::AccessRight;
@@ -17,7 +17,7 @@ use crate::recovery::power::{render_power_form, render_power_order};
 
 const NAMES_SHOWN: usize = 3;
 
-pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup {
+pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
     let link = |to: &str, label: &str| html! { div.row { a.btn.main href=(to) { (label) } } };
     let node = &page.plan.node;
     let back = page.plan.count_guests_back();
@@ -114,7 +114,7 @@ fn list_names<'a>(lines: impl Iterator<Item = &'a GuestRestoreView>) -> String {
     format_list(names)
 }
 
-fn render_power_off_forms(page: &OutagePage<'_>) -> Markup {
+fn render_power_off_forms(page: &OutagePage<'_>) -> Html {
     if !page.may_operate() {
         return html! {};
     }
@@ -149,7 +149,7 @@ fn render_power_off_forms(page: &OutagePage<'_>) -> Markup {
     } }
 }
 
-fn render_offer(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
+fn render_offer(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Html {
     html! {
         p {
             b { (messages::format_phrase(page.now, &offer.data_loss)) }
@@ -162,7 +162,7 @@ fn render_offer(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
     }
 }
 
-fn render_approve_form(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
+fn render_approve_form(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Html {
     let label = match offer.guests.len() - count_offered_stopped_guests(page, offer) {
         0 => "Move the stopped guests".to_owned(),
         1 => "Bring this guest back".to_owned(),
@@ -174,7 +174,7 @@ fn render_approve_form(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
     html! { @if page.caller.role.has_right(AccessRight::Approve) { (render_form_with_idempotency_key(&format!("{}/approve", page.forms.path), fields)) } }
 }
 
-pub(super) fn render_work_in_progress(page: &OutagePage<'_>) -> Markup {
+pub(super) fn render_work_in_progress(page: &OutagePage<'_>) -> Html {
     let is_in_progress =
         |line: &&GuestRestoreView| line.execution.as_ref().is_some_and(GuestExecutionView::is_in_progress);
     let lines: Vec<_> = page.open_guests().filter(is_in_progress).collect();
@@ -192,7 +192,7 @@ pub(super) fn render_work_in_progress(page: &OutagePage<'_>) -> Markup {
 }
 
 /// A step that this outage does not need is left out, so that none is shown as done although nobody did it.
-pub(super) fn render_step_strip(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup {
+pub(super) fn render_step_strip(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
     let plan = page.plan;
     let now = page.now;
     let proof = plan.witnesses.iter().find(|source| source.proves);

@@ -1,6 +1,6 @@
 //! The ways that are left for a guest that pitlane cannot bring back, each with its consequence.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreView, RecoveryAction};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::text::words::format_guest_ids;
@@ -25,7 +25,7 @@ pub(super) fn may_start_node(page: &OutagePage<'_>) -> bool {
     page.may_operate() && may_switch_power(page.plan, OnOff::On) && !is_on
 }
 
-pub(super) fn render_choices(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup {
+pub(super) fn render_choices(page: &OutagePage<'_>, line: &GuestRestoreView) -> Html {
     let commands = line.todo.as_ref().map(|todo| render_command_block(&todo.text, &todo.commands));
     if let Some(GuestExecutionView::Failed { lines: log, .. }) = &line.execution {
         return html! {
@@ -58,7 +58,7 @@ pub(super) fn render_choices(page: &OutagePage<'_>, line: &GuestRestoreView) -> 
 }
 
 /// The one button of a guest in a list.
-pub(super) fn render_first_choice(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup {
+pub(super) fn render_first_choice(page: &OutagePage<'_>, line: &GuestRestoreView) -> Html {
     let starts_with_node = page.plan.power.as_ref().is_some_and(|power| power.on.guests.contains(&line.guest));
     match &line.execution {
         Some(GuestExecutionView::Failed { .. }) if page.may_operate() => render_retry_button(page, line, "btn whole"),
@@ -75,11 +75,11 @@ pub(super) fn render_first_choice(page: &OutagePage<'_>, line: &GuestRestoreView
     }
 }
 
-fn render_retry_button(page: &OutagePage<'_>, line: &GuestRestoreView, class: &str) -> Markup {
+fn render_retry_button(page: &OutagePage<'_>, line: &GuestRestoreView, class: &str) -> Html {
     page.forms.render_guest_form("retry", line.guest, html! { button class=(class) { "Try " (line.name) " again" } })
 }
 
-fn render_retry_cards(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup {
+fn render_retry_cards(page: &OutagePage<'_>, line: &GuestRestoreView) -> Html {
     let Some(GuestExecutionView::Failed { has_next_copy, next_copy_at, lacks_room, .. }) = &line.execution else {
         return html! {};
     };
@@ -112,7 +112,7 @@ fn render_retry_cards(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup 
     }
 }
 
-fn render_repair_card(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup {
+fn render_repair_card(page: &OutagePage<'_>, line: &GuestRestoreView) -> Html {
     let plan = page.plan;
     let node = &plan.node;
     let starting = plan.power.as_ref().map(|power| power.on.guests.as_slice()).unwrap_or_default();
@@ -134,7 +134,7 @@ fn render_repair_card(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup 
     } }
 }
 
-fn render_skip_card(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup {
+fn render_skip_card(page: &OutagePage<'_>, line: &GuestRestoreView) -> Html {
     let plan = page.plan;
     let is_last = page.open_guests().all(|other| other.guest == line.guest || other.was_off);
     let fields = html! {

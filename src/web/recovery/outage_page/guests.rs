@@ -1,7 +1,7 @@
 //! The guests on a failed node's page: the table of those that come back by themselves, and the card of those that will
 //! need a person.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryPlan};
 use pitlane_model::message::Message;
 use pitlane_model::recovery::{DataState, RestoreMethod, RestorePlan};
@@ -33,7 +33,7 @@ fn is_stuck_with_commands(line: &GuestRestoreView) -> bool {
         && line.todo.as_ref().is_some_and(|todo| !todo.commands.is_empty())
 }
 
-pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
+pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Html {
     let lines: Vec<_> = page.plan.lines.iter().filter(|line| !needs_person(line, page.plan)).collect();
     let (were_off, ran): (Vec<&GuestRestoreView>, Vec<&GuestRestoreView>) =
         lines.iter().copied().partition(|line| line.was_off);
@@ -48,7 +48,7 @@ pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
     } } }
 }
 
-pub(super) fn render_guest_rows(page: &OutagePage<'_>, lines: &[&GuestRestoreView], has_begun: bool) -> Markup {
+pub(super) fn render_guest_rows(page: &OutagePage<'_>, lines: &[&GuestRestoreView], has_begun: bool) -> Html {
     html! {
         table.stack.tight.order {
             thead { tr { @for head in ["Guest", "Recovery method", "Data lost", if has_begun { "Progress" } else { "Back in" }] { th scope="col" { (head) } } } }
@@ -78,7 +78,7 @@ fn describe_guest_table(page: &OutagePage<'_>, guests_that_ran: usize) -> String
     }
 }
 
-fn render_totals(page: &OutagePage<'_>, lines: &[&GuestRestoreView], has_begun: bool) -> Markup {
+fn render_totals(page: &OutagePage<'_>, lines: &[&GuestRestoreView], has_begun: bool) -> Html {
     let open: Vec<_> = lines.iter().filter(|line| line.state.is_open()).collect();
     // One guest without a time leaves the end unknown.
     let last =
@@ -106,11 +106,11 @@ fn format_time_left(now: Time, until: Time) -> String {
     format_period(Period::rounded_up_to_minutes(age_at(until, now)))
 }
 
-pub(super) fn render_name(line: &GuestRestoreView) -> Markup {
+pub(super) fn render_name(line: &GuestRestoreView) -> Html {
     html! { (line.name) " " small { (line.guest) @if let Some(owner) = &line.owner { ", " (owner) } @if line.was_off && line.state != GuestRestoreState::Done { ", was off" } } }
 }
 
-fn render_method(line: &GuestRestoreView) -> Markup {
+fn render_method(line: &GuestRestoreView) -> Html {
     let Some(RestorePlan { way, target: Some(target), .. }) = &line.way_back else {
         return html! { (capitalize_first(&line.way)) };
     };
@@ -133,7 +133,7 @@ fn describe_loss(line: &GuestRestoreView, now: Time) -> String {
     line.data_loss.filter(|_| keeps_all_disks).map_or_else(|| messages::format_phrase(now, &line.lost), format_period)
 }
 
-fn render_progress(line: &GuestRestoreView, now: Time) -> Markup {
+fn render_progress(line: &GuestRestoreView, now: Time) -> Html {
     let at = |words: &str| html! { @if let Some(at) = line.back_at { " " small { (words) " " (formatting::render_time(now, at)) } } };
     match (line.state, &line.execution) {
         (GuestRestoreState::Done, _) if line.was_off => {
@@ -169,14 +169,14 @@ fn render_progress(line: &GuestRestoreView, now: Time) -> Markup {
     }
 }
 
-pub(super) fn render_guests_for_a_person(page: &OutagePage<'_>, lines: &[&GuestRestoreView]) -> Markup {
+pub(super) fn render_guests_for_a_person(page: &OutagePage<'_>, lines: &[&GuestRestoreView]) -> Html {
     html! { @if !lines.is_empty() { section.card id="by-hand" {
         h2 { (format_count(lines.len(), "guest")) " that pitlane leaves to you" }
         ul.list.why { @for line in lines { (render_guest_for_a_person(page, line)) } }
     } } }
 }
 
-fn render_guest_for_a_person(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup {
+fn render_guest_for_a_person(page: &OutagePage<'_>, line: &GuestRestoreView) -> Html {
     let mark = match line.state {
         GuestRestoreState::Waits => StatusMark::NotStarted,
         GuestRestoreState::NoWay => StatusMark::Stop,

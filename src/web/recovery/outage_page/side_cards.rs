@@ -1,7 +1,7 @@
 //! The cards beside the guests of a failed node: the evidence that it is off, the customers, the vendor, the case log and
 //! the rare actions.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{NodeOffEvidence, RecoveryAction};
 use pitlane_model::recovery::Outage;
 use pitlane_model::roles::AccessRight;
@@ -17,7 +17,7 @@ use crate::recovery::{forms, vendor};
 /// The case's page has the earlier entries.
 const LOG_LINES_SHOWN: usize = 30;
 
-pub(super) async fn render_side_cards(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup {
+pub(super) async fn render_side_cards(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
     let web_state = page.web_state;
     let plan = page.plan;
     let customers = match plan.case.filter(|_| plan.begun) {
@@ -35,7 +35,7 @@ pub(super) async fn render_side_cards(page: &OutagePage<'_>, step: NextStep<'_>)
     }
 }
 
-fn render_evidence(page: &OutagePage<'_>) -> Markup {
+fn render_evidence(page: &OutagePage<'_>) -> Html {
     let plan = page.plan;
     html! { section.card data-live="proof" {
         @if let Some(proof) = plan.witnesses.iter().find(|source| source.proves) {
@@ -48,14 +48,14 @@ fn render_evidence(page: &OutagePage<'_>) -> Markup {
     } }
 }
 
-fn render_proof(page: &OutagePage<'_>, proof: &NodeOffEvidence) -> Markup {
+fn render_proof(page: &OutagePage<'_>, proof: &NodeOffEvidence) -> Html {
     html! {
         p { (StatusMark::Good.render_inline(&capitalize_first(&proof.witness))) br; small { (proof.says) } }
         p.dim { "If " (page.plan.node) " comes on again, pitlane begins no further guest." }
     }
 }
 
-fn render_begin_card(page: &OutagePage<'_>) -> Markup {
+fn render_begin_card(page: &OutagePage<'_>) -> Html {
     let may_begin =
         page.approval.offer.is_some() || page.has_action(&RecoveryAction::Begin { node: page.plan.node.clone() });
     let site = page.web_state.rules.site_features();
@@ -73,7 +73,7 @@ fn render_begin_card(page: &OutagePage<'_>) -> Markup {
     } } }
 }
 
-fn render_case_log(page: &OutagePage<'_>) -> Markup {
+fn render_case_log(page: &OutagePage<'_>) -> Html {
     let Some(view) = &page.case else { return html! {} };
     html! { section.card data-live="log" { details.fold {
         summary { "What happened, " (format_count(view.story.len(), "line")) }
@@ -84,7 +84,7 @@ fn render_case_log(page: &OutagePage<'_>) -> Markup {
     } } }
 }
 
-fn render_rare_actions(page: &OutagePage<'_>) -> Markup {
+fn render_rare_actions(page: &OutagePage<'_>) -> Html {
     let path = &page.forms.path;
     let site = page.web_state.rules.site_features();
     let plan = page.plan;

@@ -1,7 +1,7 @@
 //! What a failed node's page shows while guests wait for a person: which guest is down, why pitlane cannot help, and
 //! which ways are left.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView};
 use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::format_count;
@@ -23,7 +23,7 @@ const CAUSE_IN_HEADLINE_MAX: usize = 70;
 const LOG_LINES_IN_BANNER: usize = 2;
 
 /// `lines` are the guests that wait for a person.
-pub(super) fn render_stuck_banner(page: &OutagePage<'_>, lines: &[&GuestRestoreView]) -> Markup {
+pub(super) fn render_stuck_banner(page: &OutagePage<'_>, lines: &[&GuestRestoreView]) -> Html {
     let down = lines.iter().filter(|line| !line.was_off).count();
     let mark = if down > 0 { StatusMark::Stop } else { StatusMark::ActionNeeded };
     let others = html! {
@@ -49,7 +49,7 @@ pub(super) fn render_stuck_banner(page: &OutagePage<'_>, lines: &[&GuestRestoreV
     }
 }
 
-pub(super) fn render_stuck_list(page: &OutagePage<'_>, title: &str, lines: &[&GuestRestoreView]) -> Markup {
+pub(super) fn render_stuck_list(page: &OutagePage<'_>, title: &str, lines: &[&GuestRestoreView]) -> Html {
     let mut lines = lines.to_vec();
     lines.sort_by_key(|line| (line.was_off, promised_by(page, line).unwrap_or(Time::MAX)));
     html! { @if !lines.is_empty() { section.card #stuck { h2 { (title) } ul.list.why.does { @for line in lines {
@@ -90,7 +90,7 @@ fn describe_stuck_guest(page: &OutagePage<'_>, line: &GuestRestoreView) -> Strin
     }
 }
 
-fn render_situation(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup {
+fn render_situation(page: &OutagePage<'_>, line: &GuestRestoreView) -> Html {
     let now = page.now;
     html! {
         @if let Some(cause) = describe_cause(page, line).filter(|cause| !fits_into_headline(cause)) { p { (words::to_sentence(&cause, 1_000)) "." } }
@@ -126,7 +126,7 @@ pub(super) fn find_start_of_wait(page: &OutagePage<'_>) -> Option<Time> {
 }
 
 /// The guests that need nothing more. Only lost data stands outside the folds.
-pub(super) fn render_settled_guests(page: &OutagePage<'_>) -> Markup {
+pub(super) fn render_settled_guests(page: &OutagePage<'_>) -> Html {
     let now = page.now;
     let select = |state, was_off| -> Vec<&GuestRestoreView> {
         page.plan.lines.iter().filter(|line| line.state == state && line.was_off == was_off).collect()
@@ -138,7 +138,7 @@ pub(super) fn render_settled_guests(page: &OutagePage<'_>) -> Markup {
     let count = |lines: &[&GuestRestoreView], of_one: &str, of_several: &str| {
         format!("{} {}", format_count(lines.len(), "guest"), if lines.len() == 1 { of_one } else { of_several })
     };
-    let fold = |lines: &[&GuestRestoreView], title: Markup| {
+    let fold = |lines: &[&GuestRestoreView], title: Html| {
         html! { @if !lines.is_empty() { details.fold.card { summary { (title) } (render_guest_rows(page, lines, true)) } } }
     };
     let last_back_at = back.iter().filter_map(|line| line.back_at).max();

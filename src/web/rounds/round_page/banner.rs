@@ -1,6 +1,6 @@
 //! The banner of a rolling update's page: what is asked, what is wrong or what happens, and the button that goes with it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::rounds::NodeProgressState;
 use pitlane_model::customers::ContactStatus;
 use pitlane_model::ids::{NodeName, PlanHash};
@@ -20,17 +20,17 @@ use crate::console::roles::render_who_must_act;
 use crate::console::{formatting, words};
 
 pub(super) struct RoundBanner {
-    pub markup: Markup,
+    pub markup: Html,
     /// Identifies the forms in the banner, so that the page reloads when they change.
     pub form_set_id: String,
 }
 
 impl RoundBanner {
-    fn without_forms(mark: StatusMark, title: &str, text: Markup) -> Self {
+    fn without_forms(mark: StatusMark, title: &str, text: Html) -> Self {
         Self::with_forms(mark, title, text, html! {}, String::new())
     }
 
-    pub(super) fn with_forms(mark: StatusMark, title: &str, text: Markup, forms: Markup, form_set_id: String) -> Self {
+    pub(super) fn with_forms(mark: StatusMark, title: &str, text: Html, forms: Html, form_set_id: String) -> Self {
         let is_calm = matches!(mark, StatusMark::Idle | StatusMark::Good);
         let markup = html! { section class={ "call " (mark.css_class()) @if is_calm { " calm" } } {
             (mark.render_icon()) div data-live="call" { h1 { (title) } (text) } (forms)
@@ -60,7 +60,7 @@ impl RoundFacts<'_> {
         }
     }
 
-    fn render_wait(&self) -> Markup {
+    fn render_wait(&self) -> Html {
         html! {
             @if let Some(wait) = &self.view.waits_for { p { (messages::format_sentence(wait, self.cluster(), self.now)) "." } }
             @if let Some(remedy) = &self.view.remedy { p { small { (messages::format_advice(remedy)) } } }
@@ -74,7 +74,7 @@ impl RoundFacts<'_> {
     }
 
     /// The hours and the worst effects of the work that is planned.
-    fn render_outlook(&self) -> Markup {
+    fn render_outlook(&self) -> Html {
         let timeline = &self.view.timeline;
         html! {
             "One node at a time"
@@ -100,7 +100,7 @@ impl RoundFacts<'_> {
     }
 
     /// Leads to the page on which answers are recorded, or waived.
-    pub(super) fn render_customers_to_call(&self) -> Markup {
+    pub(super) fn render_customers_to_call(&self) -> Html {
         let count = self.count_customers_to_call();
         html! { @if count > 0 { p {
             b { (format_count(count, "customer")) @if count == 1 { " has" } @else { " have" } " not agreed yet." }

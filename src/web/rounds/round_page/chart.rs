@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use jiff::tz::TimeZone;
-use jiff::{SignedDuration, Zoned};
-use maud::{Markup, html};
+use jiff::{SignedDuration, ZonedDateTime};
+use maud::{Html, html};
 use pitlane_model::api::rounds::{NodeProgress, NodeProgressState};
 use pitlane_model::calendar::Calendar;
 use pitlane_model::rounds::{RoundNode, RoundNodeState};
@@ -65,7 +65,7 @@ impl TimeSpan {
     }
 
     /// Draws `span` on this axis, wide enough to be seen.
-    fn render_bar(self, class: &str, span: Self, height: i32) -> Markup {
+    fn render_bar(self, class: &str, span: Self, height: i32) -> Html {
         let from = self.position_of(span.begins);
         let to = self.position_of(span.ends);
         let x = format!("{from:.1}%");
@@ -146,7 +146,7 @@ impl RoundFacts<'_> {
     }
 
     /// Renders the charts. `numbers` stand above the first one that is not folded.
-    pub(super) fn render_charts(&self, numbers: Option<Markup>) -> Markup {
+    pub(super) fn render_charts(&self, numbers: Option<Html>) -> Html {
         let charts = self.split_into_charts();
         let has_work_left = |chart: &Chart<'_>| chart.rows.iter().any(|row| row.node.state == RoundNodeState::Waiting);
         let current = charts.iter().position(has_work_left).filter(|_| charts.len() > CHARTS_SHOWN).unwrap_or(0);
@@ -203,7 +203,7 @@ impl RoundFacts<'_> {
         window_around(self.calendar?, self.now).map(|window| window.ends)
     }
 
-    fn render_chart_head(&self, chart: &Chart<'_>) -> Markup {
+    fn render_chart_head(&self, chart: &Chart<'_>) -> Html {
         let Some(axis) = chart.axis() else { return html! { h2 { "Nodes, in their order" } } };
         let is_planned = chart.rows.iter().any(|row| row.span.is_some_and(|span| span.ends > self.now));
         let window = chart.window.map(|window| {
@@ -229,7 +229,7 @@ impl RoundFacts<'_> {
         self.view.end.is_none() && self.round.has_begun() && (axis.begins..=axis.ends).contains(&self.now)
     }
 
-    fn render_chart(&self, chart: &Chart<'_>) -> Markup {
+    fn render_chart(&self, chart: &Chart<'_>) -> Html {
         let axis = chart.axis();
         html! { ul.gantt.nodes {
             @for row in &chart.rows { li {
@@ -248,7 +248,7 @@ impl RoundFacts<'_> {
         } }
     }
 
-    fn render_node_bars(&self, axis: TimeSpan, row: &NodeRow<'_>) -> Markup {
+    fn render_node_bars(&self, axis: TimeSpan, row: &NodeRow<'_>) -> Html {
         let Some(span) = row.span else { return html! {} };
         let is_done = row.progress.state == NodeProgressState::Done;
         html! {
@@ -268,7 +268,7 @@ impl RoundFacts<'_> {
     }
 
     /// The words beside a bar. They say all that the bar shows, because screen readers skip it.
-    fn render_row_note(&self, row: &NodeRow<'_>) -> Markup {
+    fn render_row_note(&self, row: &NodeRow<'_>) -> Html {
         let class = format!("say {}", node_progress_mark(row.progress).css_class());
         let in_place = if super::is_updated_in_place(row.node) { " in place" } else { "" };
         let off = self.guests_shut_down_on(&row.node.node);
@@ -300,12 +300,12 @@ impl RoundFacts<'_> {
     }
 }
 
-fn local_time(at: Time) -> Zoned {
-    at.to_zoned(TimeZone::system())
+fn local_time(at: Time) -> ZonedDateTime {
+    at.to_zoned_datetime(TimeZone::system())
 }
 
 /// Labels round times of day along the axis. Phones show every second one.
-fn render_ticks(axis: TimeSpan) -> Markup {
+fn render_ticks(axis: TimeSpan) -> Html {
     let days = axis.secs().div_ceil(TICKS_MAX * 24 * HOUR).max(1);
     let step = TICK_SECS.into_iter().find(|step| axis.secs() / step < TICKS_MAX).unwrap_or(days * 24 * HOUR);
     let local_secs = (axis.begins.as_second() + i64::from(local_time(axis.begins).offset().seconds())).unsigned_abs();

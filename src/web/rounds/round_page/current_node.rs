@@ -1,6 +1,6 @@
 //! The node whose turn it is: its steps, the output of a failed job, and what pitlane holds for it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::api::rounds::{NodeProgress, NodeProgressState};
 use pitlane_model::case::rounds::{NodeWork, WorkStage};
 use pitlane_model::case::{Case, Phase};
@@ -62,7 +62,7 @@ impl RoundFacts<'_> {
         }
     }
 
-    pub(super) fn render_current_node_card(&self) -> Markup {
+    pub(super) fn render_current_node_card(&self) -> Html {
         let Some((case, node, progress)) = self.node_under_way() else { return html! {} };
         let current = current_step(case);
         let is_stuck = progress.state == NodeProgressState::Stuck;
@@ -122,7 +122,7 @@ impl RoundFacts<'_> {
         }
     }
 
-    pub(super) fn render_held_card(&self) -> Markup {
+    pub(super) fn render_held_card(&self) -> Html {
         let case = self.node_under_way().map(|(case, ..)| case).filter(|case| !case.owed.is_settled());
         let Some(cases) = case.map(std::slice::from_ref) else { return html! {} };
         html! { section.card { h2 { "Changes to undo" } (words::render_debts(cases, self.now)) (words::render_manual_undo_commands(cases)) } }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::harm::DowntimeKind;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::message::Message;
@@ -151,7 +151,7 @@ impl RoundFacts<'_> {
     }
 
     /// The card for a plan whose work has not begun.
-    pub(super) fn render_expected_effects(&self) -> Markup {
+    pub(super) fn render_expected_effects(&self) -> Html {
         let off = self.count_guests(&[GuestEffect::Off]);
         let copied = self.count_guests(&[GuestEffect::Copy]);
         let restarts = self.count_guests(&[GuestEffect::Restart, GuestEffect::RestartWithHook]);
@@ -183,7 +183,7 @@ impl RoundFacts<'_> {
     }
 
     /// The card for a rolling update that has begun: what is under way, what is still to come, and what is over.
-    pub(super) fn render_effects_so_far(&self) -> Markup {
+    pub(super) fn render_effects_so_far(&self) -> Html {
         html! { section.card {
             div.head { h2 { "What guests notice" } small { "the worst first" } }
             @if !self.guests.iter().any(|guest| guest.effect.is_interruption()) { p { "No guest stops." } }
@@ -191,7 +191,7 @@ impl RoundFacts<'_> {
         } }
     }
 
-    fn render_effect_list(&self, has_begun: bool) -> Markup {
+    fn render_effect_list(&self, has_begun: bool) -> Html {
         let mut groups: BTreeMap<(EffectProgress, GuestEffect), Vec<&RoundGuest<'_>>> = BTreeMap::new();
         for guest in self.guests.iter().filter(|guest| guest.effect.is_interruption()) {
             let progress = match (&guest.node.state, guest.node.work_began_at) {
@@ -206,12 +206,7 @@ impl RoundFacts<'_> {
         } } }
     }
 
-    fn render_effect(
-        &self,
-        progress: Option<EffectProgress>,
-        effect: GuestEffect,
-        guests: &[&RoundGuest<'_>],
-    ) -> Markup {
+    fn render_effect(&self, progress: Option<EffectProgress>, effect: GuestEffect, guests: &[&RoundGuest<'_>]) -> Html {
         let is_over = progress == Some(EffectProgress::Over);
         let mark = if is_over { StatusMark::Good } else { StatusMark::Warning };
         let subject = match guests {
@@ -247,7 +242,7 @@ impl RoundFacts<'_> {
         } } }
     }
 
-    fn render_guest_chips(&self, mark: StatusMark, guests: &[&RoundGuest<'_>]) -> Markup {
+    fn render_guest_chips(&self, mark: StatusMark, guests: &[&RoundGuest<'_>]) -> Html {
         let mut guests = guests.to_vec();
         // Customers' guests come first, so that they are not the ones that are folded.
         guests.sort_by_key(|guest| !self.owners.contains_key(&guest.id));
@@ -260,7 +255,7 @@ impl RoundFacts<'_> {
         }
     }
 
-    fn render_undisturbed_guests(&self) -> Markup {
+    fn render_undisturbed_guests(&self) -> Html {
         let with = |effect| self.guests.iter().filter(|guest| guest.effect == effect).collect::<Vec<_>>();
         let running = with(GuestEffect::KeepsRunning);
         let off = with(GuestEffect::WasOff);
@@ -279,7 +274,7 @@ impl RoundFacts<'_> {
     }
 
     /// The plan's refusals and warnings. Refusals are never folded.
-    pub(super) fn render_plan_findings(&self) -> Markup {
+    pub(super) fn render_plan_findings(&self) -> Html {
         let Some(plan) = &self.view.plan else { return html! {} };
         let line = |mark: StatusMark, text: &str| {
             html! { li class=(mark.css_class()) { (mark.render_icon()) span.whole { (messages::format_sentence(&Message::from_stored(text), self.cluster(), self.now)) "." } } }

@@ -1,6 +1,6 @@
 //! The banner of a rolling update that stands still: what has happened, who suffers since when, and the choices.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::case::Case;
 use pitlane_model::message::Message;
 use pitlane_model::roles::AccessRight;
@@ -66,7 +66,7 @@ impl RoundFacts<'_> {
         }
     }
 
-    pub(super) fn render_halt(&self, halt: &RoundHalt) -> Markup {
+    pub(super) fn render_halt(&self, halt: &RoundHalt) -> Html {
         html! { p {
             b { (messages::format_sentence(&Message::from_stored(&halt.why), self.cluster(), self.now)) }
             @if let Some(at) = halt.at { " " small { (formatting::render_time_and_age(self.now, at)) } }

@@ -1,6 +1,6 @@
 //! The ways out of a halt, each with its consequence. A choice is offered only if it would be accepted and would help.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::roles::AccessRight;
@@ -47,7 +47,7 @@ impl RoundFacts<'_> {
         with_work.find(|entry| Some(&entry.node) != goes_on).map(|entry| entry.node.clone())
     }
 
-    pub(super) fn render_choice(&self, choice: &HaltChoice, is_first: bool) -> Markup {
+    pub(super) fn render_choice(&self, choice: &HaltChoice, is_first: bool) -> Html {
         let class = if is_first { "btn wide main" } else { "btn wide" };
         let stuck = self.stuck_case();
         let wait = stuck.and_then(|case| case.wait.as_ref());
@@ -89,7 +89,7 @@ impl RoundFacts<'_> {
         }
     }
 
-    fn render_choice_form(&self, request: &str, fields: Markup) -> Markup {
+    fn render_choice_form(&self, request: &str, fields: Html) -> Html {
         html! { form.card method="post" action=(self.form_action(request)) {
             (render_idempotency_key_field())
             (render_revision_field(&self.round.facts()))

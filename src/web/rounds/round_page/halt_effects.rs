@@ -1,6 +1,6 @@
 //! What it costs that a rolling update stands still, so that a person can judge whether it can wait until morning.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::owed::GuestLocation;
@@ -31,7 +31,7 @@ impl RoundFacts<'_> {
         outages.map(|outage| &outage.node).filter(is_offline).collect()
     }
 
-    pub(super) fn render_who_suffers(&self) -> Markup {
+    pub(super) fn render_who_suffers(&self) -> Html {
         let case = self.node_under_way().map(|(case, ..)| case);
         let off = self.list_guests_shut_down();
         let debts = case.into_iter().flat_map(|case| case.owed.guests.values());
@@ -69,7 +69,7 @@ impl RoundFacts<'_> {
             && state.outages.iter().all(|outage| outage.guests_still_down().next().is_none())
     }
 
-    pub(super) fn render_cost_of_waiting(&self) -> Markup {
+    pub(super) fn render_cost_of_waiting(&self) -> Html {
         let mut rows =
             self.node_under_way().map(|(case, entry, _)| self.list_costs_of_node(case, entry)).unwrap_or_default();
         let left = self.count_nodes_with_work() - self.round.completion_times().len();
@@ -86,7 +86,7 @@ impl RoundFacts<'_> {
         } }
     }
 
-    fn list_costs_of_node(&self, case: &Case, entry: &RoundNode) -> Vec<(StatusMark, Markup)> {
+    fn list_costs_of_node(&self, case: &Case, entry: &RoundNode) -> Vec<(StatusMark, Html)> {
         let node = &case.node;
         let mut rows = Vec::new();
         let off = self.list_guests_shut_down();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::debian_version::compare_debian_versions;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::software::{CEPH_PACKAGE, PROXMOX_PACKAGE, kernel_release, upstream_version};
@@ -55,7 +55,7 @@ impl RoundFacts<'_> {
         old.pop_first().filter(|_| old.is_empty() && self.view.end.is_none())
     }
 
-    pub(super) fn render_packages_card(&self) -> Markup {
+    pub(super) fn render_packages_card(&self) -> Html {
         let Some(plan) = &self.view.plan else { return html! {} };
         let file = &self.round.file;
         let main = self.find_main_packages(plan);
@@ -108,7 +108,7 @@ impl RoundFacts<'_> {
     }
 
     /// Lists only what differs between the approved plan and the one that asks for approval.
-    pub(super) fn render_plan_differences(&self) -> Markup {
+    pub(super) fn render_plan_differences(&self) -> Html {
         let RoundPlanState::ChangeOffered { approved, offer } = &self.round.plan else { return html! {} };
         let old = &approved.plan;
         let new = &offer.plan;

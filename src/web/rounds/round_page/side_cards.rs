@@ -1,6 +1,6 @@
 //! The side column of a rolling update's page: the customer emails, the journal, and the forms that steer it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::Message;
 use pitlane_model::roles::AccessRight;
@@ -18,7 +18,7 @@ const CUSTOMERS_SHOWN: usize = 6;
 const JOURNAL_ENTRIES_SHOWN: usize = 60;
 
 impl RoundFacts<'_> {
-    pub(super) fn render_letters_card(&self) -> Markup {
+    pub(super) fn render_letters_card(&self) -> Html {
         let Some(ledger) = &self.ledger else { return html! {} };
         let home = format!("{}/rounds/{}/customers", self.base, self.view.id);
         html! { section.card { h2 { "Customer emails" }
@@ -46,7 +46,7 @@ impl RoundFacts<'_> {
         format!("{states:?} {date:?}")
     }
 
-    pub(super) fn render_actions_card(&self) -> Markup {
+    pub(super) fn render_actions_card(&self) -> Html {
         let report = self.form_action("report");
         let story = &self.view.story;
         html! { section.card {
@@ -61,7 +61,7 @@ impl RoundFacts<'_> {
         } }
     }
 
-    fn render_controls(&self) -> Markup {
+    fn render_controls(&self) -> Html {
         let round = self.round;
         let is_idle = self.node_under_way().is_none();
         let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
@@ -75,12 +75,11 @@ impl RoundFacts<'_> {
         let stuck = round.stuck_case(&self.snapshot.state.cases).map(|case| &case.node);
         let past = round.nodes.iter().filter(|entry| entry.state != RoundNodeState::Waiting).map(|entry| &entry.node);
         let tried_nodes: Vec<_> = stuck.into_iter().chain(past).collect();
-        let fold = |request: &str, summary: &str, about: &str, fields: Markup, button: &str| {
+        let fold = |request: &str, summary: &str, about: &str, fields: Html, button: &str| {
             let form = html! { p { (about) } (fields) button.btn.wide { (button) } };
             html! { details.fold { summary { (summary) } (render_form_with_idempotency_key(&self.form_action(request), form)) } }
         };
-        let action =
-            |request: &str, title: &str, about: &str, fields: Markup| fold(request, title, about, fields, title);
+        let action = |request: &str, title: &str, about: &str, fields: Html| fold(request, title, about, fields, title);
         let letters =
             if self.ledger.is_some() { " Customers who were notified are told the approved date." } else { "" };
         let about_new_date = format!("An approval stays valid, unless it takes two people.{letters}");

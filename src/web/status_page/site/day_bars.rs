@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use jiff::ToSpan as _;
 use jiff::civil::Date;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::status_page::{DayObservation, HISTORY_DAYS};
 use pitlane_model::time::Time;
 
@@ -20,7 +20,7 @@ enum DayMark {
 }
 
 /// Renders the bars, oldest first. Their heights differ as well as their colours.
-pub(super) fn render_day_bars(renderer: &SiteRenderer, service: &str) -> Markup {
+pub(super) fn render_day_bars(renderer: &SiteRenderer, service: &str) -> Html {
     let language = renderer.words.language;
     let days = mark_days(renderer, service);
     let title = |key, day: Date| language.render_text(key, &[("days", &language.format_date(day))]);
@@ -38,7 +38,7 @@ pub(super) fn render_day_bars(renderer: &SiteRenderer, service: &str) -> Markup 
 }
 
 /// Explains the colours of the bars.
-pub(super) fn render_day_legend(renderer: &SiteRenderer) -> Markup {
+pub(super) fn render_day_legend(renderer: &SiteRenderer) -> Html {
     let entries = [
         ("ok", "status.days_good"),
         ("you", "status.legend.incident"),

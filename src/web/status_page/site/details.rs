@@ -1,6 +1,6 @@
 //! The detail pages of a maintenance and of an incident.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::status_page::maintenance::{MaintenanceChange, MaintenanceStage, PublicMaintenance};
 use pitlane_model::status_page::{PromisedUpdate, StatusIncident};
 use pitlane_model::time::{Time, age_at};
@@ -58,7 +58,7 @@ pub(crate) fn render_withdrawn_incident_page(renderer: &SiteRenderer, incident_i
     renderer.render_page_file(&format!("i/{incident_id}.html"), title, main)
 }
 
-fn render_time_range(renderer: &SiteRenderer, begins: Time, ends: Option<Time>) -> Markup {
+fn render_time_range(renderer: &SiteRenderer, begins: Time, ends: Option<Time>) -> Html {
     html! {
         dt { (renderer.translate_key("status.when")) }
         dd { @match ends {

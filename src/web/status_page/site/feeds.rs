@@ -1,6 +1,6 @@
 //! The Atom feed, the calendar and the badge.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::status_page::Level;
 use pitlane_model::status_page::icalendar::{self, CalendarEvent};
 use pitlane_model::status_page::maintenance::{MaintenanceStage, PublicMaintenance};
@@ -112,7 +112,7 @@ pub(crate) fn render_status_badge(renderer: &SiteRenderer) -> String {
 }
 
 /// Serializes a document, replacing the characters that XML forbids: a single one makes readers reject the whole feed.
-fn to_xml_document(root: Markup) -> String {
+fn to_xml_document(root: Html) -> String {
     let forbidden = |c| c != '\n' && is_deceptive_char(c) || matches!(c, '\u{fffe}' | '\u{ffff}');
     format!("<?xml version=\"1.0\" encoding=\"utf-8\"?>\n{}\n", root.into_string().replace(forbidden, " "))
 }

@@ -1,6 +1,6 @@
 //! The front page: a headline, current incidents and maintenance, the services, planned work and recent events.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::status_page::HISTORY_DAYS;
 use pitlane_model::status_page::maintenance::MaintenanceStage;
 
@@ -46,7 +46,7 @@ pub(crate) fn render_front_page(renderer: &SiteRenderer) -> SiteFile {
     renderer.render_page_file("index.html", &words.headline(level), main)
 }
 
-fn render_service_list(renderer: &SiteRenderer) -> Markup {
+fn render_service_list(renderer: &SiteRenderer) -> Html {
     html! { section.card {
         div.head {
             h2 { (renderer.translate_key("status.services")) }
@@ -61,7 +61,7 @@ fn render_service_list(renderer: &SiteRenderer) -> Markup {
     } }
 }
 
-fn render_planned_work(renderer: &SiteRenderer) -> Markup {
+fn render_planned_work(renderer: &SiteRenderer) -> Html {
     // A rolling update that has begun still has nodes to come, perhaps in later nights.
     let is_rolling = renderer.site.running_maintenances().any(|work| work.latest.rolling);
     let none_planned = if is_rolling { "status.rolling.none_planned" } else { "status.none_planned" };

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use jiff::civil::Date;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::status_page::maintenance::MaintenanceStage;
 use pitlane_model::time::{Time, age_at};
 
@@ -53,7 +53,7 @@ pub(crate) fn collect_past_events(renderer: &SiteRenderer) -> Vec<PastEvent> {
     all
 }
 
-pub(crate) fn render_event_list(events: &[PastEvent], root_path: &str) -> Markup {
+pub(crate) fn render_event_list(events: &[PastEvent], root_path: &str) -> Html {
     html! { ul.list { @for event in events {
         li { b { a href={ (root_path) (event.path) } { (event.title) } } br; small { (event.summary) } }
     } } }

@@ -9,7 +9,7 @@ mod history;
 mod parts;
 mod statuspage;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::json::ToJson;
 use pitlane_model::status_page::maintenance::PublicMaintenance;
 use pitlane_model::status_page::{
@@ -100,7 +100,7 @@ impl<'a> SiteRenderer<'a> {
         }
     }
 
-    fn render_page_file(&self, path: &str, title: &str, main: Markup) -> SiteFile {
+    fn render_page_file(&self, path: &str, title: &str, main: Html) -> SiteFile {
         let up = |path: &str| "../".repeat(path.matches('/').count());
         let root = up(path);
         let top = up(&(self.language_prefix(self.words.language) + path));

@@ -1,6 +1,6 @@
 //! Components shared by several public pages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pitlane_model::status_page::maintenance::{EtaStatus, MaintenanceStage, PublicMaintenance};
 use pitlane_model::status_page::{Level, PromisedUpdate, StatusIncident, StatusPost};
 use pitlane_model::time::Time;
@@ -30,7 +30,7 @@ pub(crate) fn status_mark_for_service_level(level: Level) -> StatusMark {
 
 impl SiteRenderer<'_> {
     /// Shows when the page was rendered and when the next update is due, so that a reader can recognize a stale copy.
-    pub(crate) fn render_last_and_next_update_times(&self, promise: Option<PromisedUpdate>) -> Markup {
+    pub(crate) fn render_last_and_next_update_times(&self, promise: Option<PromisedUpdate>) -> Html {
         let language = self.words.language;
         let updated = language
             .render_text("status.updated", &[("time", &language.format_date_time(self.now, self.words.time_zone()))]);
@@ -45,7 +45,7 @@ impl SiteRenderer<'_> {
 
     /// Renders the stages of a maintenance as a progress bar. A skipped stage gets no tick; urgent work, for example,
     /// is never announced.
-    pub(crate) fn render_progress_steps(&self, maintenance: &PublicMaintenance) -> Markup {
+    pub(crate) fn render_progress_steps(&self, maintenance: &PublicMaintenance) -> Html {
         let (steps, stage) = match maintenance.latest.stage {
             stage if !maintenance.latest.rolling => (&STEPS[..], stage),
             stage => (&ROLLING_STEPS[..], if stage.is_under_way() { MaintenanceStage::Working } else { stage }),
@@ -66,7 +66,7 @@ impl SiteRenderer<'_> {
         (!late && !unknown).then_some(maintenance.latest.ends)
     }
 
-    pub(crate) fn render_maintenance_tag(&self, maintenance: &PublicMaintenance) -> Markup {
+    pub(crate) fn render_maintenance_tag(&self, maintenance: &PublicMaintenance) -> Html {
         match maintenance.latest.stage {
             stage if stage.is_under_way() => self
                 .render_eta_tag(self.expected_end(maintenance).map_or(EtaStatus::Unknown, |_| maintenance.latest.eta)),
@@ -75,7 +75,7 @@ impl SiteRenderer<'_> {
         }
     }
 
-    pub(crate) fn render_incident_tag(&self, incident: &StatusIncident) -> Markup {
+    pub(crate) fn render_incident_tag(&self, incident: &StatusIncident) -> Html {
         match incident.latest.service_level() {
             level @ (Level::Works | Level::Watching) => {
                 status_mark_for_service_level(level).render_tag(&self.words.progress_label(incident.latest.progress))
@@ -84,7 +84,7 @@ impl SiteRenderer<'_> {
         }
     }
 
-    fn render_eta_tag(&self, eta: EtaStatus) -> Markup {
+    fn render_eta_tag(&self, eta: EtaStatus) -> Html {
         match eta {
             EtaStatus::OnTime => StatusMark::Working.render_tag(self.translate_key("status.eta.on_time")),
             EtaStatus::Late => StatusMark::Warning.render_tag(self.translate_key("status.eta.late")),
@@ -93,7 +93,7 @@ impl SiteRenderer<'_> {
     }
 
     /// Shows the expected end of an open incident, and the name of the operator in charge.
-    pub(crate) fn render_expected_end_and_shift_lead(&self, incident: &StatusIncident) -> Markup {
+    pub(crate) fn render_expected_end_and_shift_lead(&self, incident: &StatusIncident) -> Html {
         html! { p.whole {
             @if incident.latest.service_level() > Level::Watching { b { (self.words.describe_expected_end(incident.expected_end(self.now), self.now)) } " " }
             @if let Some(lead) = self.site.shift_lead_name(self.now) { (self.words.describe_shift_lead(lead)) }
@@ -101,7 +101,7 @@ impl SiteRenderer<'_> {
     }
 
     /// Renders at most `max_posts` posts, newest first.
-    pub(crate) fn render_posts(&self, posts: &[&StatusPost], max_posts: usize) -> Markup {
+    pub(crate) fn render_posts(&self, posts: &[&StatusPost], max_posts: usize) -> Html {
         html! { ol.list.whole { @for post in posts.iter().rev().take(max_posts) { li {
             small {
                 (self.page_layout().render_moment(post.at)) " · " (self.words.progress_label(post.progress))
