@@ -1934,6 +1934,7 @@ components:
             is_reached: {type: boolean, description: "False while it is upcoming, and holds up no other rolling update"}
         refusals: {type: array, items: {type: string}, description: Why the plan of an upcoming rolling update is refused so far}
         schedule: {type: string, description: The schedule that started it}
+        later_nodes_empty_for: {type: string, description: "How long a later node soaks before its guests return. Absent if the file names a soak"}
         halted: {type: boolean}
         halts:
           type: array

@@ -55,7 +55,7 @@ pub(super) async fn start_upgrade_of_all_nodes(
     };
 
     // A script would take the end of another rolling update for that of its own.
-    let own = rounds.iter().find(|round| round.file == file && round.end.is_none());
+    let own = rounds.iter().find(|round| round.file == file.with_soak_filled_in() && round.end.is_none());
     if let Some(open) = own.or(running.filter(|_| may_ask)).filter(|_| at.is_none() && should_wait) {
         printer.print_hint(format!("The rolling update {} is under way already.", open.file.round));
         return make_follower(&open.file.round).follow().await;

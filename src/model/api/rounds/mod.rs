@@ -22,7 +22,7 @@ use crate::rounds::{
 use crate::rules::rounds::{FirstNodes, RoundFile, RoundRules};
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::{capitalize_first, format_count, format_list};
-use crate::time::Time;
+use crate::time::{Period, Time};
 use crate::timeline::TimelineEntry;
 use crate::wait::{BudgetWait, CheckProgress, RoundWait, RoundWaitReason, Wait};
 
@@ -31,6 +31,9 @@ pub struct RoundView {
     /// Distinguishes rounds with the same name.
     pub id: String,
     pub file: RoundFile,
+    /// How long a later node stays empty, if that is less than the file's `soak`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub later_nodes_empty_for: Option<Period>,
     pub started_at: Time,
     /// The summary, such as `december: 3 of 6 done, next window …, over by about …`.
     pub line: Message,
@@ -135,7 +138,8 @@ impl RoundView {
         let progress = |node: &RoundNode| node_progress(node, case.filter(|case| case.node == node.node), runs);
         Self {
             id: round.key(),
-            file: round.file.clone(),
+            file: round.file.with_soak_filled_in(),
+            later_nodes_empty_for: round.file.soak.is_none().then_some(SOAK_OF_LATER_NODE),
             started_at: round.started_at,
             line: summary_line(round, case, needs_a_person, forecast),
             over_by,
@@ -331,7 +335,7 @@ impl ToMessage for RoundView {
         }
         if let Some(plan) = self.plan.as_ref().filter(|_| self.shows_plan()) {
             out.push(describe_plan(plan, &self.file));
-            out.extend((!self.is_refused()).then(|| describe_soaks(&self.file, self.nodes.len())));
+            out.extend((!self.is_refused()).then(|| describe_soaks(self)));
         }
         self.waits_for.iter().for_each(|wait| out.push(message!("Waiting: {}.\n", wait.to_one_line())));
         self.remedy.iter().for_each(|remedy| out.push(message!("To do: {}\n", remedy.to_one_line())));
@@ -342,11 +346,12 @@ impl ToMessage for RoundView {
 display_as_message!(RoundView);
 
 /// These usually take longer than the work itself.
-fn describe_soaks(file: &RoundFile, node_count: usize) -> Message {
-    let FirstNodes { nodes, soak } = file.first;
-    let mut out = message!("Each node has to pass its health checks for {}", file.full_soak());
-    if file.soak.is_none() && node_count > nodes.max(1) {
-        out.push(message!(" (later nodes get their guests after {SOAK_OF_LATER_NODE})"));
+fn describe_soaks(view: &RoundView) -> Message {
+    let FirstNodes { nodes, soak } = view.file.first;
+    let node_count = view.nodes.len();
+    let mut out = message!("Each node has to pass its health checks for {}", view.file.full_soak());
+    if let Some(empty_for) = view.later_nodes_empty_for.filter(|_| node_count > nodes.max(1)) {
+        out.push(message!(" (later nodes get their guests after {empty_for})"));
     }
     if (1..node_count).contains(&nodes) && !soak.0.is_zero() {
         out.push(message!("; after {}, the others wait for {soak}", format_count(nodes, "node")));

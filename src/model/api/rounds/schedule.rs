@@ -1,6 +1,6 @@
 //! A schedule as operators see it: its rule, its next dates and its last result.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::calendar::{Calendar, CalendarDate, LocalMoment};
 use crate::ids::{CalendarName, Person};
@@ -37,7 +37,13 @@ pub struct ScheduleView {
     #[serde(default)]
     pub notes: Vec<String>,
     /// Its keys, in the form in which it can be saved again.
+    #[serde(serialize_with = "serialize_with_soak_filled_in")]
     pub schedule: UpdateSchedule,
+}
+
+/// JSON always has the key `soak`, whereas a form that is filled from the view must leave an unset one empty.
+fn serialize_with_soak_filled_in<S: Serializer>(schedule: &UpdateSchedule, serializer: S) -> Result<S::Ok, S::Error> {
+    UpdateSchedule { file: schedule.file.with_soak_filled_in(), ..schedule.clone() }.serialize(serializer)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

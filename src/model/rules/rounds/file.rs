@@ -170,6 +170,11 @@ impl RoundFile {
         self.soak.unwrap_or(Period::mins(10))
     }
 
+    /// The file as views show it, in which `soak` is never missing.
+    pub fn with_soak_filled_in(&self) -> Self {
+        Self { soak: Some(self.full_soak()), ..self.clone() }
+    }
+
     pub fn check_time_limit(&self) -> Period {
         self.check_within.unwrap_or(Period::hours(1))
     }
