@@ -26,7 +26,7 @@ pub(super) fn start_returned_guest(
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<(), Wait> {
-    if is_recovery_unfinished(context, id) {
+    if is_recovery_unfinished(context, id, debt) {
         return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into());
     }
 
@@ -93,10 +93,14 @@ pub(super) fn start_guest_through_ha(
     if is_node_open && is_off { start_returned_guest(context, id, guest, debt) } else { Ok(()) }
 }
 
-/// A recovery that brings the guest home starts it itself, after it has adjusted the configuration.
-fn is_recovery_unfinished(context: &CaseContext, id: GuestId) -> bool {
+/// A recovery that brings the guest home starts it itself, after it has adjusted the configuration. A node that has
+/// only lost a storage can still migrate a guest, which then needs no recovery.
+fn is_recovery_unfinished(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    let has_migrated =
+        matches!(debt.at, GuestLocation::Returning { .. }) && context.was_tried_in_phase(&StepKey::Return(id));
     let outages = context.view.state.outages.iter().filter(|outage| outage.is_cause_present());
     outages
+        .filter(|outage| outage.is_node_offline() || !has_migrated)
         .filter_map(|outage| outage.find_restore(id))
         .any(|restore| restore.recovery_info.was_running && restore.progress.is_open())
 }
