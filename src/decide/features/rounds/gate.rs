@@ -1,13 +1,16 @@
 //! Decides whether the next node of a round may begin. The checks run before the node's case is opened, then in every
 //! turn until the node's guests leave, and once more before the work on the node starts.
 
+use std::time::Duration;
+
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::UpdateEvent;
+use pitlane_model::observed::PowerState;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rounds::{MultiMdsFilesystems, Round};
 use pitlane_model::rules::rounds::StopOn;
-use pitlane_model::time::time_after;
+use pitlane_model::time::{is_within_last, time_after};
 use pitlane_model::wait::{BudgetWait, ReadingSource, RoundWait, RoundWaitReason, Wait};
 
 use super::ceph_order::changes_ceph_version;
@@ -22,6 +25,9 @@ use crate::features::preflight::next_opening_and_wait;
 use crate::gate::ensure_orders_act;
 use crate::rules::approval::is_approved_by_schedule;
 use crate::view::{DecisionView, is_clock_trusted};
+
+/// Nobody tells pitlane that such a guest is meant to stay off.
+const GUESTS_LEFT_OFF_AWAITED_FOR: Duration = Duration::from_secs(3600);
 
 pub(crate) fn ensure_not_halted(round: &Round) -> Result<(), Wait> {
     if !round.status.is_halted() {
@@ -46,13 +52,25 @@ pub(crate) fn ensure_no_other_case_has_priority(
     })
 }
 
-/// A drain would move a guest that an outage has left down as if it were off on purpose.
+/// A drain would move a guest that an outage or the cluster's start has left down as if it were off on purpose.
 pub(super) fn ensure_no_guest_is_left_down(context: &RoundContext, node: &NodeName) -> Result<(), Wait> {
     let mut outages = context.view.state.outages.iter().filter(|outage| &outage.node == node);
-    if outages.any(|outage| !outage.is_cause_present() && outage.guests_still_down().next().is_some()) {
+    let has_outage = outages.any(|outage| outage.guests_still_down().next().is_some());
+    if has_outage || has_cluster_start_left_guest_off(node, context.view)? {
         return Err(context.waiting_for(RoundWaitReason::GuestsDown { node: node.clone() }));
     }
     Ok(())
+}
+
+fn has_cluster_start_left_guest_off(node: &NodeName, view: &DecisionView) -> Result<bool, Wait> {
+    let Some(stop) = &view.state.cluster_stop else { return Ok(false) };
+    if !is_within_last(view.now, stop.phase_since, GUESTS_LEFT_OFF_AWAITED_FOR) {
+        return Ok(false);
+    }
+
+    let guests = &view.cluster()?.guests;
+    let mut left_off = stop.guests_left_off().filter_map(|(id, _)| guests.get(&id));
+    Ok(left_off.any(|guest| guest.node == *node && guest.power != PowerState::Running))
 }
 
 /// Checks that the mode allows work, that the first node's soak is over, that another cluster went first if one must, and
@@ -85,7 +103,7 @@ pub(crate) fn ensure_node_may_begin_now(
     }
 }
 
-fn time_needed_for_node(round: &Round, node: &NodeName) -> std::time::Duration {
+fn time_needed_for_node(round: &Round, node: &NodeName) -> Duration {
     round
         .nodes
         .iter()
