@@ -254,6 +254,7 @@ async fn observe_once(
     }
     pitlane_decide::recovery::hide_test_copies(state, &mut observed);
     recovery::add_recovery_catalog(ports, rules, state, previous, &mut observed).await;
+    survey::drop_surveys_of_returned_nodes(&mut observed, previous);
     survey::add_hidden_backups(&mut observed, ports, rules, state, &read_plan.avoided_members, deadline).await;
     record_read_metrics(ports, &observed);
     Ok(observed)

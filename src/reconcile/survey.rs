@@ -157,6 +157,16 @@ fn lacks_member_that_came_online(survey: &NodeSurvey, previous: &Observed) -> bo
     lacks_member && !survey.machines.is_empty() && age_at(*at, survey.asked_at) >= CONDITION_REREAD_AFTER
 }
 
+/// Drops the surveys that were made while their own node was offline, once it is back, so that the next pass reads them.
+/// Its guests' needs are judged by comparing it with their targets, and would otherwise pass as mere doubts.
+pub(super) fn drop_surveys_of_returned_nodes(observed: &mut Observed, previous: &Observed) {
+    let Some(cluster) = observed.pve.first.last_value() else { return };
+    let was_online = |node| previous.pve.first.last_value().is_none_or(|earlier| earlier.is_online(node));
+    let has_returned = |node| cluster.is_online(node) && !was_online(node);
+    let returned: Vec<&NodeName> = cluster.nodes.keys().filter(|node| has_returned(node)).collect();
+    observed.surveys.retain(|node, survey| !returned.contains(&node) || survey.machines.contains_key(node));
+}
+
 pub(super) fn is_survey_complete(survey: &NodeSurvey) -> bool {
     let known = |store: &StorageDefinition| match &store.backups {
         // A Backup Server goes on reading its manifests after the time-out, so asking sooner would only slow it down.
