@@ -105,6 +105,10 @@ impl SimCluster {
         self.migration_faults.entry(guest).or_default().push_back(fault);
     }
 
+    pub fn will_next_migration_fail(&self, guest: GuestId) -> bool {
+        self.migration_faults.get(&guest).is_some_and(|faults| !faults.is_empty())
+    }
+
     pub(super) fn tick_migrations(&mut self) {
         let rates = self.migration_bytes_per_sec_by_task_index();
         for task_index in 0..self.tasks.len() {

@@ -117,7 +117,9 @@ fn list_moves_home(run: &SequenceRun) -> Vec<String> {
         let moves_live = guest.kind == GuestKind::Qemu
             && guest.run == SimRunState::Running
             && guest.local_disks.is_empty()
-            && world.cpu_feature_lost_on(*id, home).is_none();
+            && world.cpu_feature_lost_on(*id, home).is_none()
+            // What a person's own migration does to a guest is not pitlane's to report.
+            && !world.will_next_migration_fail(*id);
         let is_idle = guest.lock.is_none() && world.running_migration(*id).is_none();
         let are_nodes_up = world.has_quorum(home) && world.has_quorum(&guest.node);
 

@@ -44,6 +44,9 @@ pub(super) async fn check_endless_waits(run: &mut SequenceRun<'_>) -> Result<(),
     // Another case's planned work is no acceptable end, because it may leave the cluster half updated for months.
     let blocker = blocker.filter(|case| case.belongs_to_round() || case.schedule.pending_date().is_none());
     let ends = has_known_end(blocker.map_or(round.wait.as_ref(), |case| case.wait.as_ref()));
+    let awaits_date_untouched =
+        !round.has_begun() && matches!(round.wait, Some(Wait::Round(RoundWait::PlannedWorkFirst { .. })));
+    let ends = ends || (awaits_date_untouched && view.over_by.is_some());
     let somebody_works =
         snapshot.state.cases.iter().any(|case| case.wait == Some(Wait::Repair(RepairWait::Technician)));
     let holds = ends || (view.remedy.is_some() && (view.needs_a_person || somebody_works));

@@ -239,6 +239,12 @@ pub(super) fn answer_stuck_cases(run: &mut SequenceRun) -> Result<(), String> {
         {
             run.queue_line(&format!("interface {} bond0 up", case.node))?;
         }
+        if let Some(Wait::Target(TargetWait::NoTarget { blockers, .. })) = &case.wait
+            && matches!(case.phase, Phase::GivingBack { .. })
+            && let Some(bridge) = blockers.iter().find_map(|(_, why)| why.strip_prefix("it has no bridge "))
+        {
+            run.queue_line(&format!("interface {} {bridge} bridge", case.node))?;
+        }
         // The guest that failed may never run at home, so the operator lets another one go first.
         if let Some(Wait::Guest(GuestWait::ArrivalFailed { .. })) = &case.wait
             && matches!(case.phase, Phase::GivingBack { .. })
