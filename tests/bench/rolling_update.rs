@@ -12,6 +12,7 @@ use pitlane_stories::story_store::story_runtime;
 /// The numbers of nodes, each with the minutes that a model gives for the fastest other tool. That has no soak, and
 /// moves no guest back.
 const SIZES_AND_MINUTES_OF_PEER: [(u32, f64); 3] = [(3, 46.0), (12, 175.0), (30, 432.0)];
+const PEER_MINUTES_PER_NODE: f64 = 14.3;
 /// With nine containers of 2 GiB, three such sets of VMs fill 60 % of a node.
 const VM_SIZES_GIB: [u32; 7] = [2, 4, 4, 7, 8, 8, 12];
 const CONTAINERS_PER_NODE: u32 = 9;
@@ -24,7 +25,9 @@ const WITHOUT_OVERLAP: (&str, &str) = ("system all downloads for 0\nsystem all w
 
 struct MeasuredUpdate {
     minutes: f64,
-    forecast_minutes: f64,
+    /// The forecast of the plan, for which no migration has been measured.
+    planned_minutes: f64,
+    forecast_after_first_node: f64,
     /// The averages from the end of the second node to the end of the last.
     later_node_minutes: f64,
     later_node_calls: f64,
@@ -32,18 +35,24 @@ struct MeasuredUpdate {
 
 pub(crate) fn measure_rolling_updates() {
     println!(
-        "| nodes | minutes | with `soak: 10m` and no download ahead | ratio | fastest other tool | forecast \
-         | minutes for a later node | calls for a later node |"
+        "| nodes | minutes | with `soak: 10m` and no download ahead | ratio | fastest other tool | the plan's guess \
+         | forecast after one node | minutes for a later node | ratio to the other tool | calls for a later node |"
     );
-    println!("|---|---|---|---|---|---|---|---|");
+    println!("|---|---|---|---|---|---|---|---|---|---|");
     for (nodes, peer) in SIZES_AND_MINUTES_OF_PEER {
-        let MeasuredUpdate { minutes, forecast_minutes, later_node_minutes, later_node_calls } =
-            measure(nodes, DEFAULTS);
+        let MeasuredUpdate {
+            minutes,
+            planned_minutes,
+            forecast_after_first_node,
+            later_node_minutes,
+            later_node_calls,
+        } = measure(nodes, DEFAULTS);
         let slow = measure(nodes, WITHOUT_OVERLAP).minutes;
         println!(
-            "| {nodes} | {minutes:.0} | {slow:.0} | {:.2} | {peer:.0} | {forecast_minutes:.0} | {later_node_minutes:.1} \
-             | {later_node_calls:.0} |",
-            minutes / slow
+            "| {nodes} | {minutes:.0} | {slow:.0} | {:.3} | {peer:.0} | {planned_minutes:.0} \
+             | {forecast_after_first_node:.0} | {later_node_minutes:.1} | {:.2} | {later_node_calls:.0} |",
+            minutes / slow,
+            later_node_minutes / PEER_MINUTES_PER_NODE
         );
     }
 }
@@ -69,7 +78,8 @@ fn measure(nodes: u32, settings: (&str, &str)) -> MeasuredUpdate {
     let began = runner.began;
     let minutes_until = |time: Time| age_at(time, began).as_secs_f64() / 60.0;
 
-    let mut forecast = None;
+    let mut planned_end = None;
+    let mut end_after_first_node = None;
     let mut calls = 0;
     let view = story_runtime().block_on(async {
         loop {
@@ -79,9 +89,11 @@ fn measure(nodes: u32, settings: (&str, &str)) -> MeasuredUpdate {
             let view = RoundView::from_round(&round, &snapshot.state.cases, &runner.rules.rounds, runner.now());
             assert!(!view.needs_a_person, "{view}");
 
-            forecast = forecast.or(view.over_by);
+            let nodes_done = round.completion_times().len();
+            planned_end = planned_end.or(view.over_by);
+            end_after_first_node = end_after_first_node.or(view.over_by.filter(|_| nodes_done == 1));
             let new_calls = runner.ports.take_query_count();
-            calls += if round.completion_times().len() >= 2 { new_calls } else { 0 };
+            calls += if nodes_done >= 2 { new_calls } else { 0 };
             if view.end.is_some() {
                 return view;
             }
@@ -93,7 +105,8 @@ fn measure(nodes: u32, settings: (&str, &str)) -> MeasuredUpdate {
     let later_nodes = f64::from(nodes - 2);
     MeasuredUpdate {
         minutes,
-        forecast_minutes: minutes_until(forecast.expect("a forecast")),
+        planned_minutes: minutes_until(planned_end.expect("a forecast")),
+        forecast_after_first_node: minutes_until(end_after_first_node.expect("a forecast")),
         later_node_minutes: (minutes - minutes_until(view.timeline[1].ends)) / later_nodes,
         later_node_calls: calls as f64 / later_nodes,
     }

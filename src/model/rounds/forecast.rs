@@ -37,18 +37,34 @@ impl Round {
             .filter(|done| done.result.in_place == in_place)
             .filter(|done| done.result.failure.is_none() && done.result.back_after.is_some() == reboots);
         let measured = alike.filter_map(|done| {
-            let took = age_at(done.done_at()?, done.work_began_at?).saturating_sub(guests_round_trip_time(done));
+            let took = age_at(done.done_at()?, done.work_began_at?).saturating_sub(self.guests_round_trip_time(done));
             // Ignore outliers, such as a node that waited hours for an operator.
             let is_usual = took < 3 * (guess + self.file.full_soak().0);
             is_usual.then(|| (took + soak_time).saturating_sub(self.time_in_soaks(done)))
         });
-        measured.max().unwrap_or(guess + soak_time) + guests_round_trip_time(node)
+        measured.max().unwrap_or(guess + soak_time) + self.guests_round_trip_time(node)
+    }
+
+    /// The time to migrate the node's guests away and back. The plan may rest on a guess of a slow network, so the
+    /// drains so far correct it. They only shorten it, because a short drain consists mostly of fixed waits.
+    fn guests_round_trip_time(&self, node: &RoundNode) -> Duration {
+        let planned_secs = |node: &RoundNode| node.plan.as_ref().map_or(0, |plan| plan.move_secs);
+        let mut all_planned = 0;
+        let mut all_measured = 0;
+        for drained in &self.nodes {
+            let Some(measured) = drained.guest_outcome.as_ref().and_then(|outcome| outcome.move_secs) else { continue };
+            all_planned += planned_secs(drained);
+            all_measured += measured.min(planned_secs(drained));
+        }
+
+        let corrected = planned_secs(node).saturating_mul(all_measured).checked_div(all_planned);
+        2 * Duration::from_secs(corrected.unwrap_or(planned_secs(node)))
     }
 
     /// The node's own soak, and its wait for the soak of the node before it.
     fn time_in_soaks(&self, node: &RoundNode) -> Duration {
         let wait = self.nodes_updated_before(node).last().map_or(Duration::ZERO, |previous| {
-            let moves = (guests_round_trip_time(previous) + guests_round_trip_time(node)) / 2;
+            let moves = (self.guests_round_trip_time(previous) + self.guests_round_trip_time(node)) / 2;
             self.soak_with_guests(previous).saturating_sub(moves + ASSUMED_FLAG_TIME)
         });
         wait + self.soak_before_return(node).0
@@ -193,11 +209,23 @@ impl<'a> Forecast<'a> {
             Some(work_began_at) => work_began_at,
             None => self.expected_start(node, earliest)?,
         };
-        let mut ends = time_after(begins, self.round.expected_node_duration(node));
-        if node.work_began_at.is_some() {
-            ends = ends.max(earliest_node_finish_time(node, self.case_of_node(node), self.now));
-        }
+        let as_usual = time_after(begins, self.round.expected_node_duration(node));
+        let ends = if node.work_began_at.is_some() { self.end_of_node_at_work(node, as_usual) } else { as_usual };
         Some(NodeSlot { node: node.node.clone(), begins, ends })
+    }
+
+    /// From its soak on, only the return is left, however long the node's work was expected to take.
+    fn end_of_node_at_work(&self, node: &RoundNode, as_usual: Time) -> Time {
+        let Some(case) = self.case_of_node(node) else { return as_usual.max(self.now) };
+        let soak = case.work.as_ref().map(|work| work.soak.0).unwrap_or_default();
+        let return_time = self.round.guests_round_trip_time(node) / 2;
+        let end_of_return = |begins| time_after(begins, return_time + ASSUMED_FLAG_TIME / 2);
+
+        match &case.phase {
+            Phase::Proving { soaking_since: Some(since), .. } => end_of_return(time_after(*since, soak).max(self.now)),
+            Phase::GivingBack { since, .. } => end_of_return(*since).max(self.now),
+            _ => as_usual.max(time_after(self.now, soak + return_time)),
+        }
     }
 
     fn case_of_node(&self, node: &RoundNode) -> Option<&'a Case> {
@@ -256,20 +284,4 @@ fn expected_end_of_wait(wait: &Wait, earliest: Time) -> Option<Time> {
         }
         _ => Some(earliest),
     }
-}
-
-/// The earliest time at which an overdue node can be finished, given its remaining soak and the return of its guests.
-fn earliest_node_finish_time(node: &RoundNode, case: Option<&Case>, now: Time) -> Time {
-    let soak = case.and_then(|case| case.work.as_ref()).map(|work| work.soak.0).unwrap_or_default();
-    let soaked = match case.map(|case| &case.phase) {
-        Some(Phase::Proving { soaking_since: Some(since), .. }) => time_after(*since, soak).max(now),
-        Some(Phase::GivingBack { .. }) | None => return now,
-        Some(_) => time_after(now, soak),
-    };
-    time_after(soaked, guests_round_trip_time(node) / 2)
-}
-
-/// The time to migrate the node's guests away and back.
-fn guests_round_trip_time(node: &RoundNode) -> Duration {
-    2 * Duration::from_secs(node.plan.as_ref().map_or(0, |plan| plan.move_secs))
 }

@@ -20,6 +20,9 @@ const PACKAGES_NAMED_MAX: usize = 6;
 pub struct GuestOutcome {
     /// The number of guests that migrate while they run.
     pub moved_live: usize,
+    /// How long the migrations of the drain took together.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub move_secs: Option<u64>,
     pub downtime: PlannedDowntime,
     /// Guests that did not run after a migration.
     pub disrupted: BTreeSet<GuestId>,

@@ -25,4 +25,5 @@ mod shortcut_judge;
 mod status_page_fire;
 mod status_page_history;
 mod status_page_withdrawal;
+mod update_forecast;
 mod watchdog;
