@@ -268,6 +268,13 @@ async fn a_running_round_shows_the_bars_first_and_its_own_forecast() {
 }
 
 #[tokio::test]
+async fn a_node_that_waits_for_the_soak_of_another_is_not_shown_as_installing() {
+    let wait = RoundWait::PreviousNodeSoaks { until: time_after_noon(240) };
+    let fixture = fixture_showing(&running_round(), Some((WorkStage::NotBegun, Some(wait.into())))).await;
+    assert_order(&open_page(&fixture, PAGE).await, &["pve2 is waiting. Nothing for you to do.", "Waiting</span>"]);
+}
+
+#[tokio::test]
 async fn a_changed_plan_shows_only_the_differences() {
     let mut round = approved_round("mara");
     let mut plan = round.latest_plan().expect("a plan").clone();

@@ -143,6 +143,7 @@ impl NodeWork {
             }
             WorkStage::Running { installs, .. } => format!("installs {}", format_count(installs.len(), "package")),
             WorkStage::Rebooting { .. } => "reboots".to_owned(),
+            WorkStage::NotBegun if self.not_before.is_some() => "begins when the node before it has soaked".to_owned(),
             WorkStage::NotBegun => "is about to begin its work".to_owned(),
             WorkStage::Installed if self.in_place_update.is_some() => "has installed its packages".to_owned(),
             WorkStage::Installed => "reboots next, if it needs to".to_owned(),

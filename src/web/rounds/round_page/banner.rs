@@ -215,7 +215,7 @@ impl RoundFacts<'_> {
         let form = html! { @if self.has_right(AccessRight::Operate) { details.kill { summary.btn { (label) }
             form.card method="post" action=(self.form_action("pause")) {
                 (render_idempotency_key_field())
-                p { (case.node) " is finished. No other node begins until you resume." }
+                p { "pitlane finishes " (case.node) ", and begins no other node until you resume." }
                 label { "Reason" input name="text" required maxlength="400"; }
                 button.btn.wide { (label) }
             }
