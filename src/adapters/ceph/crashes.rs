@@ -28,3 +28,20 @@ pub(super) fn list_crashes_of_daemons(reports: Vec<RawCrashReport>) -> Vec<CephC
     };
     of_daemons.map(convert).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The answer of Ceph 18.2.7 after an OSD got SIGSEGV. The name of the kernel is replaced by a plain one.
+    const RECORDING: &str = include_str!("../../../tests/data/ceph-crash-ls-new.json");
+
+    #[test]
+    fn a_real_report_names_its_daemon_host_and_time() {
+        let crashes = list_crashes_of_daemons(serde_json::from_str(RECORDING).expect("Ceph's answer"));
+        let [crash] = crashes.as_slice() else { panic!("{crashes:?}") };
+        assert_eq!(crash.id, "2027-01-08T14:50:50.698894Z_aad059a7-a9ad-47dd-b4f3-523ec98bf2b0");
+        assert_eq!((crash.daemon.as_str(), crash.host.as_str()), ("osd.0", "pve1"));
+        assert_eq!(crash.at.to_string(), "2027-01-08T14:50:50.698894Z");
+    }
+}
