@@ -14,4 +14,5 @@ at 6m human maintenance on pve3
 until 12m
 expect migrate 101 to pve3 1
 expect guest 101 is stopped on pve2
-expect paged after 6m
+expect paged about arrival-failed-101
+expect told about down-101 after 6m

@@ -17,6 +17,7 @@ const SITE: &str = r#"
     vm 102 on pve1 ha
     vm 103 on pve1 ha
     ct 104 on pve1
+    vm 105 on pve1 heartbeat busy
     vm 201 on pve2
     vm 301 on pve3
     system all offers kernel 7.0.14-2-pve
@@ -69,6 +70,13 @@ const HARMS_UNDER_LOAD: &[Harm] = &[
     ("two VMs crash, and HA starts them again", &["guest 102 crashes", "guest 103 crashes"]),
 ];
 
+/// These show as a guest returns, or while its move is watched.
+const HARMS_AFTER_A_MOVE: &[(Harm, &str)] = &[
+    (("no container starts", &["hook 104 missing on pve1"]), AT_BOOT),
+    (("no packet reaches a VM", &["guest 105 after move 2 by 0s traffic is cut off"]), AT_BOOT),
+    (("no packet reaches a VM", &["guest 105 traffic is cut off"]), WITH_GUESTS[0]),
+];
+
 fn write_events(moment: &str, events: &[&str]) -> String {
     let (anchor, offset) = moment.rsplit_once(' ').expect("a moment ends with its offset");
     let offset_secs = offset.parse::<pitlane::model::time::Period>().expect("a duration").0.as_secs();
@@ -92,7 +100,9 @@ fn find_false_claims(events: &str, claims: &str) -> Option<String> {
 fn a_bad_update_ends_with_one_node_updated_and_one_page() {
     let at_boot = HARMS_AT_ANY_TIME.iter().map(|harm| (harm, AT_BOOT));
     let all = HARMS_AT_ANY_TIME.iter().chain(HARMS_UNDER_LOAD);
-    let cases: Vec<_> = at_boot.chain(all.flat_map(|harm| WITH_GUESTS.map(|moment| (harm, moment)))).collect();
+    let with_guests = all.flat_map(|harm| WITH_GUESTS.map(|moment| (harm, moment)));
+    let after_a_move = HARMS_AFTER_A_MOVE.iter().map(|(harm, moment)| (harm, *moment));
+    let cases: Vec<_> = at_boot.chain(with_guests).chain(after_a_move).collect();
 
     let failures = check_in_parallel(&cases, |((name, events), moment)| {
         find_false_claims(&write_events(moment, events), CLAIMS).map(|why| format!("== {name}, {moment}: {why}"))

@@ -190,7 +190,7 @@ pub(crate) fn add_round_notice(round: &Round, event: &JournalEvent, view: &Decis
 
     // The page about a stuck or harmed node stands for the halt that follows from it.
     let is_halt = matches!(event, JournalEvent::Update(UpdateEvent::RoundHalted { .. }));
-    if is_halt && has_paged_in_this_turn(round, decision) {
+    if is_halt && (has_paged_in_this_turn(round, decision) || is_further_halt_told_by_case(round, view, decision)) {
         return;
     }
 
@@ -209,6 +209,14 @@ fn has_paged_in_this_turn(round: &Round, decision: &TurnDecision) -> bool {
     // A case knows only its round's name, so its link has no key.
     let links = [round.name().to_owned(), round.key()].map(|name| Some(ConsolePage::Round(name)));
     decision.notices.iter().any(|notice| notice.urgency == NoticeUrgency::Page && links.contains(&notice.links_to))
+}
+
+/// Operators know that the round is halted, and the notice of its case tells what has happened since. A closing
+/// notice would read as if all were well.
+fn is_further_halt_told_by_case(round: &Round, view: &DecisionView, decision: &TurnDecision) -> bool {
+    let was_halted = view.state.round.as_ref().is_some_and(|stored| stored.status.is_halted());
+    let Some(case) = round.current_case(&view.state.cases) else { return false };
+    was_halted && decision.notices.iter().any(|notice| notice.case == Some(case.id) && notice.ends.is_empty())
 }
 
 #[cfg(test)]

@@ -20,6 +20,8 @@ after handed-over 20m sensor pve2 FAN3 good
 after handed-over 25m technician closes pve2
 after handed-over 28m ask done "new fan"
 until closed
-expect paged about brought-back-101
+expect paged about arrival-failed-101
+expect paged 1
+expect told about brought-back-101
 expect never journal handed-over before "ask retry"
 expect journal handed-over

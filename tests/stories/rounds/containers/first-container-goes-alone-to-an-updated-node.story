@@ -24,4 +24,6 @@ at 10s round begin "order: [pve1, pve2]"
 until 20m
 expect migrate any to pve1 1 after journal node-done
 expect journal round-halted
+expect paged 1
+expect told about round/ 1
 expect did upgrade 1

@@ -46,6 +46,23 @@ fn is_issued(subject: &str, context: &CaseContext) -> bool {
     context.view.state.issued_notices.contains(&NoticeId::for_case(context.case.id, subject))
 }
 
+/// Whether the event is the next step in the trouble of a guest for which somebody has just been woken. A guest that
+/// does not start on its target arrives stopped, fails to start, and goes back, all within two minutes.
+pub(super) fn continues_open_page(event: &JournalEvent, context: &CaseContext) -> bool {
+    let JournalEvent::Drain(
+        DrainEvent::BroughtBack { guest, .. }
+        | DrainEvent::GuestUnhealthy { wait: Wait::Guest(GuestWait::GuestDown { guest, .. }) },
+    ) = event
+    else {
+        return false;
+    };
+
+    let earlier_pages = [subject_for_failed_arrival(*guest), subject_for_down_guest(*guest)]
+        .map(|subject| NoticeId::for_case(context.case.id, &subject));
+    let mut open = context.view.state.needs.iter().filter(|need| earlier_pages.contains(&need.notice));
+    open.any(|need| is_within_last(context.view.now, need.since, SAME_INCIDENT_WITHIN))
+}
+
 /// Of the guests of one node that fail alike, the first pages and names the others. Each of those has a notice too,
 /// with its own commands, which wakes nobody.
 fn share_page_with_neighbours(mut page: NoticeText, wait: &Wait, context: &CaseContext) -> NoticeText {
@@ -142,7 +159,8 @@ fn page_for_unhealthy_guest(wait: &Wait, context: &CaseContext) -> Option<Notice
             with_last_move(text, *guest, why, context)
         }
         Wait::Guest(GuestWait::ArrivalFailed { guest, .. }) => {
-            let does = "starts that guest if it is off. Guests that were to follow it stay where they run.";
+            let does = "tries to start that guest if it is off; it may stay down. Guests that were to follow it stay where \
+                        they run.";
             page(PageCause::MoveGivenUp, subject_for_failed_arrival(*guest), does)
         }
         _ => return None,

@@ -15,7 +15,7 @@ mod wait_texts;
 use std::time::Duration;
 
 use case_texts::notice_for_event;
-use guest_texts::{notice_for_guest, with_summary_of_moves};
+use guest_texts::{continues_open_page, notice_for_guest, with_summary_of_moves};
 use pitlane_model::case::{Phase, Worker};
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
@@ -60,7 +60,11 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
 
         let over = matches!(entry.what, JournalEvent::Case(CaseEvent::Closed { .. }));
         let text = if over { with_summary_of_moves(with_guests_still_down(text, context), context) } else { text };
-        let draft = NoticeDraft { over, ..draft_case_notice(context, text) };
+        let mut draft = NoticeDraft { over, ..draft_case_notice(context, text) };
+        if continues_open_page(&entry.what, context) {
+            raise_need(&draft, context.view, decision);
+            draft.text.kind = Tell;
+        }
         let may_repeat = wait.is_none_or(|wait| repetition::may_repeat_notice(wait, &draft.text, context));
         add_notice(draft, may_repeat, context.view, decision);
     }
