@@ -51,7 +51,7 @@ impl RoundFacts<'_> {
     /// What a node that is under way does, in words that follow `pve2 is`.
     pub(super) fn describe_activity(&self, progress: &NodeProgress) -> &'static str {
         let under_way = self.node_under_way().filter(|(case, ..)| case.node == progress.node);
-        let work = under_way.and_then(|(case, ..)| case.active_helper_work());
+        let work = under_way.and_then(|(case, ..)| case.work.as_ref());
         let has_not_begun = work.is_some_and(|work| work.stage == WorkStage::NotBegun);
         match under_way.and_then(|(case, ..)| current_step(case)) {
             Some(NodeStep::Job | NodeStep::Reboot) if has_not_begun => "waiting",
