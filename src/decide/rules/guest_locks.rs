@@ -51,6 +51,13 @@ pub(crate) fn guest_locked_wait(id: GuestId, guest: &Guest, lock: &str, view: &D
     GuestWait::GuestLocked { guest: id, lock: lock.to_owned(), kind, node, has_no_task }.into()
 }
 
+/// When the last backup or snapshot that may have locked the guest ended; `now` while one runs.
+pub(crate) fn find_end_of_locking_tasks(now: Time, id: GuestId, detail: &NodeDetail) -> Option<Time> {
+    let locking = detail.tasks.iter().filter(|task| task.kind == "vzdump" || task.kind.ends_with("snapshot"));
+    let of_guest = locking.filter(|task| task.guest.is_none_or(|guest| guest == id));
+    of_guest.map(|task| task.ended.as_ref().map_or(now, |end| end.at)).max()
+}
+
 /// The backup of a stopped VM runs it paused, and stops it before the lock ends. Proxmox lists it as running meanwhile.
 pub(crate) fn may_run_only_for_backup(kind: GuestKind, lock: Option<&str>) -> bool {
     kind == GuestKind::Qemu && lock == Some("backup")

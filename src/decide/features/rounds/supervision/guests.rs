@@ -48,8 +48,9 @@ pub(super) fn judge_guests(
             }
         }
 
-        // A backup also starts a stopped VM, without running it.
-        if status.power == PowerState::Running && (earlier.is_some() || status.lock.is_none()) {
+        // A backup starts a stopped VM without running it, and keeps the process of one that shuts down meanwhile.
+        let keeps_running = earlier.is_some() && status.qemu.as_deref().is_none_or(|state| state == "running");
+        if status.power == PowerState::Running && (keeps_running || status.lock.is_none()) {
             running.insert(*id, current);
         }
     }

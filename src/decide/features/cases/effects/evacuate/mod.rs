@@ -352,7 +352,7 @@ fn evacuate_guest(
         Migratability::Ha => {
             record_guest_debt(context, id, guest, &home);
             resume_if_frozen(context, id, guest)?;
-            track_guest_move_by_ha(context, id, &home).map_or(Err(on_node), Err)
+            track_guest_move_by_ha(context, id, guest, &home).map_or(Err(on_node), Err)
         }
         // The guest or the policy has changed since the drain began.
         Migratability::Move(how) if lacks_consent && how != MoveMethod::Offline => {

@@ -15,12 +15,18 @@ use super::most_important_wait;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::owner_stops::{SHUTDOWN_SETTLE_TIME, last_shutdown_error};
 use crate::features::cases::effects::moves::guest::{record_guest_debt, set_guest_location};
+use crate::rules::guest_locks::{find_end_of_locking_tasks, guest_locked_wait};
 use crate::rules::ha::is_moved_by_ha;
 use crate::rules::migration_tasks::migration_tasks;
 use crate::view::Reading;
 
 /// Journals when HA moves the guest. Returns a wait if HA silently does nothing or keeps retrying.
-pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, home: &NodeName) -> Option<Wait> {
+pub(super) fn track_guest_move_by_ha(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    home: &NodeName,
+) -> Option<Wait> {
     let ha = context.view.ha_status().if_known("the drain still waits for the guest")?;
     let service = ha.services.get(&id)?;
     let debt = context.case.owed.guests.get(&id)?.clone();
@@ -36,12 +42,23 @@ pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, hom
         return Some(HaWait::HaGuestInError { guest: id, state: service.state.clone() }.into());
     }
 
+    let detail = context.view.node_detail(home).if_known("HA's time-out holds without the tasks");
+    let locked_until = detail.and_then(|detail| find_end_of_locking_tasks(context.view.now, id, detail));
+    if let Some(lock) = guest.lock.as_deref().filter(|lock| *lock != "migrate")
+        && locked_until == Some(context.view.now)
+    {
+        return Some(guest_locked_wait(id, guest, lock, context.view));
+    }
+
+    // HA can move neither a frozen guest nor a locked one, so its time and tries count from the end of that.
+    let resumed_at = context.last_attempt(&StepKey::Resume(id)).map(|attempt| attempt.at);
+    let movable_since = [resumed_at, locked_until].into_iter().flatten().fold(context.case.phase.since(), Time::max);
+
     let is_ha_trying = is_on_its_way || service.command;
-    let has_timed_out = has_ha_move_timed_out(context, id, &debt.at, is_ha_trying);
+    let has_timed_out = has_ha_move_timed_out(context, id, &debt.at, movable_since, is_ha_trying);
 
     // Failed tasks show a stuck guest sooner than the time-out does, and give the reason.
-    let since = no_earlier_than_resume(context, id, context.case.phase.since());
-    let tasks = migration_tasks(id, home, since, context.view).if_known("the time-out still finds a stuck guest");
+    let tasks = migration_tasks(id, home, movable_since, context.view).if_known("the time-out finds a stuck guest too");
     if let Some(tasks) = tasks
         && let Some((_, error)) = tasks.last_failure
     {
@@ -53,28 +70,25 @@ pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, hom
     has_timed_out.then_some(HaWait::HaStuck { guest: id, why: None }.into())
 }
 
-fn has_ha_move_timed_out(context: &CaseContext, id: GuestId, location: &GuestLocation, is_ha_trying: bool) -> bool {
+fn has_ha_move_timed_out(
+    context: &CaseContext,
+    id: GuestId,
+    location: &GuestLocation,
+    movable_since: Time,
+    is_ha_trying: bool,
+) -> bool {
     // HA retries a stuck guest again and again, so another try does not end the wait.
     let was_stuck = matches!(&context.case.wait, Some(Wait::Ha(HaWait::HaStuck { guest, .. })) if *guest == id);
     if is_ha_trying && !was_stuck {
         return false;
     }
 
-    let since = match location {
-        GuestLocation::Leaving { since, .. } => *since,
-        // Start HA's time-out no earlier than this phase. HA maintenance may have been set long before, while the guest
-        // has only just come back to the node.
-        _ => {
-            let phase_began = context.case.phase.since();
-            context.case.owed.maintenance.as_ref().map_or(phase_began, |debt| debt.since.max(phase_began))
-        }
+    let requested_at = match location {
+        GuestLocation::Leaving { since, .. } => Some(*since),
+        _ => context.case.owed.maintenance.as_ref().map(|debt| debt.since),
     };
-    age_at(context.view.now, no_earlier_than_resume(context, id, since)) > context.view.rules.limits.ha_stuck_after.0
-}
-
-/// A frozen guest cannot be moved, so HA's time and tries count from when the guest was resumed.
-fn no_earlier_than_resume(context: &CaseContext, id: GuestId, since: Time) -> Time {
-    context.last_attempt(&StepKey::Resume(id)).map_or(since, |attempt| attempt.at.max(since))
+    let since = requested_at.map_or(movable_since, |at| at.max(movable_since));
+    age_at(context.view.now, since) > context.view.rules.limits.ha_stuck_after.0
 }
 
 /// Shuts down the HA guests that the plan allows to stop. This comes before HA maintenance, in which HA would move them.
