@@ -17,7 +17,8 @@ static CHANGING_PARTS: LazyLock<Regex> = LazyLock::new(|| {
         r"\d{4}-\d\d-\d\d",
         r"\d\d:\d\d(:\d\d)?",
         r"\b(\d+[dhms])+\b",
-        r"\b\d+ (min|s)\b",
+        // A line may be wrapped before the unit.
+        r"\b\d+\s+(min|s)\b",
         r"\b[0-9a-f]{12}\b",
         r"pitlane \d+\.\d+\.\d+",
         r"\d+ pass, \d+ n/a",
@@ -61,6 +62,7 @@ fn screens_may_differ_only_in_times_and_in_the_order_of_progress() {
     let words = list_stable_words;
     let screen = "10:00:01  301 is back within 5s.\n10:00:02  302 is back.\nDone.";
     assert_eq!(words(screen), words("11:30:00  302 is back.\n11:30:09  301 is back within 1m4s.\nDone."));
+    assert_eq!(words("It took 13 s;\n  none failed."), words("It took 9\n  s; none failed."));
     assert_ne!(words(screen), words("10:00:01  301 is back within 5s.\nDone."));
     assert_ne!(words(screen), words(&screen.replace("302", "303")));
 }
