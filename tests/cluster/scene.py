@@ -6,6 +6,7 @@ from typing import Any
 from admission import Survey
 from cluster import Cluster, Task, map_at_once
 from judging import NotRun, expect, narrate, wait_until
+from node.system import VM_MEMORY_MIB
 from operator_host import OperatorHost
 
 
@@ -19,6 +20,9 @@ class Guest:
     # Of the data that the guest must have.
     checksum: str = ""
     ignores_shutdown: bool = False
+    memory_mib: int = VM_MEMORY_MIB
+    # A file on its node that a VM boots in place of the suite's boot sector.
+    image: str | None = None
 
 
 class Scene:
@@ -56,6 +60,7 @@ class Scene:
                 guest.checksum = self.cluster.call(guest.home, "create_container", **settings)
             else:
                 settings |= {"use_kvm": self.survey.has_virtualization, "ignores_shutdown": guest.ignores_shutdown}
+                settings |= {"memory_mib": guest.memory_mib, "image": guest.image}
                 guest.checksum = self.cluster.call(guest.home, "create_vm", **settings)
             if guest.has_ha:
                 self.cluster.call(guest.home, "add_to_ha", guest=guest.id)

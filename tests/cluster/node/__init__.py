@@ -4,7 +4,7 @@ import json
 import sys
 
 # `state` is asked every second, so the others are loaded only if it lacks the function.
-MODULES = ("state", "guests", "changes", "removal", "timing")
+MODULES = ("state", "guests", "changes", "removal", "timing", "load")
 
 
 def serve_request() -> None:

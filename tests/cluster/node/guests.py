@@ -28,16 +28,17 @@ def create_pool() -> None:
     run("pveum", "pool", "add", NAME, "--comment", "made and removed by tests/cluster/run")
 
 
-def create_vm(guest: int, storage: str, bridge: str | None, use_kvm: bool, ignores_shutdown: bool) -> str:
-    """Starts it, and returns the checksum of its disk."""
+def create_vm(guest: int, storage: str, bridge: str | None, use_kvm: bool, ignores_shutdown: bool, memory_mib: int,
+              image: str | None) -> str:
+    """Starts it, and returns the checksum of its disk. That does not hold for an `image`."""
     boot_sector = DEAF_BOOT_SECTOR if ignores_shutdown else BOOT_SECTOR
     data = boot_sector + os.urandom(DISK_BYTES - len(boot_sector))
-    with tempfile.NamedTemporaryFile(suffix=".raw") as image:
-        pathlib.Path(image.name).write_bytes(data)
+    with tempfile.NamedTemporaryFile(suffix=".raw") as own_image:
+        pathlib.Path(own_image.name).write_bytes(data)
         network = ["--net0", f"virtio,bridge={bridge}"] if bridge else []
-        run("qm", "create", guest, "--name", f"{NAME}-{guest}", "--pool", NAME, "--onboot", 1, "--memory", 64, "--kvm", int(use_kvm),
-            "--scsihw", "virtio-scsi-pci", "--scsi0", f"{storage}:0,import-from={image.name}", "--boot", "order=scsi0", "--tablet", 0,
-            *network)
+        run("qm", "create", guest, "--name", f"{NAME}-{guest}", "--pool", NAME, "--onboot", 1, "--memory", memory_mib,
+            "--kvm", int(use_kvm), "--scsihw", "virtio-scsi-pci", "--scsi0", f"{storage}:0,import-from={image or own_image.name}",
+            "--boot", "order=scsi0", "--tablet", 0, *network)
     run("qm", "start", guest)
     return hashlib.sha256(data).hexdigest()
 

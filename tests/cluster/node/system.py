@@ -12,6 +12,7 @@ from typing import Any
 FIRST_ID = 987000
 FIRST_COPY_ID = 987090
 LAST_ID = 987099
+VM_MEMORY_MIB = 64
 NAME = "cluster-suite"
 NODE = socket.gethostname().partition(".")[0]
 PVE = pathlib.Path("/etc/pve")
