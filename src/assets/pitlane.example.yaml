@@ -184,7 +184,7 @@ packing:
   # hugepages: {pve1: 96GiB}        # memory that nodes reserve as huge pages
   # every_node_offers: [/dev/dri]   # guest settings and paths that work on every node
   # slots_out: 3                    # migrations at once from one node
-  # slots_in: 2                     # migrations at once to one node
+  # slots_in: 2                     # migrations at once to one node; unless set, slots_out on the way back
   # nic_mbps: 10000                 # the migration network; default: as measured, or 1000
   # nics_mbps: {pve4: 25000}        # nodes with another speed
   n_plus_one: preferred             # required, preferred (warns) or off

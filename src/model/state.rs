@@ -288,6 +288,9 @@ pub struct DisplayState {
     /// Why nodes count as out that are online, and that no case has taken out.
     #[serde(skip)]
     pub out_causes: BTreeMap<NodeName, NodeOutCause>,
+    /// How long the migration of each moving guest is expected to take. The loop polls more often near its end.
+    #[serde(skip)]
+    pub migration_times: BTreeMap<GuestId, Period>,
     pub faults: Vec<Fault>,
     /// The faults that closed cases have handled. A fault is listed for as long as it remains stored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -15,6 +15,15 @@ use pitlane_model::seen::{PortError, Seen};
 pub trait CephPort: Send + Sync {
     /// Observes Ceph. The monitors' quorum is read first, in the same poll as everything else.
     async fn observe_ceph(&self, avoid: &BTreeSet<NodeName>) -> Seen<CephView>;
+    /// Observes Ceph, and asks in the same client whether `osds` may stop together. Only a yes is returned; without one,
+    /// the question has to be asked by itself.
+    async fn observe_ceph_with_approval(
+        &self,
+        _osds: &BTreeSet<OsdId>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> (Seen<CephView>, Option<OkToStop>) {
+        (self.observe_ceph(avoid).await, None)
+    }
     /// Asks `osd ok-to-stop` for all OSDs of the host together, as listed in the OSD tree.
     async fn check_host_ok_to_stop(
         &self,

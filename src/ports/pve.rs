@@ -192,9 +192,6 @@ pub trait PvePort: Send + Sync {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<ListedPackages, PortError>;
 
-    /// Lists the node's running tasks, in one cheap call. The loop polls this between turns to wake up early.
-    async fn read_active_tasks(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError>;
-
     /// Reads HA's status in one call, without asking for quorum. It serves only to wake the loop.
     async fn read_ha_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HaView, PortError>;
 

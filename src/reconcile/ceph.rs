@@ -74,11 +74,17 @@ pub(super) async fn observe_ceph(
     let questions_about = |view: &Seen<CephView>| list_stop_questions(view, read_plan, state, shortcuts);
 
     // One after the other, two slow answers would make the first too old. So the questions are taken from the last view.
-    let expected_questions = questions_about(&previous.ceph);
+    let mut expected_questions = questions_about(&previous.ceph);
     if expected_questions.is_empty() && may_reuse_view(previous, shortcuts, ports.clock.now()) {
         return CephReadings { ceph: previous.ceph.clone(), is_reused: true, ..CephReadings::default() };
     }
-    let (view, mut answers) = tokio::join!(biased; read_view(ceph, avoid), ask_stop_questions(ceph, expected_questions, &previous.ceph, avoid));
+    let shared_question = expected_questions.extract_if(.., |question| is_yes_expected(question, previous)).next();
+    let ((view, approval), mut answers) = tokio::join!(
+        biased;
+        read_view_with_approval(ceph, shared_question, avoid),
+        ask_stop_questions(ceph, expected_questions, &previous.ceph, avoid)
+    );
+    answers.extend(approval);
 
     let mut questions = questions_about(&view);
     answers.retain(|question, _| questions.remove(question));
@@ -92,6 +98,27 @@ pub(super) async fn observe_ceph(
         };
     }
     readings
+}
+
+/// Only such a question shares the view's client. A no has to be asked again, and no answer would hold up the view.
+fn is_yes_expected(question: &StopQuestion, previous: &Observed) -> bool {
+    let last_answer = match &question.subject {
+        StopSubject::Host(host) => previous.ok_to_stop.get(host),
+        StopSubject::DisksOfNode(node) => previous.may_stop.get(node),
+    };
+    !question.osds.is_empty() && last_answer.is_none_or(|seen| seen.last_value().is_some_and(|answer| answer.ok))
+}
+
+async fn read_view_with_approval(
+    ceph: &dyn CephPort,
+    question: Option<StopQuestion>,
+    avoid: &BTreeSet<NodeName>,
+) -> (Seen<CephView>, Option<(StopQuestion, Seen<OkToStop>)>) {
+    let Some(question) = question else { return (read_view(ceph, avoid).await, None) };
+    let reading = TimeLimit::OF_SOURCE.wait_for("Ceph", ceph.observe_ceph_with_approval(&question.osds, avoid)).await;
+    let (view, approval) = reading.unwrap_or_else(|late| (late.into(), None));
+    let answer = approval.zip(view.observed_at()).map(|(yes, at)| (question, Seen::known(yes, at)));
+    (view, answer)
 }
 
 /// There are none without a view, which also shows that the monitors have quorum. Ceph would say yes without it.

@@ -1,28 +1,26 @@
 //! Wakes the loop when a drain or a return can go on: a guest's task has ended, or HA has changed its state.
 //!
-//! The poll decides nothing, so one that fails costs only the seconds until the next turn. It takes one call for each
-//! node with a task and one for HA, where a turn takes dozens.
+//! The poll decides nothing, so one that fails costs only the seconds until the next turn. It takes one call for the
+//! tasks and one for HA, where a turn takes dozens. Any member answers both from its own memory, and passes neither on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use futures::future::join_all;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{HaView, PveTask};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::step::Step;
-use pitlane_model::time::{Time, is_within_last};
+use pitlane_model::time::{Period, Time, age_at, is_within_last};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::Wait;
 use pitlane_ports::PvePort;
 use tokio::time::timeout;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Each poll is a line in a node's access log, and a second matters little beside a long migration.
-const SLOW_POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// A minute of polls.
-const FRUITLESS_FAST_POLLS_MAX: u32 = 240;
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL_NEAR_END: Duration = Duration::from_millis(250);
+/// A second matters little beside a longer migration.
+const SHORT_MIGRATION_MAX: Duration = Duration::from_secs(60);
 /// The timeout of one poll: longer than a member needs to answer, shorter than the interval between turns.
 const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 /// A working HA reacts to a step or to the end of a task within four of its rounds, which take ten seconds each.
@@ -36,7 +34,10 @@ pub(super) struct ChangeWatch {
     ha: Option<HaView>,
     /// The last turn that took a step or found a task to watch.
     active_at: Option<Time>,
-    polls_since_change: u32,
+    /// As the last turn has expected them.
+    migration_times: BTreeMap<GuestId, Period>,
+    /// Whether the last poll saw a migration that is about to end.
+    is_end_near: bool,
     avoid: BTreeSet<NodeName>,
 }
 
@@ -54,11 +55,13 @@ impl ChangeWatch {
         }
         self.avoid = cases.iter().filter(|case| case.is_holding_node()).map(|case| case.node.clone()).collect();
 
+        self.migration_times.clone_from(&snapshot.display.migration_times);
+
         let nodes = &snapshot.observed.pve.nodes;
         let mut earlier = std::mem::take(&mut self.busy_guests);
         for (node, detail) in nodes.iter().filter_map(|(node, seen)| Some((node, seen.last_value()?))) {
             let mut guests = earlier.remove(node).unwrap_or_default();
-            guests.extend(list_busy_guests(&detail.tasks));
+            guests.extend(list_busy_guests(&detail.tasks, node));
             self.busy_guests.insert(node.clone(), guests);
         }
         for (guest, node) in successful_steps.iter().filter_map(|step| step.action.guest_task()) {
@@ -85,32 +88,39 @@ impl ChangeWatch {
         self.busy_guests.is_empty() && self.ha.is_none()
     }
 
-    /// `None` if there is nothing to poll.
-    pub(super) fn poll_interval(&self) -> Option<Duration> {
-        let interval =
-            if self.polls_since_change < FRUITLESS_FAST_POLLS_MAX { POLL_INTERVAL } else { SLOW_POLL_INTERVAL };
-        (!self.is_idle()).then_some(interval)
+    /// The time from the last poll to the next.
+    pub(super) fn poll_interval(&self) -> Duration {
+        if self.is_end_near { POLL_INTERVAL_NEAR_END } else { POLL_INTERVAL }
     }
 
     /// Polls once, and returns whether a turn is due.
-    pub(super) async fn poll_for_change(&mut self, pve: &dyn PvePort) -> bool {
-        let avoid = &self.avoid;
-        let task_reads = self.busy_guests.keys().cloned().map(|node| async move {
-            let tasks = timeout(POLL_TIMEOUT, pve.read_active_tasks(&node, avoid)).await;
-            (node, tasks)
-        });
-        let (task_lists, ha) = tokio::join!(join_all(task_reads), self.read_ha_if_watched(pve));
+    pub(super) async fn poll_for_change(&mut self, pve: &dyn PvePort, now: Time) -> bool {
+        let (tasks, ha) = tokio::join!(self.read_tasks_if_watched(pve), self.read_ha_if_watched(pve));
+        let has_ha_changed = ha.is_some_and(|ha| self.record_ha_status(ha));
 
-        let mut has_changed = ha.is_some_and(|ha| self.record_ha_status(ha));
-        for (node, tasks) in task_lists {
-            if let (Ok(Ok(tasks)), Some(before)) = (tasks, self.busy_guests.get_mut(&node)) {
-                let now = list_busy_guests(&tasks);
-                has_changed |= !before.is_subset(&now);
-                *before = now;
-            }
+        self.is_end_near = tasks.iter().flatten().filter(|task| task.is_migration()).any(|task| {
+            let expected = task.guest.and_then(|guest| self.migration_times.get(&guest));
+            expected.is_some_and(|expected| is_near_end(age_at(now, task.started), expected.0))
+        });
+        tasks.is_some_and(|tasks| self.record_running_tasks(&tasks)) || has_ha_changed
+    }
+
+    async fn read_tasks_if_watched(&self, pve: &dyn PvePort) -> Option<Vec<PveTask>> {
+        if self.busy_guests.is_empty() {
+            return None;
         }
-        self.polls_since_change = if has_changed { 0 } else { self.polls_since_change.saturating_add(1) };
-        has_changed
+        timeout(POLL_TIMEOUT, pve.read_running_tasks(&self.avoid)).await.ok()?.ok()
+    }
+
+    /// Returns whether a watched task has ended.
+    fn record_running_tasks(&mut self, tasks: &[PveTask]) -> bool {
+        let mut has_task_ended = false;
+        for (node, before) in &mut self.busy_guests {
+            let now = list_busy_guests(tasks, node);
+            has_task_ended |= !before.is_subset(&now);
+            *before = now;
+        }
+        has_task_ended
     }
 
     async fn read_ha_if_watched(&self, pve: &dyn PvePort) -> Option<HaView> {
@@ -128,11 +138,17 @@ impl ChangeWatch {
     }
 }
 
-fn list_busy_guests(tasks: &[PveTask]) -> BTreeSet<GuestId> {
+/// Migrations take between four fifths and five quarters of their expected time, give or take a second.
+fn is_near_end(elapsed: Duration, expected: Duration) -> bool {
+    let earliest = expected.mul_f64(0.8).saturating_sub(POLL_INTERVAL);
+    expected <= SHORT_MIGRATION_MAX && (earliest..=expected.mul_f64(1.25) + POLL_INTERVAL).contains(&elapsed)
+}
+
+fn list_busy_guests(tasks: &[PveTask], node: &NodeName) -> BTreeSet<GuestId> {
     let switches_guest =
         |task: &PveTask| matches!(task.kind.as_str(), "qmstart" | "vzstart" | "qmshutdown" | "vzshutdown");
     let watched = tasks.iter().filter(|task| task.is_running() && (task.is_migration() || switches_guest(task)));
-    watched.filter_map(|task| task.guest).collect()
+    watched.filter(|task| task.node == *node).filter_map(|task| task.guest).collect()
 }
 
 fn is_waiting_for_ha(case: &Case) -> bool {
@@ -147,6 +163,15 @@ mod tests {
     use pitlane_model::observed::HaService;
 
     use super::*;
+
+    #[test]
+    fn only_the_last_seconds_of_a_short_migration_are_polled_quickly() {
+        let cases = [(5, 20, false), (15, 20, true), (26, 20, true), (27, 20, false), (600, 600, false)];
+        for (elapsed, expected, is_near) in cases {
+            let found = is_near_end(Duration::from_secs(elapsed), Duration::from_secs(expected));
+            assert_eq!(found, is_near, "{elapsed} of {expected} s");
+        }
+    }
 
     #[test]
     fn a_change_of_ha_wakes_the_loop_once() {

@@ -33,6 +33,8 @@ struct Readings {
     surveys_of_verdicts: BTreeMap<NodeName, NodeSurvey>,
     /// What the latest verdict has read of Proxmox.
     view_of_verdict: Option<PveView>,
+    /// It tells the drain's first turn which OSDs to ask about. That turn reads Ceph again.
+    ceph_of_verdict: Seen<CephView>,
     renewed: Option<RenewedReadings>,
 }
 
@@ -47,6 +49,7 @@ impl KeptReadings {
     pub(crate) fn keep_readings_of_verdict(&self, node: &NodeName, observed: &Observed) {
         let mut readings = self.0.lock_ignoring_poison();
         readings.view_of_verdict = Some(observed.pve.clone());
+        readings.ceph_of_verdict = observed.ceph.clone();
 
         let surveys = &mut readings.surveys_of_verdicts;
         surveys.retain(|_, survey| age_at(observed.at, survey.asked_at) < survey::REREAD_AFTER);
@@ -71,6 +74,7 @@ impl KeptReadings {
                     && view.first.observed_at() > previous.pve.first.observed_at()
                 {
                     previous.pve = PveView { token: previous.pve.token.clone(), ..view };
+                    previous.ceph = std::mem::take(&mut readings.ceph_of_verdict);
                 }
             }
         }
@@ -127,7 +131,7 @@ impl Reconciler {
         let state = &snapshot.state;
         let read_plan = &pitlane_decide::plan_reads(state);
         let previous = &*self.readings.add_to(&snapshot.observed, state);
-        let shortcuts = &ReadShortcuts::for_turn(state, read_plan, previous, true);
+        let shortcuts = &ReadShortcuts::for_turn(state, read_plan, previous, true, ports.clock.now());
         // A reading that the turns have yet to make would be made twice.
         let is_surveyed = read_plan.surveys.iter().all(|node| snapshot.observed.surveys.contains_key(node));
         if !shortcuts.may_reuse_guests() || !is_surveyed {

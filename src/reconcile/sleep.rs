@@ -95,7 +95,8 @@ impl Reconciler {
 
     /// Polls the tasks and HA once, and returns whether a turn is due.
     pub async fn poll_for_change(&self) -> bool {
-        self.change_watch.lock().await.poll_for_change(self.current_inputs().ports.pve.as_ref()).await
+        let ports = &self.current_inputs().ports;
+        self.change_watch.lock().await.poll_for_change(ports.pve.as_ref(), ports.clock.now()).await
     }
 
     fn record_heartbeat(&self, max_gap: Duration) {
@@ -115,16 +116,17 @@ impl Reconciler {
         self.record_heartbeat(Duration::MAX);
         // Use a fixed deadline, so that polling a node that does not answer cannot lengthen the pause.
         let end = tokio::time::Instant::now() + pause;
-        let poll_interval = self.change_watch.lock().await.poll_interval().filter(|_| !pause.is_zero());
+        let is_polling = !pause.is_zero() && self.has_something_to_watch().await;
         loop {
             let inputs = self.current_inputs();
             inputs.ports.meter.record_idle_tick();
-            let next_poll = end.min(tokio::time::Instant::now() + poll_interval.unwrap_or(HEARTBEAT_INTERVAL));
-            if poll_interval.is_some() && tokio::time::timeout_at(end, self.poll_for_change()).await == Ok(true) {
+            let polled_at = tokio::time::Instant::now();
+            if is_polling && tokio::time::timeout_at(end, self.poll_for_change()).await == Ok(true) {
                 return;
             }
 
-            tokio::time::sleep_until(next_poll).await;
+            let interval = if is_polling { self.change_watch.lock().await.poll_interval() } else { HEARTBEAT_INTERVAL };
+            tokio::time::sleep_until(end.min(polled_at + interval)).await;
             self.record_heartbeat(heartbeat::SUSPENDED_AFTER);
             if tokio::time::Instant::now() >= end || inputs.ports.clock.needs_comparison_with_member_clocks() {
                 return;

@@ -16,7 +16,7 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::Step;
 use pitlane_model::time::{Period, Time, is_within_last};
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::wait::RepairWait;
+use pitlane_model::wait::{GuestWait, RepairWait, Wait};
 use pitlane_ports::CommitError;
 use tracing::{error, info, warn};
 
@@ -124,9 +124,10 @@ impl Reconciler {
         let scope = self.command_scope();
         let mut read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(state), &state.requests);
         let has_just_advanced = last_turn.turn_interval.0.is_zero() && last_turn.turn_at != Time::MIN;
-        let is_work_advancing = has_just_advanced || self.has_something_to_watch().await;
+        let is_work_advancing =
+            has_just_advanced || state.cases.iter().any(awaits_sign_of_life) || self.has_something_to_watch().await;
         let previous = self.readings.add_to(&last_turn.observed, state);
-        let mut shortcuts = ReadShortcuts::for_turn(state, &read_plan, &previous, is_work_advancing);
+        let mut shortcuts = ReadShortcuts::for_turn(state, &read_plan, &previous, is_work_advancing, ports.clock.now());
 
         let just_read = reused_guests::list_guests_just_read_for_drain(&previous, state, ports.clock.now());
         read_plan.skipped_guests = &just_read - &read_plan.guests;
@@ -263,6 +264,10 @@ fn with_slow_lists_kept(observed: &Observed, previous: &Observed) -> Observed {
 fn may_abandon_turn(state: &StoredState) -> bool {
     let awaits_work_order = |case: &Case| case.wait == Some(RepairWait::WorkOrderPending.into());
     state.requests.is_empty() && !state.cases.iter().any(awaits_work_order)
+}
+
+fn awaits_sign_of_life(case: &Case) -> bool {
+    matches!(case.wait, Some(Wait::Guest(GuestWait::SignOfLifeAwaited { .. })))
 }
 
 fn opens_case(decision: &TurnDecision, state: &StoredState) -> bool {

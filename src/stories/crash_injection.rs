@@ -217,10 +217,6 @@ impl PvePort for CrashingPorts {
         self.ports.read_node_workload(node, avoid).await
     }
 
-    async fn read_active_tasks(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
-        self.ports.read_active_tasks(node, avoid).await
-    }
-
     async fn read_ha_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HaView, PortError> {
         self.ports.read_ha_status(avoid).await
     }

@@ -1,10 +1,12 @@
 //! Tests which member is asked about Ceph, and what its failures mean, with a script in place of ssh.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::sync::Arc;
 
 use pitlane::adapters::ceph::{CephClient, CephThroughHelper, CephTimeouts};
 use pitlane::adapters::helper::HelperConfig;
+use pitlane::model::ids::OsdId;
 use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::{PortError, Seen};
 use pitlane::model::step::StepOutcome;
@@ -63,6 +65,28 @@ async fn a_poll_is_one_call_to_the_member_that_answered_last() {
 
         assert_eq!(members.ceph.observe_ceph(&[].into()).await, expected, "{failure}");
         assert_eq!(members.take_calls(""), [format!("192.0.2.2: {POLL}")], "{failure}");
+    }
+}
+
+#[tokio::test]
+async fn a_poll_gets_cephs_yes_in_the_same_call_and_loses_nothing_without_one() {
+    let osds = BTreeSet::from([OsdId(0), OsdId(1)]);
+    let answer = |ok| format!(r#"echo '{{"ok_to_stop":{ok},"osds":[0,1],"num_ok_pgs":33,"num_not_ok_pgs":0}}'"#);
+    let poll_then = |last: &str| format!("*ok-to-stop*) verb=${{verb% *}}; cat ${{verb#* }}; {last};;");
+    for (exceptions, is_approved) in [
+        (poll_then(&answer(true)), true),
+        (poll_then(&answer(false)), false),
+        (poll_then("echo Error EBUSY >&2"), false),
+        ("*ok-to-stop*) exit 2;;".to_owned(), false),
+    ] {
+        let members = Members::new(&exceptions);
+        members.ceph.observe_ceph_with_approval(&osds, &[].into()).await;
+        members.take_calls("");
+
+        let (view, approval) = members.ceph.observe_ceph_with_approval(&osds, &[].into()).await;
+        assert!(view.last_value().is_some(), "{exceptions}: {view:?}");
+        assert_eq!(approval.is_some(), is_approved, "{exceptions}");
+        assert_eq!(members.take_calls("").len(), 1, "{exceptions}");
     }
 }
 

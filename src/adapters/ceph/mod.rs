@@ -13,6 +13,7 @@ mod command;
 mod crashes;
 mod error;
 mod hosts;
+mod ok_to_stop;
 mod pools;
 mod rights;
 mod runner;
@@ -23,12 +24,14 @@ mod wire;
 mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
 pub use command::CephCommand;
 pub use error::CephError;
+use ok_to_stop::parse_ok_to_stop;
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::finished_nodes::CephCrash;
@@ -40,11 +43,11 @@ pub use runner::{CephOutput, CephProgram, CephRunner};
 use serde::de::DeserializeOwned;
 pub use through_helper::CephThroughHelper;
 use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, timeout_at};
 use tracking::{NooutTracker, machine_by_daemon_name, unlocated_daemon_addresses_by_kind};
 use wire::{
-    CephStatusResponse, FsDumpResponse, MgrDumpResponse, OkToStopResponse, OsdDumpResponse, QuorumStatusResponse,
-    RawCrushRule, RawDaemonMetadata, RawOsdMetadata,
+    CephStatusResponse, FsDumpResponse, MgrDumpResponse, OsdDumpResponse, QuorumStatusResponse, RawCrushRule,
+    RawDaemonMetadata, RawOsdMetadata,
 };
 
 /// Deadlines for calls to Ceph.
@@ -90,6 +93,8 @@ pub struct CephClient {
     /// Allows one change of `noout` at a time. A cluster stop asks for all hosts at once, and their reads would
     /// otherwise use up the time before the first write.
     noout_permit: Semaphore,
+    /// The helper has refused a poll that includes `ok-to-stop`, so it is not asked for one again.
+    is_shared_question_refused: AtomicBool,
     map_cache: Mutex<Option<MapCache>>,
     daemon_host_cache: Mutex<Option<DaemonHostCache>>,
     noout_tracker: Mutex<NooutTracker>,
@@ -158,6 +163,7 @@ impl CephClient {
             call_permit: Semaphore::new(CALLS_AT_ONCE),
             latest_view: tokio::sync::Mutex::default(),
             noout_permit: Semaphore::new(1),
+            is_shared_question_refused: AtomicBool::default(),
             map_cache: Mutex::new(None),
             daemon_host_cache: Mutex::new(None),
             noout_tracker: Mutex::default(),
@@ -245,9 +251,69 @@ impl CephClient {
         before_status.chain(MAP_COMMANDS).collect()
     }
 
-    async fn read_view(&self, avoid: &BTreeSet<NodeName>) -> Result<CephView, CephError> {
+    /// Runs the commands of a poll, and then `question`, in one client.
+    async fn prefetch_poll(
+        &self,
+        question: Option<CephCommand>,
+        scope: CallScope<'_>,
+    ) -> Result<PrefetchedAnswers, CephError> {
+        let commands = self.list_commands_of_poll();
+        if let Some(question) = question.filter(|_| !self.is_shared_question_refused.load(Ordering::Relaxed)) {
+            match self.prefetch_answers(&[commands.as_slice(), &[question]].concat(), scope).await {
+                Err(CephError::Helper(PortError::NotConfigured(_))) => {
+                    self.is_shared_question_refused.store(true, Ordering::Relaxed)
+                }
+                answers => return answers,
+            }
+        }
+        self.prefetch_answers(&commands, scope).await
+    }
+
+    /// Returns a view, and Ceph's yes if the same client has got one for `osds`.
+    async fn observe_and_ask(
+        &self,
+        osds: Option<&BTreeSet<OsdId>>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> (Seen<CephView>, Option<OkToStop>) {
+        // Callers that have waited together share the next reading.
+        let asked = std::time::Instant::now();
+        let mut latest = self.latest_view.lock().await;
+        if let Some((_, view)) = latest.as_ref().filter(|(began, _)| *began > asked) {
+            return (view.clone(), None);
+        }
+
+        let began = std::time::Instant::now();
+        // Date the view at the start of the observation, so that its age is never understated.
+        let at = self.clock.now();
+        let (view, approval) = match self.read_view_and_approval(osds, avoid).await {
+            Ok((mut view, approval)) => {
+                self.noout_tracker.lock_ignoring_poison().update_noout_times(&mut view, at);
+                (Seen::known(view, at), approval)
+            }
+            Err(error) => (PortError::from(error).into(), None),
+        };
+        *latest = Some((began, view.clone()));
+        (view, approval)
+    }
+
+    async fn read_view_and_approval(
+        &self,
+        osds: Option<&BTreeSet<OsdId>>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<(CephView, Option<OkToStop>), CephError> {
         let scope = CallScope::new(self.timeouts.observation, avoid);
-        let mut prefetched = self.prefetch_answers(&self.list_commands_of_poll(), scope).await?;
+        let question = osds.cloned().map(CephCommand::OkToStop);
+        let mut prefetched = self.prefetch_poll(question.clone(), scope).await?;
+        let answer = question.and_then(|question| prefetched.remove(&question.command_line()));
+        let view = self.read_view(prefetched, scope).await?;
+
+        // Ceph would approve stopping OSDs that do not exist.
+        let existing = osds.filter(|osds| osds.iter().all(|id| view.osds.contains_key(id)));
+        let approval = existing.zip(answer).and_then(|(osds, answer)| parse_ok_to_stop(osds.clone(), &answer).ok());
+        Ok((view, approval))
+    }
+
+    async fn read_view(&self, mut prefetched: PrefetchedAnswers, scope: CallScope<'_>) -> Result<CephView, CephError> {
         let quorum = self.read_quorum_or_fail(&mut prefetched, scope).await?;
         let tree = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdTree, scope).await?;
         let dump: OsdDumpResponse = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdDump, scope).await?;
@@ -331,92 +397,20 @@ impl CephClient {
         *self.map_cache.lock_ignoring_poison() = keep;
         Ok(fresh)
     }
-
-    // Ceph would approve stopping OSDs that do not exist, so a host without OSDs is refused here.
-    async fn query_host_ok_to_stop(
-        &self,
-        host: &HostName,
-        view: &CephView,
-        avoid: &BTreeSet<NodeName>,
-    ) -> Result<OkToStop, CephError> {
-        let osds: BTreeSet<_> = view.osds_on_host(host).map(|(id, _)| *id).collect();
-        if osds.is_empty() {
-            return Err(CephError::InvalidRequest(format!("the tree shows no OSD on a host named {host}")));
-        }
-        self.run_ok_to_stop(osds, avoid).await
-    }
-
-    async fn query_osds_ok_to_stop(
-        &self,
-        osds: &BTreeSet<OsdId>,
-        view: &CephView,
-        avoid: &BTreeSet<NodeName>,
-    ) -> Result<OkToStop, CephError> {
-        if let Some(unknown) = osds.iter().find(|id| !view.osds.contains_key(id)) {
-            return Err(CephError::InvalidRequest(format!("the tree shows no OSD {unknown}")));
-        }
-        if osds.is_empty() {
-            return Err(CephError::InvalidRequest("no OSD is named".to_owned()));
-        }
-        self.run_ok_to_stop(osds.clone(), avoid).await
-    }
-
-    /// Ceph approves even without quorum, so the answer counts only together with a view from the same observation.
-    async fn run_ok_to_stop(&self, osds: BTreeSet<OsdId>, avoid: &BTreeSet<NodeName>) -> Result<OkToStop, CephError> {
-        let scope = CallScope::new(self.timeouts.ok_to_stop, avoid);
-        let command = CephCommand::OkToStop(osds.clone());
-        let answer = loop {
-            let answer = self.run_command(&command, scope).await?;
-            match answer.rc {
-                0 | 16 => break answer,
-                // EAGAIN: a manager has just taken over, and will know the answer shortly.
-                11 if self.timeouts.pause < scope.time_left() => sleep(self.timeouts.pause).await,
-                _ => return Err(CephError::from_output(&command.command_line(), &answer)),
-            }
-        };
-        let body: OkToStopResponse = wire::parse_output(&command, &answer.stdout)?;
-        let garbled = |why: &str| Err(CephError::BadResponse { command: command.command_line(), why: why.to_owned() });
-        if body.osds != osds.iter().map(|id| id.0).collect() {
-            return garbled("it is about other OSDs than those asked for");
-        }
-        if body.ok_to_stop != (answer.rc == 0) {
-            return garbled("its exit code and its body disagree");
-        }
-        Ok(OkToStop { asked: osds, ok: body.ok_to_stop, ok_pgs: body.num_ok_pgs, bad_pgs: body.num_not_ok_pgs })
-    }
-
-    /// Converts the result of `ok-to-stop` to an observation dated now. The result describes the moment of the last
-    /// attempt, however long the retries took.
-    fn observation_from_result(&self, result: Result<OkToStop, CephError>) -> Seen<OkToStop> {
-        match result {
-            Ok(result) => Seen::known(result, self.clock.now()),
-            Err(error) => PortError::from(error).into(),
-        }
-    }
 }
 
 #[async_trait]
 impl CephPort for CephClient {
     async fn observe_ceph(&self, avoid: &BTreeSet<NodeName>) -> Seen<CephView> {
-        // Callers that have waited together share the next reading.
-        let asked = std::time::Instant::now();
-        let mut latest = self.latest_view.lock().await;
-        if let Some((_, view)) = latest.as_ref().filter(|(began, _)| *began > asked) {
-            return view.clone();
-        }
+        self.observe_and_ask(None, avoid).await.0
+    }
 
-        let began = std::time::Instant::now();
-        // Date the view at the start of the observation, so that its age is never understated.
-        let at = self.clock.now();
-        let view = match self.read_view(avoid).await {
-            Ok(mut view) => {
-                self.noout_tracker.lock_ignoring_poison().update_noout_times(&mut view, at);
-                Seen::known(view, at)
-            }
-            Err(error) => PortError::from(error).into(),
-        };
-        *latest = Some((began, view.clone()));
-        view
+    async fn observe_ceph_with_approval(
+        &self,
+        osds: &BTreeSet<OsdId>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> (Seen<CephView>, Option<OkToStop>) {
+        self.observe_and_ask(Some(osds), avoid).await
     }
 
     async fn check_host_ok_to_stop(

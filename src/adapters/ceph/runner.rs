@@ -122,7 +122,7 @@ impl CephRunner for CephProgram {
         let limit = limit.saturating_sub(began.elapsed()) / 2;
         let lines: String = others.iter().map(|command| command.command_line() + "\n").collect();
         if let Ok(output) = run_child(self.build_invocation(limit, Vec::new(), &lines)).await {
-            answers.extend(split_batch_output(&output, others.len()));
+            answers.extend(split_batch_output(&output, others));
         }
         Ok(answers)
     }
@@ -130,9 +130,16 @@ impl CephRunner for CephProgram {
 
 /// Without a command argument, the client reads one command per line from stdin and prints each answer as one line.
 /// For a failed command it prints only an error message. The lines then cannot be assigned, so none is returned.
-pub(super) fn split_batch_output(output: &CephOutput, command_count: usize) -> Vec<CephOutput> {
+/// The exception is `ok-to-stop` as the last command, which fails whenever it says no.
+pub(super) fn split_batch_output(output: &CephOutput, commands: &[CephCommand]) -> Vec<CephOutput> {
     let lines = output.stdout.lines().filter(|line| !line.trim().is_empty());
     let answers: Vec<_> =
         lines.map(|line| CephOutput { rc: 0, stdout: line.to_owned(), stderr: String::new() }).collect();
-    if output.rc == 0 && answers.len() == command_count { answers } else { Vec::new() }
+    let is_question_unanswered = matches!(commands.last(), Some(CephCommand::OkToStop(_)))
+        && !answers.last().is_some_and(|answer| answer.stdout.contains(r#""ok_to_stop""#));
+    if output.rc == 0 && answers.len() + usize::from(is_question_unanswered) == commands.len() {
+        answers
+    } else {
+        Vec::new()
+    }
 }

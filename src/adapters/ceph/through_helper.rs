@@ -52,7 +52,7 @@ impl CephRunner for CephThroughHelper {
     ) -> Result<Vec<CephOutput>, CephError> {
         let names: Vec<String> = commands.iter().map(name_of_read).collect();
         let output = self.read_from_any_member(HelperVerb::CephRead(&names), limit, avoid).await?;
-        Ok(split_batch_output(&output, commands.len()))
+        Ok(split_batch_output(&output, commands))
     }
 
     fn checks_changes_itself(&self) -> bool {

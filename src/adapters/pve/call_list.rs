@@ -82,8 +82,7 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
     let with_local_disks = true;
     let live = QemuMigrationOptions { target: "pve2", online, with_local_disks, conntrack };
     let restart = LxcMigrationOptions { target: "pve2", restart: true, shutdown_secs_max: 60 };
-    let filter = TaskFilter { active_only: false, vmid: Some(100), since_secs: Some(1), limit: Some(5) };
-    let active = TaskFilter { active_only: true, ..filter };
+    let filter = TaskFilter { vmid: Some(100), since_secs: Some(1), limit: Some(5) };
     let mut all = vec![
         example!(api_version(), ANY_USER),
         example!(cluster_status(), AUDIT_CLUSTER),
@@ -134,7 +133,6 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         example!(node_machines(NODE), ANY_USER),
         example!(node_storages(NODE), LIST_STORAGES),
         example!(node_tasks(NODE, &filter), LIST_NODE_TASKS),
-        example!(node_tasks(NODE, &active), LIST_NODE_TASKS),
         example!(task_log(&upid, 0, 50), LIST_NODE_TASKS),
         example!(cancel_task(&upid), "anybody for its own"),
         example!(migrate_qemu(NODE, VMID, &live), MIGRATE_GUEST),

@@ -327,8 +327,6 @@ pub(crate) fn stop_guest(at: GuestOnNode<'_>, overrules_shutdown: bool) -> PveCa
 /// otherwise omits running tasks.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TaskFilter {
-    /// Lists only running tasks.
-    pub active_only: bool,
     pub vmid: Option<u32>,
     /// Lists only tasks that started at or after this Unix time, by the node's clock.
     pub since_secs: Option<i64>,
@@ -337,7 +335,7 @@ pub struct TaskFilter {
 
 pub fn node_tasks(node: &str, filter: &TaskFilter) -> PveCall<Vec<TaskRow>> {
     PveCall::on_node(Method::GET, node, &["tasks"])
-        .with_param("source", if filter.active_only { "active" } else { "all" })
+        .with_param("source", "all")
         .with_optional_param("vmid", filter.vmid)
         .with_optional_param("since", filter.since_secs)
         .with_optional_param("limit", filter.limit)

@@ -24,7 +24,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_net::tls::TlsTrust;
 use pitlane_ports::{Clock, DiskMonitorPort, MaintenanceCallError, MigrationRequest, PvePort};
 
-use super::calls::{self, TaskFilter};
+use super::calls;
 use super::client::{MemberRoute, PveCallLimits, PveClient};
 use super::discovery::{DiscoveryTrust, MemberDiscovery};
 use super::disk_health::DiskHealthScanner;
@@ -372,13 +372,6 @@ impl PvePort for ProxmoxAdapter {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<ListedPackages, PortError> {
         self.fetch_package_versions(node, avoid).await
-    }
-
-    async fn read_active_tasks(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
-        let filter = TaskFilter { active_only: true, ..TaskFilter::default() };
-        let route = MemberRoute::excluding_nodes(avoid);
-        let rows = self.client.send_call(&calls::node_tasks(node.as_str(), &filter), &route).await?.value;
-        Ok(rows.iter().filter_map(|row| super::detail::task_from_row(node, row)).filter(PveTask::is_running).collect())
     }
 
     async fn read_ha_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HaView, PortError> {

@@ -17,7 +17,7 @@ use crate::view::DecisionView;
 ///
 /// # Errors
 /// The cluster or HA cannot be observed.
-pub(super) fn find_unfit_ha_target(
+pub(crate) fn find_unfit_ha_target(
     id: GuestId,
     guest: &Guest,
     nodes: &BTreeSet<NodeName>,

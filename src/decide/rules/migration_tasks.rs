@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Guest, PveTask, is_task_time_at_or_after};
+use pitlane_model::observed::{Guest, GuestKind, PowerState, PveTask, is_task_time_at_or_after};
 use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::wait::Wait;
 
 use crate::rules::placement::storages::find_volume_of_unknown_size;
-use crate::view::DecisionView;
+use crate::view::{DecisionView, Reading};
 
 /// The time for a requested migration to appear in the task list. Repeating the step sooner could start a second
 /// migration.
@@ -86,6 +86,29 @@ pub(crate) fn migration_tasks<'a>(
         }
     }
     Ok(moving)
+}
+
+/// How long the guest's migration is expected to take while `parallel` migrations share the network of `node`. `None`
+/// if the cluster's list is unknown or lacks the guest.
+pub(crate) fn expected_migration_time(
+    id: GuestId,
+    node: &NodeName,
+    parallel: u32,
+    view: &DecisionView,
+) -> Option<Duration> {
+    let guest = view.cluster().if_known("there is no forecast")?.guests.get(&id)?;
+    let rates = view.migration_rates();
+    let network = rates.network_bytes_per_sec(node, view.rules.packing.configured_network_bytes_per_sec(node));
+    let rate = rates.stream.value.min(network / u64::from(parallel.max(1))).max(1);
+
+    let detail = view.guest_detail(id).if_known("the forecast is only too short");
+    let disk_secs = detail.map_or(0, |detail| detail.bytes_to_copy()) / rate.min(rates.disk.value).max(1);
+    let (fixed_ms, copy_secs) = match (guest.power, guest.kind) {
+        (PowerState::Stopped, _) => (rates.offline_ms.value, 0),
+        (_, GuestKind::Lxc) => (rates.restart_ms.value, disk_secs),
+        (_, GuestKind::Qemu) => (rates.setup_ms.value, disk_secs.saturating_add(guest.memory_used / rate)),
+    };
+    Some(Duration::from_millis(fixed_ms.saturating_add(copy_secs.saturating_mul(1000))))
 }
 
 /// Several times the expected duration, and never less than twice that, so that a large guest can finish.

@@ -16,7 +16,7 @@ pub(crate) mod emptiness;
 pub(crate) mod guest_locks;
 pub(crate) mod guest_stops;
 pub(crate) mod ha;
-mod ha_targets;
+pub(crate) mod ha_targets;
 pub(crate) mod maintenance_route;
 pub(crate) mod migratability;
 pub(crate) mod migration_tasks;

@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use pitlane_model::case::time_box::{TimeBox, TimeLimitScope};
 use pitlane_model::case::{Case, CaseEnding, Phase};
-use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::time::{Period, Time, age_at, format_timestamp, time_after, time_before};
 use pitlane_model::wait::{ClusterWait, RepairWait, Wait};
 
-use crate::view::{ConversionResult, DecisionView, Reading};
+use crate::rules::migration_tasks::expected_migration_time;
+use crate::view::{DecisionView, Reading};
 
 /// The longest soak after an abort. Nothing was repaired, so the soak only has to cover the machine's return.
 pub(crate) const MAX_SOAK_AFTER_ABORT: Duration = Duration::from_secs(300);
@@ -172,56 +171,30 @@ fn estimate_migration_time(
     location_filter: impl Fn(&GuestLocation) -> bool,
     direction: MoveDirection,
 ) -> Duration {
-    // If unknown, no drain is aborted, so only the forecast is too early.
-    let Ok(cluster) = view.cluster() else { return Duration::ZERO };
-
     let packing = &view.rules.packing;
-    let rates = view.migration_rates();
     let slots = match direction {
         MoveDirection::Away => packing.slots_out,
-        MoveDirection::Home => packing.slots_in,
+        MoveDirection::Home => packing.slots_into_drained_node(),
     };
-    let slots = u64::from(slots.max(1));
-    let rate = rates
-        .stream
-        .value
-        .min(rates.network_bytes_per_sec(&case.node, packing.configured_network_bytes_per_sec(&case.node)) / slots)
-        .max(1);
+    let slots = slots.max(1);
 
-    let needs = |id: GuestId| {
-        let guest = cluster.guests.get(&id)?;
-        let disks: u64 = view
-            .guest_detail(id)
-            .if_known("a short estimate only delays an abort")
-            .map_or(0, |detail| detail.bytes_to_copy());
-        let millis = match (guest.power, guest.kind) {
-            (PowerState::Stopped, _) => rates.offline_ms.value,
-            (_, GuestKind::Lxc) => {
-                rates.restart_ms.value.saturating_add((disks / rate.min(rates.disk.value).max(1)).saturating_mul(1000))
-            }
-            _ => rates
-                .setup_ms
-                .value
-                .saturating_add((guest.memory_used / rate).saturating_mul(1000))
-                .saturating_add((disks / rate.min(rates.disk.value).max(1)).saturating_mul(1000)),
-        };
-        Some(Duration::from_millis(millis))
-    };
-
+    // If unknown, no drain is aborted, so only the forecast is too early.
     let all: Vec<Duration> = case
         .owed
         .guests
         .iter()
         .filter(|(_, debt)| location_filter(&debt.at))
-        .filter_map(|(id, _)| needs(*id))
+        .filter_map(|(id, _)| expected_migration_time(*id, &case.node, slots, view))
         .collect();
     let longest = all.iter().max().copied().unwrap_or_default();
     let sum: Duration = all.iter().sum();
-    longest.max(sum / u32::try_from(slots).or_fallback(1))
+    longest.max(sum / slots)
 }
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::ids::GuestId;
+    use pitlane_model::observed::{GuestKind, PowerState};
     use pitlane_model::owed::GuestDebt;
     use pitlane_model::plan::MoveTiming;
     use pitlane_model::plan::Plan;

@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::case::Phase;
+use pitlane_model::owed::GuestLocation;
 use pitlane_model::state::TurnDecision;
+use pitlane_model::time::Period;
 use pitlane_model::wait::{Wait, WorkWait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now, proof_check_results};
+use crate::rules::migration_tasks::expected_migration_time;
 use crate::rules::nodes_out::explain_nodes_out;
 use crate::rules::part_places::find_part_place;
 use crate::rules::time_box::compute_time_box;
@@ -34,6 +37,14 @@ pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, 
         let case = &context.case;
         if let Some(time_box) = compute_time_box(case, view).filter(|_| case.is_open()) {
             decision.display.time_boxes.insert(case.id, time_box);
+        }
+
+        for (id, debt) in &case.owed.guests {
+            if matches!(debt.at, GuestLocation::Leaving { .. } | GuestLocation::Returning { .. })
+                && let Some(time) = expected_migration_time(*id, &case.node, view.rules.packing.slots_out, view)
+            {
+                decision.display.migration_times.insert(*id, Period(time));
+            }
         }
 
         if matches!(case.phase, Phase::HandedOver { .. }) {

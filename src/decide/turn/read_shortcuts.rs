@@ -16,6 +16,7 @@ use pitlane_model::rules::Rules;
 use pitlane_model::state::StoredState;
 use pitlane_model::step::{StepAction, StepId};
 use pitlane_model::step_key::StepKey;
+use pitlane_model::time::Time;
 use pitlane_model::wait::{DrainWait, FlagWait, GuestWait, MaintenanceWait, RepairWait, Wait};
 
 use super::DecidedTurn;
@@ -55,9 +56,15 @@ pub enum Rereading {
 }
 
 impl ReadShortcuts {
-    /// `is_work_advancing` says that a task runs or a step has just succeeded. Work that stands still is read in full,
+    /// `is_work_advancing` says that a task runs, a step has just succeeded, or a guest is about to show life. Work that stands still is read in full,
     /// because it may wait for any fact.
-    pub fn for_turn(state: &StoredState, read_plan: &ReadPlan, previous: &Observed, is_work_advancing: bool) -> Self {
+    pub fn for_turn(
+        state: &StoredState,
+        read_plan: &ReadPlan,
+        previous: &Observed,
+        is_work_advancing: bool,
+        now: Time,
+    ) -> Self {
         let cases: Vec<&Case> = state.cases.iter().filter(|case| read_plan.nodes.contains(&case.node)).collect();
         if !state.requests.is_empty() || cases.is_empty() {
             return Self::default();
@@ -65,7 +72,7 @@ impl ReadShortcuts {
 
         let mut shortcuts = Self::default();
         for case in &cases {
-            shortcuts.classify_case(case, previous, is_work_advancing);
+            shortcuts.classify_case(case, previous, is_work_advancing, now);
         }
 
         let nodes_of_cases: BTreeSet<NodeName> = cases.iter().map(|case| case.node.clone()).collect();
@@ -82,11 +89,12 @@ impl ReadShortcuts {
         shortcuts
     }
 
-    fn classify_case(&mut self, case: &Case, previous: &Observed, is_work_advancing: bool) {
+    fn classify_case(&mut self, case: &Case, previous: &Observed, is_work_advancing: bool, now: Time) {
         if is_returning(case) {
             self.returning_nodes.insert(case.node.clone());
         }
-        if is_soaking(case) {
+        // The turn that ends the soak needs a new reading of Ceph.
+        if find_end_of_soak(case).is_some_and(|end| end > now) {
             self.soaking_nodes.insert(case.node.clone());
         }
         if matches!(case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. }) && is_offline(&case.node, previous) {
@@ -104,7 +112,11 @@ impl ReadShortcuts {
     /// The shortcuts that remain after these have proved too many. Those for migrations go first.
     #[must_use]
     pub fn reduced(&self, state: &StoredState, read_plan: &ReadPlan, previous: &Observed) -> Self {
-        if self.may_reuse_guests() { Self::for_turn(state, read_plan, previous, false) } else { Self::default() }
+        if self.may_reuse_guests() {
+            Self::for_turn(state, read_plan, previous, false, previous.at)
+        } else {
+            Self::default()
+        }
     }
 
     pub fn may_reuse_guests(&self) -> bool {
@@ -162,7 +174,7 @@ impl ReadShortcuts {
             if self.migrating_nodes.contains(&case.node) && !is_only_migrating(case) {
                 return false;
             }
-            if observed.is_ceph_reused && self.soaking_nodes.contains(&case.node) && !is_soaking(case) {
+            if observed.is_ceph_reused && self.soaking_nodes.contains(&case.node) && find_end_of_soak(case).is_none() {
                 return false;
             }
             !self.returning_nodes.contains(&case.node) || is_returning(case) || !case.is_open()
@@ -170,12 +182,15 @@ impl ReadShortcuts {
 
         // The list of silences, which alone shows a leaked one, has no shortcut.
         let ClearedActions { steps, power_calls, restore_calls, work_calls, stop_calls, leaked_silences: _ } = actions;
-        let only_migrates =
-            steps.iter().all(|step| matches!(step.action, StepAction::Migrate { .. } | StepAction::Silence { .. }))
-                && power_calls.is_empty()
-                && restore_calls.is_empty()
-                && work_calls.is_empty()
-                && stop_calls.is_empty();
+        let only_migrates = steps.iter().all(|step| {
+            matches!(
+                step.action,
+                StepAction::Migrate { .. } | StepAction::Silence { .. } | StepAction::CloseWorkOrder { .. }
+            )
+        }) && power_calls.is_empty()
+            && restore_calls.is_empty()
+            && work_calls.is_empty()
+            && stop_calls.is_empty();
 
         let rests_on_old_readings = self.may_reuse_guests() || observed.is_ceph_reused;
         decision.cases.iter().all(continues) && (only_migrates || !rests_on_old_readings)
@@ -206,17 +221,26 @@ fn is_offline(node: &NodeName, observed: &Observed) -> bool {
     observed.pve.first.last_known("Ceph is asked about the node").is_some_and(|cluster| !cluster.is_online(node))
 }
 
-fn is_soaking(case: &Case) -> bool {
-    matches!((&case.phase, &case.wait), (Phase::Proving { .. }, Some(Wait::Repair(RepairWait::Soaking { .. }))))
+fn find_end_of_soak(case: &Case) -> Option<Time> {
+    match (&case.phase, &case.wait) {
+        (Phase::Proving { .. }, Some(Wait::Repair(RepairWait::Soaking { until }))) => Some(*until),
+        _ => None,
+    }
 }
 
 fn is_returning(case: &Case) -> bool {
     matches!(case.phase, Phase::Proving { .. } | Phase::GivingBack { .. })
 }
 
+/// Once maintenance mode is switched, HA moves its guests whatever pitlane reads.
 fn list_guests_to_place(case: &Case) -> impl Iterator<Item = GuestId> {
+    let maintenance = case.owed.maintenance.as_ref();
     let is_unplaced = move |debt: &GuestDebt| {
-        if is_returning(case) { debt.ha } else { !matches!(debt.at, GuestLocation::Away { .. }) }
+        if is_returning(case) {
+            return debt.ha && maintenance.is_some();
+        }
+        let is_left_to_ha = debt.ha && maintenance.is_some_and(|maintenance| maintenance.seen);
+        !is_left_to_ha && !matches!(debt.at, GuestLocation::Away { .. })
     };
     case.owed.guests_to_return().filter(move |(_, debt)| is_unplaced(debt)).map(|(id, _)| id)
 }
@@ -231,7 +255,8 @@ fn is_only_migrating(case: &Case) -> bool {
                     | DrainWait::GuestMoving { .. }
                     | DrainWait::GuestsNotHome { .. }
             ) | Wait::Maintenance(MaintenanceWait::MaintenancePending | MaintenanceWait::MaintenanceStillOn)
-                | Wait::Flag(FlagWait::NooutPending { .. })
+                | Wait::Flag(FlagWait::NooutPending { .. } | FlagWait::NooutStillSet { .. })
+                | Wait::Repair(RepairWait::WorkOrderPending)
                 | Wait::Guest(GuestWait::SignOfLifeAwaited { .. })
         )
     );

@@ -394,9 +394,9 @@ pub struct PackingRules {
     /// Parallel migrations from one node.
     #[schemars(range(min = 1))]
     pub slots_out: u32,
-    /// Parallel migrations to one node.
+    /// Parallel migrations to one node. Default: 2, and as many as `slots_out` to a node that gets its guests back.
     #[schemars(range(min = 1))]
-    pub slots_in: u32,
+    pub slots_in: Option<u32>,
     /// Whether the cluster must survive the loss of one more node after the drain. `required` blocks the drain,
     /// `preferred` warns, `off` skips the check.
     pub n_plus_one: NPlusOne,
@@ -428,6 +428,15 @@ impl PackingRules {
     pub fn memory_bytes_with_overhead(&self, kind: GuestKind, guest_memory_bytes: u64) -> u64 {
         let overhead = self.guest_overhead + guest_memory_bytes / 100 * u64::from(self.guest_overhead_percent);
         if kind == GuestKind::Qemu { guest_memory_bytes.saturating_add(overhead) } else { guest_memory_bytes }
+    }
+
+    pub fn slots_into_target(&self) -> u32 {
+        self.slots_in.unwrap_or(2)
+    }
+
+    /// A drained node has no guests that migrations could disturb, so it takes as many at once as it has sent.
+    pub fn slots_into_drained_node(&self) -> u32 {
+        self.slots_in.unwrap_or(self.slots_out)
     }
 
     /// The configured network bandwidth of a node in bytes per second.
@@ -466,7 +475,7 @@ impl Default for PackingRules {
             hugepages: BTreeMap::new(),
             every_node_offers: BTreeSet::new(),
             slots_out: 3,
-            slots_in: 2,
+            slots_in: None,
             n_plus_one: NPlusOne::Preferred,
             nic: None,
             nics: BTreeMap::new(),

@@ -307,19 +307,6 @@ impl PvePort for SimulatedPorts {
         })
     }
 
-    async fn read_active_tasks(
-        &self,
-        node: &NodeName,
-        avoid: &BTreeSet<NodeName>,
-    ) -> Result<Vec<observed::PveTask>, PortError> {
-        self.run_query(PortCall::PveQuickLook, |world| {
-            let via = pick_reachable_member(world, |name| avoid.contains(name))?;
-            world.refuse_without_sys_audit_privilege(&format!("/nodes/{node}"))?;
-            let tasks = world.list_tasks_on(via, node)?.into_iter().map(|task| to_observed_task(world, task));
-            Ok(tasks.filter(observed::PveTask::is_running).collect())
-        })
-    }
-
     async fn read_ha_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HaView, PortError> {
         self.run_query(PortCall::PveQuickLook, |world| {
             pick_reachable_member(world, |name| avoid.contains(name))?;

@@ -59,7 +59,7 @@ pub struct SafetyMonitor {
     /// How many nodes may be out of service at once, including the one under maintenance.
     pub nodes_out_max: usize,
     /// How many of pitlane's migrations may run at once from one node. `slots_in` is the same limit for migrations to
-    /// one node.
+    /// one node, except that guests may return as fast as they have left.
     pub slots_out: usize,
     pub slots_in: usize,
     /// The guests that a policy and a person have allowed pitlane to shut down.
@@ -326,7 +326,8 @@ impl SimCluster {
         let out = pitlane_moves.iter().filter(|(from, _)| from == &call.node).count();
         let r#in = pitlane_moves.iter().filter(|(_, to)| to == &call.target).count();
         let slots_out = self.safety.slots_out;
-        let slots_in = self.safety.slots_in;
+        let is_return = self.safety.taken_from.contains(&(call.guest, call.target.clone()));
+        let slots_in = if is_return { self.safety.slots_in.max(slots_out) } else { self.safety.slots_in };
         self.panic_if_safety_violated(out >= slots_out, || {
             format!("a migration from {}, where {out} of ours run already", call.node)
         });

@@ -21,8 +21,8 @@ from .runs import FLOOR, MIGRATEALL, SCRIPT, SLOTS, Migration, Results, Run
 QUESTION = "[y/N]"
 CLEARANCE = "Safe to power off"
 SOAK_SECONDS = 20
-# A new service first reads the hardware, the packages and all guests.
-SERVICE_SETTLES_SECONDS = 30
+# A new service first reads the packages and all guests. These metrics exist once it has.
+METRICS_OF_FIRST_READINGS = ("pitlane_patch_reading_timestamp_seconds", "pitlane_recovery_read_timestamp_seconds")
 
 # The seconds since 1970, who reports it, and what.
 Event = tuple[float, str, str]
@@ -175,7 +175,11 @@ class Benchmark:
 
         if self.with_service:
             pitlane.start_service()
-            time.sleep(SERVICE_SETTLES_SECONDS)
+            wait_until("the service has made its first readings", self.has_service_read_everything)
+
+    def has_service_read_everything(self) -> bool:
+        metrics = self.pitlane.send_http("/metrics")
+        return all(f"\n{name}" in metrics for name in METRICS_OF_FIRST_READINGS)
 
     def drain_at_terminal(self) -> list[Event] | None:
         """Returns what pitlane prints, or None if it ends without its question, as when a busy cluster answers late.

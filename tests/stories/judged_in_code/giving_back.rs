@@ -55,7 +55,7 @@ fn no_budget_changes_a_turn_that_gives_back() {
         block_on(async {
             let mut until = Duration::ZERO;
             while !are_all_cases_closed(&runner).await {
-                until += TIME_STEP;
+                until += TIME_STEP / 2;
                 assert!(until < STORY_TIME_LIMIT, "the story ends");
                 runner.run_until(&StoryEnd::At(until)).await.expect("the story goes on");
                 let snapshot = runner.reconciler.subscribe_snapshots().borrow().clone();

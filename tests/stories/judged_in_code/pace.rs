@@ -16,20 +16,35 @@ use super::pace_ports::CallBehaviour;
 const GUEST_COUNT: usize = 24;
 const GUEST_GIBS: [u32; 7] = [4, 16, 8, 2, 32, 12, 8];
 const FLOOR_RATIO_MAX: f64 = 1.1;
-const DRAIN_CALLS_PER_GUEST_MAX: usize = 110;
+const FIRST_MIGRATION_WITHIN: Duration = Duration::from_secs(8);
+const DRAIN_CALLS_PER_GUEST_MAX: usize = 80;
 /// A return also reads the nodes that the guests come from.
-const RETURN_CALLS_PER_GUEST_MAX: usize = 170;
+const RETURN_CALLS_PER_GUEST_MAX: usize = 120;
 /// Each migration causes a turn, so reading every guest in every turn would exceed this.
 const READINGS_PER_GUEST_MAX: usize = 10;
 
 #[tokio::test(start_paused = true)]
 async fn a_drain_and_a_return_stay_near_their_floors() {
-    check_drain_and_return("", Duration::from_secs(5), Duration::from_secs(20)).await;
+    check_drain_and_return("", 0, Duration::from_secs(5), Duration::from_secs(20)).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_drain_and_a_return_stay_near_their_floors_with_ceph() {
-    check_drain_and_return("ceph 2", Duration::from_secs(10), Duration::from_secs(35)).await;
+    check_drain_and_return("ceph 2", 0, Duration::from_secs(5), Duration::from_secs(20)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_drain_and_a_return_stay_near_their_floors_with_ha() {
+    check_drain_and_return("ceph 2", 2, Duration::from_secs(10), Duration::from_secs(25)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_site_that_has_set_slots_in_keeps_them_on_the_way_back() {
+    let setup = setup_with_guests(7);
+    let cluster = TimedCluster::with_rules(&setup, CallBehaviour::Normal, |rules| rules.packing.slots_in = Some(2));
+    let [_, _, returned] = measure_verdict_drain_and_return(&cluster).await;
+
+    assert_eq!(returned.most_at_once, 2);
 }
 
 #[tokio::test(start_paused = true)]
@@ -169,26 +184,51 @@ async fn measure_verdict_drain_and_return(cluster: &TimedCluster) -> [Measuremen
     cluster.run_with_loop(Box::pin(work)).await
 }
 
-/// A return has the larger allowance, because its first guest goes alone and Ceph has to stay clean for a while.
-async fn check_drain_and_return(more_setup: &str, drain_allowance: Duration, return_allowance: Duration) {
-    let cluster = TimedCluster::new(&(setup_with_guests(GUEST_COUNT) + more_setup), CallBehaviour::Normal);
+/// A return has the larger allowance, because its first guest goes alone, and its last has to show life.
+async fn check_drain_and_return(
+    more_setup: &str,
+    ha_guests: usize,
+    drain_allowance: Duration,
+    return_allowance: Duration,
+) {
+    let setup = setup_with_guests(GUEST_COUNT) + more_setup;
+    // Migrations share a link, so the floor is taken from a run in which no slot is kept free for HA.
+    let without_ha = TimedCluster::new(&setup, CallBehaviour::Normal);
+    let [_, full_drain, full_return] = measure_verdict_drain_and_return(&without_ha).await;
+    let cluster = TimedCluster::new(&setup.replacen(" heartbeat", " ha", ha_guests), CallBehaviour::Normal);
     let [_, drained, returned] = measure_verdict_drain_and_return(&cluster).await;
 
     let packing = &cluster.rules.packing;
     let mut misses = Vec::new();
-    for (name, stage, slots, allowance, calls_per_guest_max) in [
-        ("drain", drained, packing.slots_out, drain_allowance, DRAIN_CALLS_PER_GUEST_MAX),
-        ("return", returned, packing.slots_in, return_allowance, RETURN_CALLS_PER_GUEST_MAX),
+    for (name, stage, in_full_slots, slots, allowance, calls_per_guest_max) in [
+        ("drain", drained, full_drain, packing.slots_out, drain_allowance, DRAIN_CALLS_PER_GUEST_MAX),
+        (
+            "return",
+            returned,
+            full_return,
+            packing.slots_into_drained_node(),
+            return_allowance,
+            RETURN_CALLS_PER_GUEST_MAX,
+        ),
     ] {
         assert_eq!(stage.migrations.len(), GUEST_COUNT, "{name}");
         let took = stage.took;
-        let floor = compute_floor(&stage.migrations, slots);
+        let floor = compute_floor(&in_full_slots.migrations, slots);
         let aim = floor.mul_f64(FLOOR_RATIO_MAX) + allowance;
         let calls = stage.calls.len().div_ceil(GUEST_COUNT);
         let readings = stage.count_calls("/config").div_ceil(GUEST_COUNT);
         println!("{name}: {took:.1?}, floor {floor:.1?}, ratio {:.2}, aim {aim:.1?}", took.div_duration_f64(floor));
         println!("{name}: {calls} calls and {readings} readings for each guest");
 
+        let first_after = stage.first_migration_after.expect("a migration");
+        println!("{name}: the first migration after {first_after:.1?}, {} at once", stage.most_at_once);
+
+        if first_after > FIRST_MIGRATION_WITHIN {
+            misses.push(format!("the {name} begins too late"));
+        }
+        if stage.most_at_once != slots as usize {
+            misses.push(format!("the {name} runs {} migrations at once", stage.most_at_once));
+        }
         if took > aim {
             misses.push(format!("the {name} is too slow"));
         }

@@ -16,7 +16,7 @@ use pitlane::model::locks::MutexExt;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rules::Rules;
 use pitlane::model::state::StoredState;
-use pitlane::model::time::{age_at, time_after};
+use pitlane::model::time::{Time, age_at, time_after};
 use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::ports::{CephPort, LiveQueries as _};
 use pitlane::reconcile::Reconciler;
@@ -36,6 +36,8 @@ use super::pace_ports::{CallBehaviour, TOKEN_SECRET, TimedPorts};
 pub(super) const DRAINED_NODE: &str = "pve2";
 const TICK: Duration = Duration::from_millis(100);
 const SOAK: Duration = Duration::from_secs(10);
+/// Nobody knows the second in which HA begins.
+const BRIEF_OVERLAP: Duration = Duration::from_secs(5);
 const WORK_TIMEOUT: Duration = Duration::from_secs(900);
 
 pub(super) struct TimedCluster {
@@ -53,6 +55,8 @@ pub(super) struct Measurement {
     /// How long each finished migration took, in the order in which they began.
     pub migrations: Vec<Duration>,
     pub first_migration_after: Option<Duration>,
+    /// The most migrations that ran at once for more than a few seconds.
+    pub most_at_once: usize,
 }
 
 impl Measurement {
@@ -68,10 +72,15 @@ impl Measurement {
 impl TimedCluster {
     /// `setup` has the setup lines of a story.
     pub(super) fn new(setup: &str, behaviour: CallBehaviour) -> Self {
+        Self::with_rules(setup, behaviour, |_| ())
+    }
+
+    pub(super) fn with_rules(setup: &str, behaviour: CallBehaviour, change_rules: fn(&mut Rules)) -> Self {
         let (nodes, other_lines) = setup.split_once('\n').expect("several lines");
         let script = format!("{nodes}\nsoak {}s\n{other_lines}", SOAK.as_secs());
         let script = parse_story_script(&script).expect("a valid script");
-        let (world, rules) = build_cluster_and_rules(&script).expect("a valid setup");
+        let (world, mut rules) = build_cluster_and_rules(&script).expect("a valid setup");
+        change_rules(&mut rules);
         let members = world.nodes.keys().map(|node| ProxmoxMember {
             node: node.clone(),
             url: format!("https://{node}.invalid:8006"),
@@ -186,13 +195,16 @@ impl TimedCluster {
         self.submit_request("done", ask).await;
     }
 
-    /// Reports the work as done after a while. Measures from then until the case is closed, without the soak.
+    /// Reports the work as done after a while. Measures from the end of the soak until the case is closed.
     pub(super) async fn return_node(&self) -> Measurement {
         sleep(Duration::from_secs(30)).await;
         self.report_done().await;
 
-        let measurement = self.wait_for_cases(|cases| !cases.iter().any(Case::is_open)).await;
-        Measurement { took: measurement.took - SOAK, ..measurement }
+        self.wait_for_cases(|cases| find_soak_start(cases).is_some()).await;
+        let soak_end = time_after(find_soak_start(&self.last_turn().state.cases).expect("it soaks"), SOAK);
+        let now = self.simulation.lock_cluster().now;
+        sleep(age_at(soak_end, now)).await;
+        self.wait_for_cases(|cases| !cases.iter().any(Case::is_open)).await
     }
 
     pub(super) async fn count_turns_within(&self, period: Duration) -> (usize, Measurement) {
@@ -228,14 +240,29 @@ impl TimedCluster {
         let world = self.simulation.lock_cluster();
         let tasks = world.tasks.iter().filter(|task| task.started >= since && task.migration_target().is_some());
         let first_migration_after = tasks.clone().map(|task| age_at(task.started, since)).min();
-        let mut migrations = Vec::new();
+        let mut spans = Vec::new();
         for task in tasks {
             if let SimTaskState::Ended { at, .. } = &task.state {
-                migrations.push(age_at(*at, task.started));
+                spans.push(task.started..*at);
             }
         }
+        let migrations = spans.iter().map(|span| age_at(span.end, span.start)).collect();
+        let count_lasting_from = |start: Time| {
+            spans
+                .iter()
+                .filter(|span| span.contains(&start) && span.contains(&time_after(start, BRIEF_OVERLAP)))
+                .count()
+        };
+        let most_at_once = spans.iter().map(|span| count_lasting_from(span.start)).max().unwrap_or(0);
 
         let calls = self.timed_ports.take_calls();
-        (result, Measurement { took: began.elapsed(), calls, migrations, first_migration_after })
+        (result, Measurement { took: began.elapsed(), calls, migrations, first_migration_after, most_at_once })
     }
+}
+
+fn find_soak_start(cases: &[Case]) -> Option<Time> {
+    cases.iter().find_map(|case| match case.phase {
+        Phase::Proving { soaking_since, .. } => soaking_since,
+        _ => None,
+    })
 }

@@ -14,7 +14,7 @@ use tokio::time::sleep;
 
 use super::pace::{assert_all_clear, assess_nodes, setup_with_guests};
 use super::pace_cluster::{DRAINED_NODE, Measurement, TimedCluster};
-use super::pace_ports::CallBehaviour;
+use super::pace_ports::{CallBehaviour, QUESTION_IN_VIEW};
 
 const TEN_MINUTES: Duration = Duration::from_secs(600);
 const CATALOG_AND_DEFAULT_TOKEN: &str =
@@ -29,6 +29,10 @@ fn is_safe_to_power_off(snapshot: &TurnSnapshot) -> bool {
     snapshot.display.safe_to_power_off.values().any(Result::is_ok)
 }
 
+fn is_stop_refused(snapshot: &TurnSnapshot) -> bool {
+    snapshot.observed.ok_to_stop.values().any(|seen| seen.last_value().is_some_and(|answer| !answer.ok))
+}
+
 async fn drain_until_safe_to_power_off(cluster: &TimedCluster) -> Measurement {
     cluster.request_drain().await;
     cluster.wait_for_turn(is_safe_to_power_off).await
@@ -36,7 +40,7 @@ async fn drain_until_safe_to_power_off(cluster: &TimedCluster) -> Measurement {
 
 #[tokio::test(start_paused = true)]
 async fn a_drain_starts_few_ceph_clients_and_its_first_migration_waits_for_none_of_the_changes() {
-    for (manager, clients_max) in [("pve1", 9), (DRAINED_NODE, 12)] {
+    for (manager, clients_max) in [("pve1", 6), (DRAINED_NODE, 9)] {
         let cluster = TimedCluster::new(&six_vms_with_ceph(), CallBehaviour::Normal);
         cluster.simulation.lock_cluster().ceph.as_mut().expect("Ceph").active_mgr = Some(manager.into());
         let drain = cluster.run_with_loop(Box::pin(drain_until_safe_to_power_off(&cluster))).await;
@@ -142,11 +146,12 @@ async fn after_the_hand_over_only_what_a_decision_needs_is_asked() {
     let ((turns, switched_on), (_, switched_off), soak) = cluster.run_with_loop(Box::pin(work)).await;
 
     assert!(switched_on.count_calls("ceph view") + 1 >= turns, "every turn reads Ceph");
-    assert!(switched_on.count_calls_beginning_with("ceph osd ok-to-stop") + 1 >= turns);
-    assert_eq!(switched_off.count_calls_beginning_with("ceph osd ok-to-stop"), 0);
+    assert!(switched_on.count_calls(QUESTION_IN_VIEW) + 1 >= turns);
+    assert_eq!(switched_off.count_calls(QUESTION_IN_VIEW), 0);
     assert!((8..=10).contains(&soak.count_calls_beginning_with("ceph")), "{}", soak.count_calls_beginning_with("ceph"));
     for stage in [switched_on, switched_off, soak] {
         assert!(stage.count_calls("helper show") <= 2);
+        assert_eq!(stage.count_calls_beginning_with("ceph osd ok-to-stop"), 0);
     }
 }
 
@@ -233,6 +238,10 @@ async fn an_answer_of_ok_to_stop_is_dropped_if_the_view_beside_it_fails() {
     let cluster = TimedCluster::new(&six_vms_with_ceph(), CallBehaviour::Normal);
     let work = async {
         drain_until_safe_to_power_off(&cluster).await;
+        // After a no, the question has a client of its own.
+        cluster.simulation.lock_cluster().set_osd_failed(OsdId(0), true);
+        cluster.wait_for_turn(is_stop_refused).await;
+        cluster.simulation.lock_cluster().set_osd_failed(OsdId(0), false);
         cluster.change_behaviour(CallBehaviour::Hangs("ceph view"));
 
         let turns = cluster.wait_for_turn(|snapshot| snapshot.observed.ceph.last_value().is_none()).await;

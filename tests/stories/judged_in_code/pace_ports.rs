@@ -27,6 +27,8 @@ use pitlane::sim::http::{InProcessApi, SimApiToken};
 use regex::RegexSet;
 
 pub(super) const TOKEN_SECRET: &str = "simulated-secret";
+/// The name of an `ok-to-stop` that starts no client of its own.
+pub(super) const QUESTION_IN_VIEW: &str = "ok-to-stop in the view";
 
 /// The first pattern that matches a call gives its milliseconds. They are near the medians of recorded calls; those of
 /// the services and the helper are estimates. A node's three workers need no queue, because the adapter uses only two.
@@ -162,6 +164,9 @@ impl CephRunner for TimedPorts {
         _: &BTreeSet<NodeName>,
     ) -> Result<Vec<CephOutput>, CephError> {
         self.record_and_delay("ceph view").await;
+        if matches!(commands.last(), Some(CephCommand::OkToStop(_))) {
+            self.record_and_delay(QUESTION_IN_VIEW).await;
+        }
         Ok(commands.iter().map(|command| self.answer_ceph_command(command)).collect())
     }
 

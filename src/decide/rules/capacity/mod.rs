@@ -205,6 +205,32 @@ impl<'a> CapacityLedger<'a> {
     }
 }
 
+/// Whether the node has room for all these guests together, beside those that are on their way to it.
+pub(crate) fn has_room_for_all(
+    node: &NodeName,
+    guests: impl IntoIterator<Item = GuestId>,
+    view: &DecisionView,
+) -> Result<bool, Wait> {
+    let mut ledger = CapacityLedger::for_node(node, RoomUser::Case, None, view)?;
+    let in_ledger = targets_of_moving_guests(view);
+    for id in guests.into_iter().filter(|id| in_ledger.get(id) != Some(node)) {
+        let Some(guest) = view.cluster()?.guests.get(&id).filter(|guest| guest.node != *node) else { continue };
+        let Some(mut room) = ledger.room_of(node).cloned() else { return Ok(false) };
+        if find_debt(id, view).is_some_and(|debt| debt.home == *node) {
+            room = room.with_limits_for_return(node, view)?;
+        }
+
+        let arrival = GuestArrival::by_migration(id, guest, node, view);
+        let is_known =
+            !arrival.is_memory_unknown && arrival.unknown_disks.is_none() && room.guest_of_unknown_size.is_none();
+        if !is_known || room.find_shortage(&arrival.need)?.is_some() {
+            return Ok(false);
+        }
+        ledger.reserve_capacity(node, &arrival.need);
+    }
+    Ok(true)
+}
+
 pub(crate) fn last_listed_guest<'a>(id: GuestId, view: &DecisionView<'a>) -> Option<&'a Guest> {
     last_snapshot(view)?.guests.get(&id)
 }

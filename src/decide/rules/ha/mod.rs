@@ -6,6 +6,7 @@ mod partners;
 mod scheduler;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 pub(crate) use forecast::{HaForecast, forecast_ha_moves};
 pub(crate) use partners::{find_partners_holding_guest, would_ha_return_guest_to};
@@ -21,6 +22,8 @@ use crate::view::Reading;
 
 /// Proxmox itself considers a manager with an older timestamp dead.
 pub(crate) const DEAD_AFTER_SECS: u64 = 30;
+/// How long HA's manager takes from a command, or from a node's return, to the moves that follow from it.
+pub(crate) const TWO_HA_CYCLES: Duration = Duration::from_secs(20);
 
 /// Whether HA moves this guest when its node enters maintenance. It moves only guests whose requested state is
 /// "started" and that are not in the error state.

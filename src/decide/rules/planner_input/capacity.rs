@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::HaNodeState;
 use pitlane_model::wait::Wait;
@@ -83,7 +84,15 @@ fn why_node_is_closed(node: &NodeName, view: &DecisionView) -> Result<Option<&'s
     if let Some(why) = why_node_is_out_of_service(node, view)? {
         return Ok(Some(why));
     }
-    Ok(ha.nodes.get(node).is_some_and(|n| n.state != HaNodeState::Online).then_some("not online for HA"))
+    let is_open =
+        |state| state == HaNodeState::Online || (state == HaNodeState::Maintenance && is_given_back(node, view));
+    Ok(ha.nodes.get(node).is_some_and(|n| !is_open(n.state)).then_some("not online for HA"))
+}
+
+/// Whether the node's case is ending its maintenance mode, which HA shows for a while after the request is withdrawn.
+fn is_given_back(node: &NodeName, view: &DecisionView) -> bool {
+    let mut own_cases = view.state.cases.iter().filter(|case| case.node == *node);
+    own_cases.any(|case| matches!(case.phase, Phase::GivingBack { .. }) && case.owed.maintenance.is_some())
 }
 
 fn known_room_or_refusal(node: &NodeName, ledger: &CapacityLedger) -> Result<NodeRoom, String> {

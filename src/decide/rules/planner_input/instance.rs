@@ -329,6 +329,8 @@ fn open_and_closed_nodes(request: &PlacementRequest, view: &DecisionView) -> Res
 
 fn empty_planner_input(request: &PlacementRequest, view: &DecisionView) -> PlannerInstance {
     let packing = &view.rules.packing;
+    let slots_in =
+        if request.leaving.is_some() { packing.slots_into_target() } else { packing.slots_into_drained_node() };
     PlannerInstance {
         id: "live".to_owned(),
         kind: plan_kind_of_request(request),
@@ -340,7 +342,7 @@ fn empty_planner_input(request: &PlacementRequest, view: &DecisionView) -> Plann
                 (NPlusOne::Preferred, _) => PlannerNPlusOne::Preferred,
             },
             slots_out: packing.slots_out.max(1) as usize,
-            slots_in: packing.slots_in.max(1) as usize,
+            slots_in: slots_in.max(1) as usize,
             max_parallel: None,
             stream: STREAM_DEFAULT as f64 * MBIT_PER_BYTE,
             setup: 0.0,

@@ -7,7 +7,7 @@ ceph 2
 vm 101 on pve2 ha
 vm 102 on pve2 gib 24
 at 1m flaps pve2 FAN3 times 3 every 60
-after draining 30s dies pve2
+after draining 1s dies pve2
 after stranded 5m ask abort "never mind"
 after stranded 6m ask retire "the board is dead"
 until 1h

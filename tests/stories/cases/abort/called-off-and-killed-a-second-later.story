@@ -16,8 +16,8 @@ vm 108 on pve1 gib 16
 at 50s ask drain pve2 yes
 at 56s flaps pve2 FAN3 times 3 every 60
 immovable shut-down
-after draining 45s ask abort "no"
-after draining 46s pitlane dies for 300
+after draining 25s ask abort "no"
+after draining 26s pitlane dies for 300
 until closed
 expect journal closed ending=aborted
 expect guests as before

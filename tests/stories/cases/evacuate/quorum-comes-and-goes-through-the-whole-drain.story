@@ -69,6 +69,7 @@ after draining 693s uncut pve1
 after draining 693s uncut pve3
 after draining 12m unlock 101
 after draining 12m unlock 102
+after draining 12m unlock 104
 until closed
 expect never journal died
 expect journal closed ending=returned

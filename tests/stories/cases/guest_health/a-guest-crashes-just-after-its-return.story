@@ -19,7 +19,7 @@ at 8m ask retry
 until closed
 expect paged about arrival-failed-101
 expect says "guest 101 stopped running on pve2 soon after its move"
-expect never migrate 104 to pve2 before 8m
+expect never migrate 105 to pve2 before 8m
 expect guest 101 runs on pve2
 expect guest 102 is stopped on pve2
 expect guest 106 runs on pve2

@@ -4,7 +4,7 @@
 
 nodes 3
 ceph 2
-soak 2m
+soak 1s
 vm 101 on pve2
 at 1m ask drain pve2 yes
 after handed-over 5m technician opens pve2

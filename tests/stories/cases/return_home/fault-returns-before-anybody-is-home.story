@@ -5,13 +5,12 @@
 nodes 3
 ceph 2
 vm 101 on pve2 ha
-vm 102 on pve2 gib 24
 at 1m flaps pve2 FAN3 times 3 every 60
 after handed-over 5m technician opens pve2
 after handed-over 20m sensor pve2 FAN3 good
 after handed-over 25m technician closes pve2
 after handed-over 28m ask done "new fan"
-after giving-back 21s alarm pve2 FAN3
+after giving-back 5s alarm pve2 FAN3
 after handed-over-2 5m technician opens pve2
 after handed-over-2 20m clears pve2 FAN3
 after handed-over-2 25m technician closes pve2

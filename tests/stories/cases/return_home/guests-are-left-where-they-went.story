@@ -19,7 +19,7 @@ until closed
 expect journal left-there 4
 expect guest 101 runs on pve1
 expect guest 102 runs on pve1
-expect guest 105 runs on pve3
-expect guest 106 runs on pve3
+expect guest 105 runs on pve1
+expect guest 106 runs on pve1
 expect guest 103 runs on pve2
 expect guest 104 runs on pve2

@@ -19,7 +19,7 @@ after handed-over 5m technician opens pve2
 after handed-over 20m sensor pve2 FAN3 good
 after handed-over 25m technician closes pve2
 after handed-over 28m ask done "new fan"
-after giving-back 3s human disarms
+after proving 115s human disarms
 after giving-back 15m human arms
 until closed
 expect waits ha-disarmed

@@ -1,10 +1,10 @@
-# noout is given back and HA maintenance is about to be: the node loses its network for six minutes.
+# noout and HA maintenance are about to be given back: the node loses its network for six minutes.
 # Giving back: it waits for the node and ends maintenance once, when it is there again.
 # It would hurt if guests were sent to a node that nobody can reach.
 
 nodes 4
 ceph 2
-soak 2m
+soak 1s
 containers restart
 vm 101 on pve2 ha
 vm 102 on pve2 gib 8
@@ -19,7 +19,7 @@ after handed-over 5m technician opens pve2
 after handed-over 20m sensor pve2 FAN3 good
 after handed-over 25m technician closes pve2
 after handed-over 28m ask done "new fan"
-after giving-back 12s cut pve2
+after giving-back 8s cut pve2
 after giving-back 7m uncut pve2
 until closed
 expect never migrate any to pve2 before "uncut pve2"

@@ -14,6 +14,7 @@ after draining 3m page pve2
 after stranded 10m human starts 102
 after stranded 20m ask note "102 and 103 wait for the node: their disks are on it"
 after stranded 40m boots pve2
+after stranded 45m unlock 102
 until 1h30m
 expect never did migrate after journal died before "boots pve2"
 expect never journal handed-over before "boots pve2"

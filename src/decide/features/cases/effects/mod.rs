@@ -15,8 +15,8 @@ mod undone_debts;
 mod unknown_tests;
 
 pub(super) use evacuate::{
-    check_ha_guests_still_fit, evacuate_guests, migrate_canary_and_make_room, record_guest_homes,
-    request_moves_of_ha_containers, shut_down_ha_guests,
+    check_ha_guests_still_fit, evacuate_guests, is_every_choice_of_ha_safe, migrate_canary_and_make_room,
+    record_guest_homes, request_moves_of_ha_containers, shut_down_ha_guests,
 };
 pub(super) use guest_health::restart::{
     restart_evacuated_guests, restart_guests_on_home_node, wait_until_down_guests_reported,
@@ -51,5 +51,5 @@ pub(super) use return_home::ha_failback::find_ha_guest_on_offline_node;
 pub(super) use return_home::home_storages::wait_for_ha_storages;
 pub(super) use return_home::left_containers::{leave_containers_if_chosen, record_ties_of_containers};
 pub(super) use return_home::left_guests::leave_guests_if_chosen;
-pub(super) use return_home::{return_guests, start_stopped_guests_at_home};
+pub(super) use return_home::{has_room_for_all_returns, return_guests, start_stopped_guests_at_home};
 pub(crate) use undone_debts::drop_undone_debts;

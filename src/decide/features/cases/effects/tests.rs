@@ -110,7 +110,10 @@ fn location_and_step_count_after_move_request(requested_secs_ago: u64) -> (Guest
     };
     case.owed.guests.insert(GUEST, debt);
     let mut context = CaseContext::new(&view, case);
-    assert_eq!(evacuate_guests(&mut context), Err(Wait::Drain(DrainWait::GuestsStillOnNode { guests: vec![GUEST] })));
+    assert_eq!(
+        evacuate_guests(&mut context, true),
+        Err(Wait::Drain(DrainWait::GuestsStillOnNode { guests: vec![GUEST] }))
+    );
     (context.case.owed.guests[&GUEST].at.clone(), context.steps.len())
 }
 

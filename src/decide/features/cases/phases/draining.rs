@@ -14,9 +14,9 @@ use super::presence::detect_node_death;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
     MaintenanceProgress, check_budget_for_noout, check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout,
-    hold_silence, migrate_canary_and_make_room, record_guest_homes, record_ties_of_containers, request_ha_maintenance,
-    request_moves_of_ha_containers, restart_guests_on_home_node, shut_down_ha_guests, track_migrations,
-    wait_until_down_guests_reported, warn_on_work_order,
+    hold_silence, is_every_choice_of_ha_safe, migrate_canary_and_make_room, record_guest_homes,
+    record_ties_of_containers, request_ha_maintenance, request_moves_of_ha_containers, restart_guests_on_home_node,
+    shut_down_ha_guests, track_migrations, wait_until_down_guests_reported, warn_on_work_order,
 };
 use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
@@ -101,7 +101,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
 
     let maintenance = request_ha_maintenance(context)?;
     check_budget_for_noout(context)?;
-    let evacuation = evacuate_after_ha_has_chosen(context, maintenance);
+    let evacuation = evacuate_beside_ha(context, maintenance);
     // Only the hand-over needs these two, so their steps follow the migrations, and their waits hold up no guest.
     let noout = hold_noout(context);
     let manager = fail_over_mgr(context);
@@ -143,14 +143,21 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     Ok(context.case.phase.clone())
 }
 
-/// HA chooses its targets by where the other guests run. Its forecast holds only if HA chooses before they move.
-fn evacuate_after_ha_has_chosen(context: &mut CaseContext, maintenance: MaintenanceProgress) -> Result<(), Wait> {
-    if has_running_ha_guest(context)? {
-        maintenance.ensure_in_effect()?;
+/// Moves the guests outside HA. They wait until HA has chosen its targets only if they could spoil its choice.
+fn evacuate_beside_ha(context: &mut CaseContext, maintenance: MaintenanceProgress) -> Result<(), Wait> {
+    let ha_has_chosen = if has_running_ha_guest(context)? { maintenance.ensure_in_effect() } else { Ok(()) };
+    if ha_has_chosen.is_err()
+        && !is_every_choice_of_ha_safe(context).is_known_and("HA chooses first", |is_safe| is_safe)
+    {
+        return ha_has_chosen;
     }
 
     start_drain_timer(context);
-    evacuate_guests(context)
+    match evacuate_guests(context, ha_has_chosen.is_ok()) {
+        // HA's guests stay until maintenance mode is in effect, so that is the reason to show.
+        Err(wait @ Wait::Drain(DrainWait::GuestsStillOnNode { .. })) => ha_has_chosen.and(Err(wait)),
+        other => other,
+    }
 }
 
 /// A guest in HA's state `error` keeps the node from counting as empty even if it is off, and only a person ends that

@@ -1,5 +1,5 @@
-//! The phase in which everything is restored: noout is cleared once the OSDs are up and clean, then HA maintenance
-//! ends, the guests return and the work order is closed. Success, abort and false alarm all end through this phase.
+//! The phase in which everything is restored: once the OSDs are up and clean, HA maintenance ends, the guests return
+//! and noout is cleared. Then the work order is closed. Success, abort and false alarm all end through this phase.
 
 use pitlane_model::case::{CaseEnding, Handover, Phase};
 use pitlane_model::journal::{CaseEvent, ReturnEvent};
@@ -10,7 +10,7 @@ use pitlane_model::rules::FaultResponse;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{
-    AccessWait, CephWait, FlagWait, GuestWait, MaintenanceWait, ReadingSource, RepairWait, Wait,
+    AccessWait, CephWait, DrainWait, FlagWait, GuestWait, MaintenanceWait, ReadingSource, RepairWait, Wait,
 };
 
 use super::fault_after_abort::stop_return_for_later_fault;
@@ -21,13 +21,15 @@ use super::work_hold::stop_return_if_held;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
     close_work_order, ensure_ha_failback_is_compatible, ensure_no_return_has_failed, ensure_stopped_guests_are_off,
-    find_ha_guest_on_offline_node, leave_containers_if_chosen, leave_guests_if_chosen, release_maintenance,
-    release_noout, release_silence, return_guests, send_first_vm_home, start_stopped_guests_at_home,
-    switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages, wait_for_last_look,
+    find_ha_guest_on_offline_node, has_room_for_all_returns, leave_containers_if_chosen, leave_guests_if_chosen,
+    release_maintenance, release_noout, release_silence, return_guests, send_first_vm_home,
+    start_stopped_guests_at_home, switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages,
+    wait_for_last_look,
 };
 use crate::gate::is_refusal_final;
 use crate::rules::capacity::{RoomUser, expected_arrivals};
 use crate::rules::emptiness::active_guests_on;
+use crate::rules::maintenance_route::is_request_queued;
 use crate::rules::node_off::ensure_rebooted_since_takeover;
 use crate::view::{ArrivalCause, whole_seconds};
 
@@ -65,46 +67,73 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
         give_up_returns_to_node(context);
         try_abandon_locate_leds(context, "its node is retired");
         release_noout(context)?;
+        bring_guests_back(context, health)?;
     } else {
         if context.case.owed.noout.is_some() {
             check_node_back(context)?;
             wait_for_clean_ceph(context)?;
+        }
+        let guests = ensure_node_takes_guests(context).and_then(|()| bring_guests_back(context, health));
+        // No guest needs this step, so it follows the first migration, for which the phase's first turn lacks readings.
+        let is_first_turn = context.case.phase.since() == context.view.now;
+        if !(is_first_turn && guests.as_ref().is_err_and(Wait::needs_detailed_read)) {
             release_noout(context)?;
         }
-        check_node_back(context)?;
-        ensure_rebooted_since_takeover(&context.case.node, context.view)?;
-        if let Some(wait) = find_ha_guest_on_offline_node(context)? {
-            start_stopped_guests_at_home(context)?;
-            return Err(wait);
-        }
-        ensure_ha_failback_is_compatible(context)?;
-        if let Err(wait) = wait_for_ha_storages(context) {
-            // One of the stopped guests may serve the storage that is missing.
-            if matches!(wait, Wait::Target(_)) {
-                start_stopped_guests_at_home(context)?;
-            }
-            return Err(wait);
-        }
-    }
-
-    leave_guests_if_chosen(context)?;
-    leave_containers_if_chosen(context)?;
-    if context.case.owed.maintenance.is_some() {
-        health.clone()?;
-        send_first_vm_home(context)?;
-    }
-    let_ha_guests_return(context)?;
-
-    // Guests that are down are started while the node is checked.
-    if let Err(wait) = return_guests(context) {
-        health?;
-        return Err(wait);
+        guests?;
     }
 
     led_result?;
     close_work_order(context, &format!("Closed: {why}."))?;
     silence?;
     close_case(context)
+}
+
+fn ensure_node_takes_guests(context: &mut CaseContext) -> Result<(), Wait> {
+    check_node_back(context)?;
+    ensure_rebooted_since_takeover(&context.case.node, context.view)?;
+    if let Some(wait) = find_ha_guest_on_offline_node(context)? {
+        start_stopped_guests_at_home(context)?;
+        return Err(wait);
+    }
+    ensure_ha_failback_is_compatible(context)?;
+
+    let storages = wait_for_ha_storages(context);
+    // One of the stopped guests may serve the storage that is missing.
+    if matches!(storages, Err(Wait::Target(_))) {
+        start_stopped_guests_at_home(context)?;
+    }
+    storages
+}
+
+/// `health` says why the node may get no guest yet.
+fn bring_guests_back(context: &mut CaseContext, health: Result<(), Wait>) -> Result<(), Wait> {
+    leave_guests_if_chosen(context)?;
+    leave_containers_if_chosen(context)?;
+    if context.case.owed.maintenance.is_some() {
+        health.clone()?;
+        send_first_vm_home(context)?;
+    }
+
+    let maintenance = let_ha_guests_return(context);
+    if maintenance.is_err() && !may_guests_precede_ha(context)? {
+        return maintenance;
+    }
+
+    // Guests that are down are started while the node is checked.
+    match return_guests(context) {
+        Ok(()) => maintenance,
+        Err(wait @ Wait::Drain(DrainWait::GuestsNotHome { .. })) => health.and(maintenance).and(Err(wait)),
+        Err(wait) => health.and(Err(wait)),
+    }
+}
+
+/// Whether guests outside HA may return while HA still shows the maintenance mode that it has been told to end.
+fn may_guests_precede_ha(context: &CaseContext) -> Result<bool, Wait> {
+    let node = &context.case.node;
+    let ha = context.view.ha_status()?;
+    let is_ending =
+        ha.is_in_maintenance(node) && !ha.is_maintenance_requested(node) && !is_request_queued(context.view, node);
+    Ok(ha.armed && is_ending && has_room_for_all_returns(context))
 }
 
 /// Ends HA maintenance. If the gate keeps it, the guests that were left stopped on the node do not wait for that.

@@ -9,7 +9,7 @@ use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
 use pitlane_model::ids::OsdId;
 use pitlane_model::journal::{DiskEvent, RepairEvent, ReturnEvent};
 use pitlane_model::rules::ProofCheck;
-use pitlane_model::time::{Period, age_at};
+use pitlane_model::time::{Period, Time, age_at, time_before};
 use pitlane_model::wait::{
     AccessWait, ApprovalWait, ClusterWait, DifferenceKind, NodeDifference, ProofDelay, ReadingSource, RepairWait, Wait,
 };
@@ -103,6 +103,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
 
     // The soak keeps guests off a node that may fail again. It is pointless if they are back already, or if the work
     // was aborted and the node never went down.
+    let mut clean_since = None;
     if is_undone || (cancelled.is_some() && has_stayed_up_since_drain(context)?) {
         context.record_event(RepairEvent::ProvedWithoutSoak);
     } else {
@@ -119,6 +120,10 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
             return handle_failed_check(context, ProofCheck::OsdsUp, failure);
         }
         wait_for_soak(context, soak)?;
+        // What the soak has proved of Ceph is not awaited again.
+        if checks.contains(&ProofCheck::OsdsUp) && checks.contains(&ProofCheck::PgsClean) {
+            clean_since = Some(time_before(context.view.now, soak.0.min(context.view.rules.limits.clean_for.0)));
+        }
     }
 
     if let Phase::Proving { claim, cancelled: None, .. } = &context.case.phase {
@@ -137,7 +142,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         None if in_place => CaseEnding::RepairedInPlace,
         None => CaseEnding::Returned,
     };
-    Ok(begin_giving_back(context, why))
+    Ok(begin_giving_back(context, why, clean_since))
 }
 
 /// The failure that decides this turn, if any.
@@ -222,7 +227,7 @@ fn handle_withdrawn_claim(context: &mut CaseContext) -> Option<Phase> {
     Some(context.handed_over_phase(handover, cancelled))
 }
 
-fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding) -> Phase {
+fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding, clean_since: Option<Time>) -> Phase {
     let handover = match &context.case.phase {
         Phase::Proving { handover, .. } => Some(handover.clone()),
         _ => None,
@@ -231,7 +236,7 @@ fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding) -> Phase {
     // are void, because all checks have just passed.
     context.case.owed.recheck = None;
     context.record_event(ReturnEvent::ReturnBegins { why: ending.clone() });
-    context.giving_back_phase(ending, handover)
+    Phase::GivingBack { since: context.view.now, why: ending, clean_since, handover, return_moves: Vec::new() }
 }
 
 /// Handles a check that does not pass. The node goes back to the technician if the check fails after having passed, or

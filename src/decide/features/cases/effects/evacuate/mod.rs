@@ -1,6 +1,7 @@
 //! Moves the guests off the node: pitlane migrates guests in the plan's order, watches HA move its own, and shuts down
 //! those that cannot move.
 
+mod beside_ha;
 mod drain_progress;
 mod ha_requests;
 mod replan;
@@ -9,6 +10,7 @@ mod unmigrated_guests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(crate) use beside_ha::is_every_choice_of_ha_safe;
 use drain_progress::{DrainProgress, MoveRefusal};
 pub(crate) use ha_requests::request_moves_of_ha_containers;
 use pitlane_model::case::Phase;
@@ -46,8 +48,10 @@ use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
 use crate::rules::target_risks::{ensure_disks_are_freshly_read, find_unaccepted_risk, list_disk_copies};
 use crate::rules::targets::find_faulty_targets;
 
-/// Moves every guest of the plan off the node. Returns `Ok` when no guest is left that has to go.
-pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
+/// Moves the plan's guests off the node. Returns `Ok` when none is left that has to go.
+///
+/// Until `has_ha_chosen`, this covers only pitlane's own migrations. An earlier shutdown would only make a downtime longer.
+pub(crate) fn evacuate_guests(context: &mut CaseContext, has_ha_chosen: bool) -> Result<(), Wait> {
     carry_tries_into_new_plan(&mut context.case);
     // Nothing can migrate off an offline node. The caller still has to confirm that the node is empty.
     if !context.view.cluster()?.is_online(&context.case.node) {
@@ -55,7 +59,8 @@ pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
     }
 
     let Some(mut progress) = DrainProgress::from_turn(context)? else { return Ok(()) };
-    let remaining = progress.remaining_guests(context)?;
+    let mut remaining = progress.remaining_guests(context)?;
+    remaining.retain(|(id, _)| has_ha_chosen || progress.planned_move(*id).is_some());
     let mut waits = advance_moves(context, &mut progress, &remaining);
 
     let again = retarget_failed_moves(context, &mut progress);
@@ -453,7 +458,7 @@ fn start_migration(
         progress.not_ready.insert(id);
         return Ok(());
     }
-    if !progress.slots.has_free_slot(context, &from, &to) {
+    if !progress.slots.has_free_slot(context, id, &from, &to) {
         return Ok(());
     }
 

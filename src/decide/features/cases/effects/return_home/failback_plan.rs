@@ -16,12 +16,15 @@ use pitlane_model::wait::{DrainWait, Wait};
 
 use super::cpu_compatibility::why_home_node_is_incompatible;
 use super::deadlocks::BlockedGuests;
+use super::ha_failback::will_ha_bring_guest_home;
 use super::starts::is_taken_back;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::moves::guest::{give_up_return, is_guest_recorded_away_on, set_guest_location};
 use crate::features::cases::effects::moves::slots::MigrationSlots;
+use crate::rules::ha::is_failback_disabled;
 use crate::rules::migratability::failback_method;
 use crate::rules::planner_input::{GuestDeparture, PlacementRequest, place_guests, return_capacity_or_refusal};
+use crate::view::Reading;
 
 pub(crate) const MANUAL_MAINTENANCE: &str = "a person keeps its node in HA maintenance";
 
@@ -54,10 +57,21 @@ impl FailbackProgress {
             }
         }
         let moves = plan_failback(context, &open_homes)?;
+
+        let ha = view.ha_status()?;
         let mut slots = MigrationSlots::default();
         for (_, debt) in context.case.owed.guests_to_return().filter(|(_, debt)| !debt.ha) {
             if let GuestLocation::Returning { from, .. } = &debt.at {
                 slots.record_started_move(from, &debt.home);
+            }
+        }
+        for (id, debt) in context.case.owed.guests_to_return().filter(|(_, debt)| debt.ha) {
+            let is_away = view.cluster()?.guests.get(&id).is_some_and(|guest| guest.node != debt.home);
+            let is_brought_by_ha = view.ha_rules().is_known_and("no slot is kept for it", |rules| {
+                !is_failback_disabled(id, rules) && will_ha_bring_guest_home(id, &debt.home, ha, rules)
+            });
+            if is_away && is_brought_by_ha {
+                slots.count_move_by_ha(context, id, Some(&debt.home));
             }
         }
         Ok(Self { moves, open_homes, not_ready: BTreeSet::new(), blocked: BlockedGuests::new(), slots })

@@ -1,8 +1,8 @@
 //! Which guest returns first. A VM goes before any container, because it goes on running if its migration fails.
 //!
-//! If HA would stop a container to move it, one VM is sent home before HA maintenance ends. If that fails, maintenance
-//! stays on until a retry. A VM that cannot move at once is waited for only while Proxmox has yet to retry its
-//! interrupted replication.
+//! One VM is sent home before HA maintenance ends. If HA would stop a container to move it, maintenance stays on until
+//! that VM has arrived, and after a failure until a retry. A VM that cannot move at once is waited for only while Proxmox
+//! has yet to retry its interrupted replication.
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{GuestKind, PowerState};
@@ -13,7 +13,7 @@ use pitlane_model::wait::{BackupWait, DrainWait, GuestWait, Wait};
 
 use super::cpu_compatibility::why_home_node_is_incompatible;
 use super::failback_plan::{FailbackProgress, try_start_return_migration};
-use super::{complete_return, start_stopped_guests_at_home};
+use super::{complete_return, has_room_for_all_returns, start_stopped_guests_at_home};
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::guest_health::failed_arrivals::{ensure_no_arrival_failed, record_failed_arrival};
 use crate::features::cases::effects::guest_health::hung_guests::ensure_guest_is_fit_to_return;
@@ -26,25 +26,45 @@ use crate::features::cases::effects::moves::reused_ids::give_up_replaced_guests;
 use crate::gate::find_shortage_for_return;
 use crate::rules::ha::{is_failback_disabled, is_waiting_for_recovery_node};
 use crate::rules::migratability::failback_method;
-use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
+use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, expected_migration_time, migration_tasks};
 
 /// # Errors
-/// The VM awaits its replication, is on its way, or did not arrive running and nobody has asked for a retry.
+/// HA's containers have to wait: the VM awaits its replication, is on its way, or did not arrive running and nobody has asked for a retry.
 pub(crate) fn send_first_vm_home(context: &mut CaseContext) -> Result<(), Wait> {
     give_up_replaced_guests(context);
-    if !is_first_vm_needed(context)? {
+    if !may_vm_precede_ha(context)? {
         return Ok(());
     }
+    if would_ha_restart_container_first(context)? {
+        return advance_first_vm(context);
+    }
 
-    let mut vms = context.case.owed.guests.clone();
-    vms.retain(|_, debt| {
+    // The phase's first turn has not read the guests. The next one follows at once, and the VM's step then comes first.
+    if context.case.phase.since() == context.view.now {
+        for (id, _) in context.case.owed.guests_to_return() {
+            context.view.guest_detail(id)?;
+        }
+    }
+    if context.view.ha_status()?.armed && has_room_for_all_returns(context) {
+        // Nothing waits for this VM yet, and its ordinary return reports what goes wrong.
+        let _ = advance_first_vm(context);
+    }
+    Ok(())
+}
+
+fn advance_first_vm(context: &mut CaseContext) -> Result<(), Wait> {
+    let mut vms = Vec::from_iter(context.case.owed.guests.clone());
+    vms.retain(|(_, debt)| {
         !debt.ha
             && debt.kind == GuestKind::Qemu
             && debt.power_to_restore == PowerState::Running
             && debt.home == context.case.node
     });
 
-    if let Some((id, debt)) = vms.iter().find(|(id, debt)| has_had_its_try(context, **id, debt)) {
+    // It goes alone, so a slow one would leave the other slots idle for long.
+    vms.sort_by_cached_key(|(id, _)| expected_migration_time(*id, &context.case.node, 1, context.view));
+
+    if let Some((id, debt)) = vms.iter().find(|(id, debt)| has_had_its_try(context, *id, debt)) {
         return wait_for_arrival(context, *id, debt);
     }
 
@@ -67,16 +87,18 @@ pub(crate) fn send_first_vm_home(context: &mut CaseContext) -> Result<(), Wait> 
     Err(wait)
 }
 
-fn is_first_vm_needed(context: &CaseContext) -> Result<bool, Wait> {
+fn may_vm_precede_ha(context: &CaseContext) -> Result<bool, Wait> {
     let case = &context.case;
     if case.owed.maintenance.is_none() || !case.is_returning_after_health_checks() {
         return Ok(false);
     }
     let ha = context.view.ha_status()?;
     // A guest that is down may be waiting for this node.
-    if !ha.is_maintenance_requested(&case.node) || ha.services.keys().any(|id| is_waiting_for_recovery_node(*id, ha)) {
-        return Ok(false);
-    }
+    Ok(ha.is_maintenance_requested(&case.node) && !ha.services.keys().any(|id| is_waiting_for_recovery_node(*id, ha)))
+}
+
+fn would_ha_restart_container_first(context: &CaseContext) -> Result<bool, Wait> {
+    let case = &context.case;
     let rules = context.view.ha_rules()?;
     let mut own = case.owed.guests_to_return().filter(|(_, debt)| debt.ha && debt.home == case.node);
     Ok(own.any(|(id, debt)| would_be_first_restart_at_home(context, debt) && !is_failback_disabled(id, rules)))

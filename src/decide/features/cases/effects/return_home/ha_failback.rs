@@ -33,14 +33,12 @@ use crate::features::cases::effects::moves::guest::{
 };
 use crate::rules::guest_locks::wait_reason_for_locked_guest;
 use crate::rules::ha::{
-    commands_to_clear_ha_error, find_partners_holding_guest, ha_lets_guest_stay, is_failback_disabled, is_moved_by_ha,
-    is_waiting_for_recovery_node, would_ha_return_guest_to,
+    TWO_HA_CYCLES, commands_to_clear_ha_error, find_partners_holding_guest, ha_lets_guest_stay, is_failback_disabled,
+    is_moved_by_ha, is_waiting_for_recovery_node, would_ha_return_guest_to,
 };
 use crate::rules::migratability::failback_method;
 use crate::view::Reading;
 
-/// The duration of two cycles of the HA manager. If HA has not begun a move within this time, it does not intend to.
-const TWO_HA_CYCLES: Duration = Duration::from_secs(20);
 const NO_FAILBACK: &str = "its failback is off, so HA leaves it there";
 
 /// Why HA will not move this guest: a person has stopped it, or it is in the error state.
@@ -156,7 +154,7 @@ pub(super) fn return_ha_guest(
 }
 
 /// HA keeps the home node in `maintenance_node` until it starts the move, and then in `target`.
-fn will_ha_bring_guest_home(id: GuestId, home: &NodeName, ha: &HaView, rules: &HaRules) -> bool {
+pub(super) fn will_ha_bring_guest_home(id: GuestId, home: &NodeName, ha: &HaView, rules: &HaRules) -> bool {
     let Some(service) = ha.services.get(&id) else { return false };
     if service.target.as_ref() == Some(home) {
         return true;

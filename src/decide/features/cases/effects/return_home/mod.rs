@@ -39,6 +39,7 @@ use super::moves::guest::{
 use super::moves::missing_guests::{reset_missing_count, track_missing_guest};
 use super::moves::reused_ids::give_up_replaced_guests;
 use crate::features::case_context::CaseContext;
+use crate::rules::capacity::has_room_for_all;
 use crate::rules::guest_locks::guest_locked_wait;
 use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
 use crate::view::{Reading, whole_seconds};
@@ -60,7 +61,7 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
 
     // Handle the guests that are back first, so that their migration slots are reused in the same turn.
     let mut first_wait: Option<Wait> = None;
-    for (id, debt) in &owed {
+    for (id, debt) in owed.iter().filter(|(id, debt)| !is_held_by_maintenance(context, *id, debt)).collect::<Vec<_>>() {
         let Some(guest) = cluster.guests.get(id) else { continue };
         if guest.node == debt.home && !is_node_lost(context, &guest.node) {
             let result = complete_return(context, *id, guest, debt);
@@ -72,6 +73,7 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
     // Collect the owed guests again, because the new plan may leave some where they are. Those must not be journaled a
     // second time.
     let mut owed = owed_guests(context);
+    owed.retain(|(id, debt)| !is_held_by_maintenance(context, *id, debt));
     owed.sort_by_cached_key(|(id, debt)| {
         (first_vm::would_be_first_restart_at_home(context, debt), progress.position_in_plan(*id), *id)
     });
@@ -98,6 +100,20 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
         None if away.is_empty() => Ok(()),
         None => Err(DrainWait::GuestsNotHome { guests: away }.into()),
     }
+}
+
+/// HA moves none of its guests to the node until maintenance mode has ended. The others need not wait for that.
+fn is_held_by_maintenance(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    let is_ha_guest = debt.ha || context.view.listed_guest(id).is_known_and("it cannot move anyway", |guest| guest.ha);
+    is_ha_guest && context.case.owed.maintenance.is_some()
+}
+
+/// Whether guests outside HA may return before HA's, which come whether there is room or not.
+pub(crate) fn has_room_for_all_returns(context: &CaseContext) -> bool {
+    let node = &context.case.node;
+    let own = context.case.owed.guests_to_return().filter(|(_, debt)| debt.home == *node);
+    has_room_for_all(node, own.map(|(id, _)| id), context.view)
+        .is_known_and("HA's guests go first", |has_room| has_room)
 }
 
 fn owed_guests(context: &CaseContext) -> Vec<(GuestId, GuestDebt)> {

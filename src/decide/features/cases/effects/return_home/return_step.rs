@@ -178,12 +178,12 @@ fn choose_step_by_room(
     } else if context.view.ha_status()?.is_maintenance_requested(home) {
         Some(MANUAL_MAINTENANCE.to_owned())
     } else {
-        // After maintenance ends, HA takes half a minute to show the node as online.
+        // HA does not show the node as online yet.
         return Ok(ReturnStep::Queued);
     };
 
     let Some(why) = refusal else {
-        let has_slot = progress.slots.has_free_slot(context, &guest.node, home);
+        let has_slot = progress.slots.has_free_slot(context, id, &guest.node, home);
         return Ok(if has_slot { ReturnStep::Start(method) } else { ReturnStep::Queued });
     };
     // A running move to or from the node may be the reason for the refusal.
