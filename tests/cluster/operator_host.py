@@ -209,8 +209,8 @@ class OperatorHost:
         alert = {"source": "suite", "key": "fan", "state": state, "host": node, "kind": "fan", "part": "FAN1"}
         self.send_http("/alerts/webhook", json.dumps(alert).encode())
 
-    def send_http(self, path: str, body: bytes | None = None) -> str:
-        headers = {"Authorization": f"Bearer {self.alert_token}", "Content-Type": "application/json"} if body else {}
+    def send_http(self, path: str, body: bytes | None = None, token: str = "") -> str:
+        headers = {"Authorization": f"Bearer {token or self.alert_token}", "Content-Type": "application/json"} if body or token else {}
         without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         url = f"http://{self.listen}{path}"
         try:

@@ -174,11 +174,12 @@ class Benchmark:
         policy_file.write_text(yaml.safe_dump(policy))
 
         if self.with_service:
+            token = pitlane.run("token", "add", f"benchmark-{self.run_number}", "--role", "read").stdout.strip()
             pitlane.start_service()
-            wait_until("the service has made its first readings", self.has_service_read_everything)
+            wait_until("the service has made its first readings", lambda: self.has_service_read_everything(token))
 
-    def has_service_read_everything(self) -> bool:
-        metrics = self.pitlane.send_http("/metrics")
+    def has_service_read_everything(self, token: str) -> bool:
+        metrics = self.pitlane.send_http("/metrics", token=token)
         return all(f"\n{name}" in metrics for name in METRICS_OF_FIRST_READINGS)
 
     def drain_at_terminal(self) -> list[Event] | None:
