@@ -174,6 +174,10 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
     let mut moves: Vec<PlannedMigration> = moves.collect();
     put_smallest_vm_first(&mut moves, &context.case.node, cluster);
 
+    // The planner leaves out running moves, whose method is needed to judge their arrival.
+    let is_running = |id| debts.get(&id).is_some_and(|debt| matches!(debt.at, GuestLocation::Returning { .. }));
+    moves.extend(known_plan.into_iter().filter(|known| is_running(known.guest)));
+
     if let Phase::GivingBack { return_moves, .. } = &mut context.case.phase {
         return_moves.clone_from(&moves);
     }

@@ -4,9 +4,11 @@
 //! that VM has arrived, and after a failure until a retry. A VM that cannot move at once is waited for only while Proxmox
 //! has yet to retry its interrupted replication.
 
+use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::plan::PlannedMigration;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{BackupWait, DrainWait, GuestWait, Wait};
@@ -131,8 +133,23 @@ fn try_send_vm(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) -> Resu
     let outcome = failback_method(id, guest, detail, &debt.home, &context.case.node, view)?;
     // If unknown, the error has been passed on. An obstacle is reported by the VM's ordinary return.
     let Ok(method) = outcome else { return Ok(false) };
-    Ok(find_shortage_for_return(id, &debt.home, method, view)?.is_none()
-        && try_start_return_migration(context, id, guest, debt, method, MOVE_SETTLE_TIME))
+    let has_started = find_shortage_for_return(id, &debt.home, method, view)?.is_none()
+        && try_start_return_migration(context, id, guest, debt, method, MOVE_SETTLE_TIME);
+
+    // Only a planned live migration tells that a VM which arrives stopped has crashed.
+    if has_started && let Phase::GivingBack { return_moves, .. } = &mut context.case.phase {
+        return_moves.push(PlannedMigration {
+            guest: id,
+            name: guest.name.clone(),
+            kind: guest.kind,
+            to: debt.home.clone(),
+            how: method,
+            from: Some(guest.node.clone()),
+            after: Vec::new(),
+            expected: None,
+        });
+    }
+    Ok(has_started)
 }
 
 /// A migration that never began or takes too long is left to the ordinary return.
