@@ -119,12 +119,7 @@ impl ProxmoxAdapter {
         since_secs: i64,
         route: &MemberRoute,
     ) -> Option<Upid> {
-        let filter = TaskFilter {
-            vmid: Some(request.guest.0),
-            since_secs: Some(since_secs),
-            limit: Some(20),
-            ..TaskFilter::default()
-        };
+        let filter = TaskFilter { vmid: Some(request.guest.0), since_secs: Some(since_secs), limit: Some(20) };
         let rows = self.client.send_call(&calls::node_tasks(request.from.as_str(), &filter), route).await.ok()?.value;
         let names = rows.into_iter().filter_map(|row| Some((row.upid.parse::<upid::ParsedUpid>().ok()?, row.upid)));
         let own_tasks = names.filter(|(name, _)| {

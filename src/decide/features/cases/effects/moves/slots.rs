@@ -93,21 +93,27 @@ impl MigrationSlots {
 
         let guests = context.view.cluster()?.guests_on(node);
         for (id, _) in guests.filter(|(id, _)| clearance.plan().ha.contains_key(id)) {
-            self.count_move_by_ha(context, *id, ha.services.get(id).and_then(|service| service.target.as_ref()));
+            self.count_move_by_ha(context, *id, node, ha.services.get(id).and_then(|service| service.target.as_ref()));
         }
         Ok(())
     }
 
-    /// For a guest that HA moves or will move, and that is still on its source.
-    pub(crate) fn count_move_by_ha(&mut self, context: &CaseContext, id: GuestId, to: Option<&NodeName>) {
+    /// For a guest that HA moves or will move. Its task ends some seconds after the cluster lists it on its target.
+    pub(crate) fn count_move_by_ha(
+        &mut self,
+        context: &CaseContext,
+        id: GuestId,
+        from: &NodeName,
+        to: Option<&NodeName>,
+    ) {
         let Some(guest) = context.view.listed_guest(id).if_known("nothing moves without the list") else { return };
-        let tasks = migration_tasks(id, &guest.node, context.case.phase.since(), context.view);
+        let tasks = migration_tasks(id, from, context.case.phase.since(), context.view);
         let is_running = tasks.is_known_and("its slot is kept free", |tasks| tasks.running.is_some());
         match to {
-            Some(to) if is_running => self.occupy_slots(&guest.node, to),
+            Some(to) if is_running => self.occupy_slots(from, to),
             // HA cannot move a locked guest, and a backup may last for hours.
-            _ if is_running || guest.lock.is_some() => {}
-            _ => self.awaited_from_ha.push((guest.node.clone(), to.cloned())),
+            _ if is_running || guest.node != *from || guest.lock.is_some() => {}
+            _ => self.awaited_from_ha.push((from.clone(), to.cloned())),
         }
     }
 

@@ -66,12 +66,14 @@ impl FailbackProgress {
             }
         }
         for (id, debt) in context.case.owed.guests_to_return().filter(|(_, debt)| debt.ha) {
-            let is_away = view.cluster()?.guests.get(&id).is_some_and(|guest| guest.node != debt.home);
+            let (GuestLocation::Away { node: from } | GuestLocation::Returning { from, .. }) = &debt.at else {
+                continue;
+            };
             let is_brought_by_ha = view.ha_rules().is_known_and("no slot is kept for it", |rules| {
                 !is_failback_disabled(id, rules) && will_ha_bring_guest_home(id, &debt.home, ha, rules)
             });
-            if is_away && is_brought_by_ha {
-                slots.count_move_by_ha(context, id, Some(&debt.home));
+            if is_brought_by_ha {
+                slots.count_move_by_ha(context, id, from, Some(&debt.home));
             }
         }
         Ok(Self { moves, open_homes, not_ready: BTreeSet::new(), blocked: BlockedGuests::new(), slots })
