@@ -305,7 +305,21 @@ impl SimCluster {
             self.ha.request_guest_state(guest, "started", self.now);
             return;
         }
-        self.try_start_guest(SimActor::Human, guest);
+        self.try_start_guest_in_task(guest);
+    }
+
+    /// Returns whether the guest has started.
+    fn try_start_guest_in_task(&mut self, id: GuestId) -> bool {
+        let Some((node, kind)) = self.guests.get(&id).map(|guest| (guest.node.clone(), guest.kind)) else {
+            return false;
+        };
+        let has_started = self.try_start_guest(SimActor::Human, id);
+        if has_started {
+            let kind = if kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
+            let task = TimedTask { kind, secs: 1, status: "OK", then: TaskEndAction::Nothing };
+            self.start_timed_task(SimActor::Human, &node, Some(id), task);
+        }
+        has_started
     }
 
     /// A person stops a guest in the web interface, which starts a task that ends within a second.
@@ -378,11 +392,8 @@ impl SimCluster {
             self.start_bulk_task(node, "startall", 1);
         }
         for id in starting {
-            let kind = if self.guests[&id].kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
-            if self.try_start_guest(SimActor::Human, id) {
+            if self.try_start_guest_in_task(id) {
                 self.safety.started_by_boot.insert(id);
-                let task = TimedTask { kind, secs: 1, status: "OK", then: TaskEndAction::Nothing };
-                self.start_timed_task(SimActor::Human, node, Some(id), task);
             }
         }
     }

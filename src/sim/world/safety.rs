@@ -262,16 +262,20 @@ impl SimCluster {
         let home = &call.target;
         let came_from_there = self.safety.taken_from.contains(&(call.guest, home.clone()))
             || self.origin.get(&call.guest).is_some_and(|(node, _)| node == home);
+        let Some((SimActor::Pitlane, maintenance_since)) = self.ha.maintenance_by.get(home) else { return false };
+        let has_returned = |id: GuestId| {
+            let mut since_then = self.tasks.iter().filter(|task| task.started >= *maintenance_since);
+            since_then.any(|task| task.guest == Some(id) && task.migration_target() == Some(home))
+        };
         call.online
             && came_from_there
             && !self.ha.is_managed(call.guest)
-            && self.ha.maintenance_by.get(home).is_some_and(|(who, _)| *who == SimActor::Pitlane)
             && !self.guests.iter().any(|(id, guest)| {
                 // Only a person can have put an HA guest on a node in maintenance.
                 &guest.node == home
                     && !self.ha.is_managed(*id)
                     && guest.run == SimRunState::Running
-                    && self.safety.taken_from.contains(&(*id, home.clone()))
+                    && has_returned(*id)
                     && !self.has_failed_to_leave(*id, home)
             })
     }

@@ -1,14 +1,23 @@
-//! Checks that nobody else is working on the node's guests: no lock, no backup, and no migration that pitlane did not
-//! start.
+//! Checks that nobody else is working on the node's guests: no lock, no backup, no start by the node's boot, and no
+//! migration that pitlane did not start.
+
+use std::time::Duration;
 
 use pitlane_model::ids::{CaseId, GuestId};
+use pitlane_model::observed::{ClusterSnapshot, NodeDetail, PowerState};
 use pitlane_model::owed::GuestLocation;
+use pitlane_model::recovery::Outage;
+use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{GuestWait, Wait};
+use pitlane_model::wait::{GuestWait, StopWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::rules::guest_locks::wait_reason_for_locked_guest;
 use crate::rules::migratability::HIBERNATED;
+use crate::view::Reading;
+
+/// A node is a member again somewhat before it begins to start its guests.
+const BOOT_STARTS_GUESTS_WITHIN: Duration = Duration::from_secs(120);
 
 pub(super) fn check_locks(context: &CheckContext) -> VerdictCheck {
     match context.view.seen.pve.nodes.get(context.node) {
@@ -46,7 +55,53 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
         }
     }
 
+    let mut starting = list_guests_that_boot_will_start(context, detail)?;
+    starting.retain(|id| !ours(*id));
+    if !starting.is_empty() {
+        result.add_blocker(StopWait::GuestsStarting { guests: starting });
+    }
+
     Ok(result)
+}
+
+/// A drain would take these guests for stopped ones, and leave them off.
+fn list_guests_that_boot_will_start(context: &CheckContext, detail: &NodeDetail) -> Result<Vec<GuestId>, Wait> {
+    let view = context.view;
+    let is_starting_all = detail.tasks.iter().any(|task| task.kind == "startall" && task.is_running());
+    let cluster = view.cluster()?;
+    let outage = view
+        .state
+        .outages
+        .iter()
+        .find(|outage| outage.node == *context.node && has_just_ended(outage, cluster, view.now));
+    let ran_before_outage = |id: GuestId| {
+        outage.is_some_and(|outage| outage.guests_still_down().any(|restore| restore.recovery_info.guest == id))
+    };
+
+    let mut guests = Vec::new();
+    for (id, guest) in cluster.guests_on(context.node) {
+        let is_off = detail.live.get(id) == Some(&PowerState::Stopped);
+        let starts_at_boot = !guest.ha
+            && !guest.template
+            && guest.lock.is_none()
+            && view.guest_detail(*id).is_known_and("the check of the guests waits for it", |detail| detail.onboot);
+        if is_off && starts_at_boot && (is_starting_all || ran_before_outage(*id)) {
+            guests.push(*id);
+        }
+    }
+    Ok(guests)
+}
+
+/// For a node that answers. The stored outage is a turn behind, and its storages become active after the node.
+fn has_just_ended(outage: &Outage, cluster: &ClusterSnapshot, now: Time) -> bool {
+    if let Some(at) = outage.returned_at {
+        return is_within_last(now, at, BOOT_STARTS_GUESTS_WITHIN);
+    }
+    let is_active = |name: &String| {
+        let status = cluster.nodes.get(&outage.node).and_then(|row| row.storages.get(name));
+        status.is_some_and(|status| !status.inactive) && !outage.storages_declared_lost.contains(name)
+    };
+    outage.is_node_offline() || outage.storages.iter().all(is_active)
 }
 
 /// The case that is moving the guest away from the checked node.
