@@ -48,12 +48,13 @@ impl Homelab {
     pub(super) async fn new(equipment: Equipment) -> Self {
         let add_guests =
             |builder: SimClusterBuilder| builder.with_vm(301, "pve3").with_container(302, "pve3").with_vm(303, "pve3");
-        Self::with_guests_on_pve3(equipment, add_guests).await
+        Self::with_guests_on_pve3(equipment, SPEED, add_guests).await
     }
 
     /// `add_guests` has to add guest 303.
     pub(super) async fn with_guests_on_pve3(
         equipment: Equipment,
+        speed: f64,
         add_guests: impl FnOnce(SimClusterBuilder) -> SimClusterBuilder,
     ) -> Self {
         let mut builder = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").with_vm(201, "pve2");
@@ -63,7 +64,7 @@ impl Homelab {
             Equipment::Ceph => builder.with_ceph(1),
             Equipment::Full => builder.with_ceph(1).with_ha_guests(&[303]),
         };
-        let site = TestSite::new(builder.build(), SPEED).await;
+        let site = TestSite::new(builder.build(), speed).await;
         site.write_file("policies/manual.yaml", &MANUAL_POLICY.replace("soak: 3s", "soak: 2s"));
         site.write_file("policies/fan.yaml", FAN_POLICY);
         site.write_file("update.yaml", "round: march\nwork: reboot\nnodes: [pve3]\n");

@@ -10,6 +10,8 @@ use crate::terminal::Terminal;
 /// For `drain`, `show` and `done` together, with four guests.
 const LINES_MAX: usize = 45;
 const TERMINAL_ROWS: usize = 30;
+/// On a faster clock, a task that is read a second late seems to have ended before the drain, and its pause stays unknown.
+const SPEED: f64 = 2.0;
 
 fn add_four_guests(mut builder: SimClusterBuilder) -> SimClusterBuilder {
     let guests = [
@@ -28,8 +30,8 @@ fn add_four_guests(mut builder: SimClusterBuilder) -> SimClusterBuilder {
 }
 
 /// A site without a technician, whose status has nothing to say about the simulation's token.
-async fn set_up_small_site(equipment: Equipment) -> Homelab {
-    let mut lab = Homelab::with_guests_on_pve3(equipment, add_four_guests).await;
+async fn set_up_small_site(equipment: Equipment, add_guests: fn(SimClusterBuilder) -> SimClusterBuilder) -> Homelab {
+    let mut lab = Homelab::with_guests_on_pve3(equipment, SPEED, add_guests).await;
     let tokens = std::fs::read_to_string(lab.site.path("tokens.yaml")).expect("the site's tokens");
     lab.site.write_file("tokens.yaml", &tokens.replace("role: technician", "role: read"));
     lab.add_to_config("recovery: {accept_backup_privileges: true}\n");
@@ -50,7 +52,9 @@ async fn read_screen(lab: &Homelab, words: &str) -> String {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run first_week"]
 async fn one_node_out_and_back_takes_few_lines_which_the_manual_shows() {
-    let lab = set_up_small_site(Equipment::Full).await;
+    // With one more guest on pve2, HA chooses pve1 whichever of the others have arrived by then.
+    let add_guests = |builder| add_four_guests(builder).with_guest(202, "pve2", |guest| guest.memory = 256 << 20);
+    let lab = set_up_small_site(Equipment::Full, add_guests).await;
     // Long enough for the command to see it on a busy machine.
     lab.set_soak("15s");
     let drain = read_screen(&lab, "drain pve3").await;
@@ -79,7 +83,7 @@ async fn one_node_out_and_back_takes_few_lines_which_the_manual_shows() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run first_week"]
 async fn the_manual_shows_a_no_and_the_status() {
-    let mut lab = set_up_small_site(Equipment::Plain).await;
+    let mut lab = set_up_small_site(Equipment::Plain, add_four_guests).await;
     lab.start_service().await;
     // The page's site has Prometheus. This one has only the webhook.
     let unchecked = "The fans are not checked: their alerts would come from a system that pitlane cannot read.\n";
