@@ -32,6 +32,7 @@ mod migration_blockers;
 mod migration_end;
 mod migration_log;
 pub(crate) mod migration_progress;
+mod migration_rules;
 pub mod network;
 pub mod node;
 pub mod node_changes;
