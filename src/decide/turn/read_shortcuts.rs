@@ -28,8 +28,9 @@ use crate::view::LastReading;
 pub struct ReadShortcuts {
     /// The nodes whose cases only wait for migrations, or for a flag to take effect.
     migrating_nodes: BTreeSet<NodeName>,
-    /// The guests of those cases that have yet to arrive. On the way home, only HA's guests count.
-    guests_to_place: BTreeSet<GuestId>,
+    /// The guests that have yet to arrive, if all work only waits for migrations. On the way home, only HA's guests
+    /// count.
+    guests_to_place: Option<BTreeSet<GuestId>>,
     soaking_nodes: BTreeSet<NodeName>,
     /// The nodes that are out of service, and were offline at the last reading.
     offline_nodes: BTreeSet<NodeName>,
@@ -82,6 +83,10 @@ impl ReadShortcuts {
         let stopping_nodes = &(&shortcuts.fully_read_nodes - &shortcuts.returning_nodes) - &shortcuts.offline_nodes;
         shortcuts.unjudged_nodes = &read_plan.nodes - &stopping_nodes;
 
+        if shortcuts.fully_read_nodes.is_empty() {
+            shortcuts.guests_to_place = Some(cases.iter().flat_map(|case| list_guests_to_place(case)).collect());
+        }
+
         shortcuts.may_reuse_ceph = shortcuts.fully_read_nodes.is_subset(&shortcuts.soaking_nodes)
             && !cases.iter().any(|case| awaits_change_in_ceph(case, state, previous));
         shortcuts.may_reuse_helper =
@@ -103,17 +108,18 @@ impl ReadShortcuts {
 
         if is_work_advancing && is_only_migrating(case) {
             self.migrating_nodes.insert(case.node.clone());
-            self.guests_to_place.extend(list_guests_to_place(case));
         } else {
             self.fully_read_guests.extend(case.owed.guests.keys());
         }
     }
 
-    /// The shortcuts that remain after these have proved too many. Those for migrations go first.
+    /// The shortcuts that remain after these have proved too many. Those for migrations go first. The guests to place
+    /// stay the same, so the turn that ends the migrations needs no more services than those before it.
     #[must_use]
     pub fn reduced(&self, state: &StoredState, read_plan: &ReadPlan, previous: &Observed) -> Self {
         if self.may_reuse_guests() {
-            Self::for_turn(state, read_plan, previous, false, previous.at)
+            let guests_to_place = self.guests_to_place.clone();
+            Self { guests_to_place, ..Self::for_turn(state, read_plan, previous, false, previous.at) }
         } else {
             Self::default()
         }
@@ -139,8 +145,7 @@ impl ReadShortcuts {
             guest.is_none_or(|guest| guest.ha || guest.kind == GuestKind::Lxc)
                 || detail.is_none_or(|detail| detail.requirements.uses_firewall)
         };
-        let has_only_migrations = self.may_reuse_guests() && self.fully_read_nodes.is_empty();
-        !has_only_migrations || self.guests_to_place.iter().any(relies_on_services)
+        self.guests_to_place.as_ref().is_none_or(|guests| guests.iter().any(relies_on_services))
     }
 
     /// `observed` was read with these shortcuts, and `draft` was decided on it.

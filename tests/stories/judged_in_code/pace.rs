@@ -121,7 +121,7 @@ async fn a_drain_lists_a_targets_services_again_only_for_guests_that_rely_on_the
     let vms = setup_with_guests(GUEST_COUNT);
     let containers = vms.replace("vm ", "ct ");
 
-    for (setup, expected_lists) in [(vms, 0..=1), (containers, 3..=20)] {
+    for (setup, expected_lists) in [(vms, 0..=0), (containers, 3..=20)] {
         let cluster = TimedCluster::new(&setup, CallBehaviour::Normal);
         let work = async {
             cluster.request_drain().await;
