@@ -88,6 +88,12 @@ pub(crate) fn migration_tasks<'a>(
     Ok(moving)
 }
 
+/// Whether the site has neither configured its network's speed nor had a migration measured.
+pub(crate) fn are_migration_times_guessed(view: &DecisionView) -> bool {
+    let packing = &view.rules.packing;
+    packing.nic.is_none() && packing.nics.is_empty() && view.migration_rates().migrations == 0
+}
+
 /// How long the guest's migration is expected to take while `parallel` migrations share the network of `node`. `None`
 /// if the cluster's list is unknown or lacks the guest.
 pub(crate) fn expected_migration_time(

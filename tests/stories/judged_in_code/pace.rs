@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use pitlane::model::api::views::VerdictWithPlan;
 use pitlane::model::ids::NodeName;
+use pitlane::model::rules::Rules;
 use tokio::time::sleep;
 
 use super::pace_cluster::{DRAINED_NODE, Measurement, TimedCluster};
@@ -15,6 +16,8 @@ use super::pace_ports::CallBehaviour;
 
 const GUEST_COUNT: usize = 24;
 const GUEST_GIBS: [u32; 7] = [4, 16, 8, 2, 32, 12, 8];
+/// That of the simulated nodes.
+const NETWORK_BYTES_PER_SEC: u64 = 1_250_000_000;
 const FLOOR_RATIO_MAX: f64 = 1.1;
 const FIRST_MIGRATION_WITHIN: Duration = Duration::from_secs(8);
 const DRAIN_CALLS_PER_GUEST_MAX: usize = 80;
@@ -195,7 +198,11 @@ async fn check_drain_and_return(
     // Migrations share a link, so the floor is taken from a run in which no slot is kept free for HA.
     let without_ha = TimedCluster::new(&setup, CallBehaviour::Normal);
     let [_, full_drain, full_return] = measure_verdict_drain_and_return(&without_ha).await;
-    let cluster = TimedCluster::new(&setup.replacen(" heartbeat", " ha", ha_guests), CallBehaviour::Normal);
+    let with_ha = setup.replacen(" heartbeat", " ha", ha_guests);
+    // Short migrations use the slots that HA will need only if their times are more than a guess.
+    let set_network_speed: fn(&mut Rules) =
+        if ha_guests > 0 { |rules| rules.packing.nic = Some(NETWORK_BYTES_PER_SEC) } else { |_| () };
+    let cluster = TimedCluster::with_rules(&with_ha, CallBehaviour::Normal, set_network_speed);
     let [_, drained, returned] = measure_verdict_drain_and_return(&cluster).await;
 
     let packing = &cluster.rules.packing;

@@ -17,6 +17,7 @@ use super::capacity::{ClosedNodes, NodeRooms, free_capacity_of_targets, return_c
 use super::real_memory_use::{guests_worth_displacing, max_arriving_memory_bytes};
 use super::{GuestDeparture, LivePlanInput, PlacementRequest, plan_kind_of_request};
 use crate::rules::capacity::{NodeRoom, RoomUser, expected_arrivals, targets_of_moving_guests};
+use crate::rules::migration_tasks::are_migration_times_guessed;
 use crate::rules::targets::find_unfit_targets;
 use crate::view::{ArrivalCause, ConversionResult, DecisionView, GuestArrival, Reading};
 
@@ -280,10 +281,9 @@ impl LivePlanInput {
         let workers =
             view.ha_rules().if_known("it only affects the expected times").and_then(|rules| rules.datacenter.workers);
 
-        let is_network_configured = view.rules.packing.nic.is_some() || !view.rules.packing.nics.is_empty();
         self.options = PlannerOptions {
             effort: SearchEffort::Quick,
-            is_network_guessed: !is_network_configured && view.migration_rates().migrations == 0,
+            is_network_guessed: are_migration_times_guessed(view),
             canary: request.canary,
             done: request.done.iter().filter_map(|id| self.guest_index(*id)).collect(),
             running: running_move_targets.iter().filter_map(pair).collect(),

@@ -14,7 +14,7 @@ use pitlane_model::wait::Wait;
 
 use crate::features::case_context::CaseContext;
 use crate::rules::ha::TWO_HA_CYCLES;
-use crate::rules::migration_tasks::{expected_migration_time, migration_tasks};
+use crate::rules::migration_tasks::{are_migration_times_guessed, expected_migration_time, migration_tasks};
 use crate::view::{ArrivalCause, ConversionResult, Reading};
 
 /// The migrations that are running from and to each node.
@@ -158,7 +158,8 @@ impl MigrationSlots {
     }
 }
 
-/// Short moves will have ended by then. One long move may run on, because the drain would wait for it in the end.
+/// Moves that are known to be short will have ended by then. One long move may run on, because the drain would wait for
+/// it in the end.
 fn may_start_before_ha_begins(context: &CaseContext, id: GuestId) -> bool {
     let view = context.view;
     let state = if matches!(context.case.phase, Phase::Draining { .. }) { OnOff::On } else { OnOff::Off };
@@ -167,7 +168,7 @@ fn may_start_before_ha_begins(context: &CaseContext, id: GuestId) -> bool {
 
     let is_short = |id: GuestId, since: Time| {
         let takes = expected_migration_time(id, &context.case.node, view.rules.packing.slots_out, view);
-        takes.is_some_and(|takes| time_after(since, takes) <= ha_begins)
+        !are_migration_times_guessed(view) && takes.is_some_and(|takes| time_after(since, takes) <= ha_begins)
     };
     let is_long_move_running = context.case.owed.guests.iter().any(|(other, debt)| match debt.at {
         GuestLocation::Leaving { since, .. } | GuestLocation::Returning { since, .. } => !is_short(*other, since),
