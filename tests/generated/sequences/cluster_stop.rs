@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::cluster_stop::{ClusterStop, StartRank, StopPhase};
 use pitlane_model::ids::GuestId;
-use pitlane_model::time::Time;
+use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{ClusterWait, StopWait, Wait};
 use pitlane_sim::world::poweroff_comparison::BOOT_COMPARED_AFTER_SECS;
 
@@ -135,6 +135,10 @@ async fn wait_for_stop(run: &mut SequenceRun<'_>) -> Result<(), String> {
 /// Afterwards the person shuts one guest down, which a later order to start must leave off.
 async fn start_by_hand(run: &mut SequenceRun<'_>, powered: &[String]) -> Result<(), String> {
     run.end_troubles(|_| true).await?;
+    // A guest that boots before the deadline would count as one that the stop has left running.
+    if let Some(deadline) = find_stop_in_force(run).and_then(|stop| stop.deadline) {
+        run.run_for(age_at(deadline.nodes_off_by, run.teller.now()).as_secs() + 1).await?;
+    }
     run.play_line(&format!("power returns {}", powered.join(" "))).await?;
     run.run_for(COLD_START_MINUTES * 60).await?;
     run.play_line("human starts everything by hand").await?;
