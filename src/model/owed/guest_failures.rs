@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Owed;
 use crate::ids::{GuestId, NodeName};
+use crate::observed::GuestKind;
 use crate::text::words::format_guest_ids;
 use crate::time::Time;
 
@@ -65,8 +66,12 @@ impl Owed {
 
     /// Names the guests that should run and do not: `guest 101 does not run`.
     pub fn describe_down_guests(&self) -> Option<String> {
-        // Every migration freezes its guest for a moment.
-        let down = self.unhealthy.iter().filter(|(_, guest)| guest.is_reported || guest.how == GuestProblem::Down);
+        // Every migration freezes a VM for a moment, and restarts a container.
+        let is_vm = |id| self.guests.get(id).is_none_or(|debt| debt.kind == GuestKind::Qemu);
+        let down = self
+            .unhealthy
+            .iter()
+            .filter(|(id, guest)| guest.is_reported || (guest.how == GuestProblem::Down && is_vm(*id)));
         let guests: Vec<_> = down.map(|(id, _)| *id).collect();
         let verb = if guests.len() == 1 { "does" } else { "do" };
         (!guests.is_empty()).then(|| format!("{} {verb} not run", format_guest_ids(&guests)))

@@ -260,7 +260,11 @@ fn wait_for_clean_ceph(context: &mut CaseContext) -> Result<(), Wait> {
     })();
 
     // Unreachable, like the missing debt below: the caller is in this phase, and owes noout.
-    let Phase::GivingBack { clean_since, .. } = &mut context.case.phase else { return Ok(()) };
+    let Phase::GivingBack { clean_since, handover, .. } = &mut context.case.phase else { return Ok(()) };
+    // Nobody has had the node, so no OSD has just returned. Meanwhile HA would go on moving guests away.
+    if handover.is_none() {
+        return checked;
+    }
     match (checked, clean_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since))) {
         (Err(wait), _) => {
             *clean_since = None;

@@ -361,6 +361,10 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
         context.record_event(HoldEvent::MaintenanceSetByOthers { node });
         return Ok(());
     }
+    // After an early cancel, this is the first reading that shows the effect of the request.
+    if let Some(debt) = &mut context.case.owed.maintenance {
+        debt.seen |= is_requested;
+    }
     // What is queued decides what remains to be done. It may be pitlane's own request to begin maintenance.
     if ha.armed && is_request_queued(context.view, &node) {
         return Err(MaintenanceWait::MaintenanceStillOn.into());
