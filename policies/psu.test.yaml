@@ -6,7 +6,7 @@ tests:
       - labels: {alarm_class: ipmi_sensor, alertname: IpmiSensorBad, cluster: lab, id: "11", instance: "127.0.10.11:19113", job: ipmi, name: PS2 Status, node: pve1, severity: critical, type: Power Supply}
         fires: [{from: 0s}]
     at: 5m
-    expect: {node: pve1, class: psu, component: PS2 Status, action: drain, confirmed: true}
+    expect: {node: pve1, class: psu, component: PS2 Status, action: in_place, confirmed: true}
 
   - name: Redfish names it by its number
     alerts:
@@ -34,4 +34,4 @@ tests:
       - labels: {alarm_class: psu, alertname: PowerSupply, chassis_id: "1", job: redfish-exporter, node: pve1, power_supply: PS2 Status, power_supply_id: "1", severity: warning}
         fires: [{from: 0s}]
     at: 5m
-    expect: {node: pve1, class: psu, component: PS2 Status, action: drain, confirmed: true}
+    expect: {node: pve1, class: psu, component: PS2 Status, action: in_place, confirmed: true}

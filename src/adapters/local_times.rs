@@ -43,8 +43,7 @@ impl<Port: Notifier + ?Sized> Notifier for WithLocalTimes<Port> {
 #[async_trait]
 impl<Port: TicketPort + ?Sized> TicketPort for WithLocalTimes<Port> {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
-        let undo_commands = order.undo_commands.iter().map(|line| self.localize_times(line)).collect();
-        let order = WorkOrder { body: self.localize_times(&order.body), undo_commands, ..order.clone() };
+        let order = WorkOrder { body: self.localize_times(&order.body), ..order.clone() };
         self.inner.open_work_order(key, case, &order).await
     }
 
@@ -150,13 +149,7 @@ mod tests {
         let tickets = receiver_in_berlin();
         let key = StepId("1/step".to_owned());
         let case = CaseId(1);
-        let order = WorkOrder {
-            node: "pve1".into(),
-            title: "Fan".into(),
-            body: STORED.into(),
-            checklist: Vec::new(),
-            undo_commands: Vec::new(),
-        };
+        let order = WorkOrder { node: "pve1".into(), title: "Fan".into(), body: STORED.into(), checklist: Vec::new() };
         tickets.open_work_order(&key, case, &order).await.expect("opened");
         tickets.add_comment(&key, case, STORED).await.expect("commented");
         tickets.reopen_work_order(&key, case, STORED).await.expect("reopened");

@@ -669,7 +669,7 @@ components:
       required: [node, condition, needs, actor]
       properties:
         node: {type: string}
-        condition: {enum: [failed, cluster-stopped, out, disk-change, not-seen, waits, watched, in-service]}
+        condition: {enum: [failed, cluster-stopped, out, disk-change, part-change, not-seen, waits, watched, in-service]}
         case: {type: [integer, "null"]}
         actor: {enum: [operator, technician, pitlane, nobody]}
         out_cause: {enum: [ha-maintenance, unused-by-ha, osds-down, ceph-flag], description: Why an online node counts as out although no case has taken it out}
@@ -705,7 +705,7 @@ components:
       required: [name, state]
       properties:
         name: {type: string}
-        state: {enum: [in-service, needs-person, out, disk-change, not-seen, waits, watched]}
+        state: {enum: [in-service, needs-person, out, disk-change, part-change, not-seen, waits, watched]}
         situation: {$ref: "#/components/schemas/Situation"}
         out: {type: boolean, description: "Its case has taken it out of service, also if a person is needed"}
         online: {type: boolean, description: Absent if the cluster cannot be read}

@@ -204,7 +204,7 @@ pub enum CliCommand {
         #[arg(long, requires = "case")]
         post_mortem: bool,
     },
-    /// Approve the plan of a drain, so that it starts.
+    /// Approve the plan of a drain or of a repair in place, so that it starts.
     Approve {
         /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
@@ -213,6 +213,9 @@ pub enum CliCommand {
         /// and the answer names the hash.
         #[arg(long, value_name = "HASH")]
         plan: Option<String>,
+        /// Instead of the drain, have the faulty fan or power supply replaced while the node runs.
+        #[arg(long, conflicts_with_all = ["plan", "wait"])]
+        in_place: bool,
         #[command(flatten)]
         wait: WaitArgs,
     },

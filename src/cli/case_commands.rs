@@ -55,7 +55,10 @@ pub(crate) async fn run_case_command(client: &ServiceClient, command: &CliComman
         CliCommand::Drain(args) => drain::run_drain(client, args, printer).await,
         CliCommand::Done(args) => done::run_done(client, args, printer).await,
         CliCommand::Cancel(args) => cancel::run_cancel(client, args, printer).await,
-        CliCommand::Approve { case, plan, wait } => {
+        CliCommand::Approve { case, in_place: true, .. } => {
+            submit(case, &|case| RequestKind::ApproveInPlace { case }).await
+        }
+        CliCommand::Approve { case, plan, wait, .. } => {
             request::approve_plan(client, case.resolve_open_case(client).await?, plan.as_deref(), wait, printer).await
         }
         CliCommand::Note { case, text, call } => {

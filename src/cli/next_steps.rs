@@ -1,7 +1,7 @@
 //! Says how a case stands and which command comes next. Every command that changes or follows a case ends with this.
 
 use pitlane_model::api::views::CaseView;
-use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
+use pitlane_model::case::{Case, CaseEnding, Handover, InPlaceKind, Phase};
 use pitlane_model::guest_watch::{MoveSummary, MovedGuest};
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
@@ -114,6 +114,9 @@ pub(crate) fn describe_phase(view: &CaseView) -> String {
     let moved = progress.map(|moved| format!(" ({} of {} guests moved)", moved.done, moved.all)).unwrap_or_default();
     match &case.phase {
         Phase::Confirming { .. } => format!("the fault of {node} is not confirmed yet"),
+        Phase::Preparing { .. } if let Some(part) = case.name_part_in_place() => {
+            format!("{part} of {node} is to be replaced while the node runs")
+        }
         Phase::Preparing { .. } if !case.owed.is_settled() => format!("the drain of {node} is planned again"),
         Phase::Preparing { .. } => format!("the maintenance of {node} has not begun"),
         Phase::Draining { .. } if case.in_place.is_some() => format!("{node} is being prepared for the disk change"),
@@ -130,7 +133,9 @@ pub(crate) fn describe_phase(view: &CaseView) -> String {
             Handover::Drained { .. } if has_guests_again(case) => format!("{node} was drained, and has guests again"),
             Handover::Drained { .. } => format!("{node} is drained"),
             Handover::Died { .. } => format!("{node} has failed and is handed over for repair"),
-            Handover::InPlace { .. } => format!("the disk of {node} is handed over; the node stays in service"),
+            Handover::InPlace { .. } => {
+                format!("{node} stays in service while {} is replaced", case.name_part_in_place().unwrap_or_default())
+            }
             Handover::UpdatingInPlace => format!("{node} is updated in place, and its guests are still on it"),
             Handover::Halfway => format!("{node} is handed over, and may still run guests"),
         },
@@ -148,14 +153,15 @@ pub(crate) fn describe_phase(view: &CaseView) -> String {
     }
 }
 
-/// Whether the service says at this moment that the server may be switched off, or its disk removed.
+/// Whether the service says at this moment that the server may be switched off, or its part removed.
 pub(crate) fn format_clearance(view: &CaseView) -> Message {
-    let disk = match &view.safe_to_pull {
-        Some(Ok(at)) => message!("The disk may be taken out, checked {}.\n", format_age(view.now, *at)),
-        Some(Err(why)) => message!("Do not take the disk out: {why:stored}.\n"),
+    let kind = view.case.in_place_kind().unwrap_or(InPlaceKind::Other);
+    let part = match &view.safe_to_pull {
+        Some(Ok(at)) => message!("The {kind} may be taken out, checked {}.\n", format_age(view.now, *at)),
+        Some(Err(why)) => message!("Do not take the {kind} out: {why:stored}.\n"),
         None => Message::new(),
     };
-    disk + match &view.safe_to_power_off {
+    part + match &view.safe_to_power_off {
         Ok(at) => message!("Safe to power off, checked {}.\n", format_age(view.now, *at)),
         Err(_) if node_state::is_offline_with_guests_down(view) => Message::new(),
         Err(why) if node_state::is_confirmed_off(view) => message!(
@@ -167,7 +173,9 @@ pub(crate) fn format_clearance(view: &CaseView) -> Message {
         Err(_) if view.case.is_updated_in_place() && view.case.is_working_on_node() => {
             message!("{}.\n", warn_of_guests_on_node(&view.case.node))
         }
-        Err(why) if view.case.is_holding_node() => format_power_off_refusal(&view.case, why),
+        Err(why) if view.case.is_holding_node() || view.case.is_changing_part_without_flags() => {
+            format_power_off_refusal(&view.case, why)
+        }
         Err(_) => Message::new(),
     }
 }
@@ -217,6 +225,11 @@ pub(crate) fn format_next_commands(view: &CaseView) -> Message {
     let hold = case.conversation.hold().filter(|hold| case.wait.as_ref() != Some(hold));
     let advised = case.wait.iter().filter(|wait| wait.is_open_ended() && !said_below(wait)).chain(&hold);
     out.extend(advised.map(|wait| format_remedy(view, wait)));
+    if let Some(part) = case.offered_repair_in_place() {
+        out.push(message!("Or have {part} replaced while the node runs: [pitlane approve {id} --in-place]\n"));
+    } else if case.in_place.is_some() && case.needs_approval() {
+        out.push(message!("Or empty the node first: [pitlane drain {node}]\n"));
+    }
     for need in &situation.needs {
         let command = match need {
             OperatorNeed::Recovery if situation.failure.as_ref().is_some_and(|failure| failure.has_plan) => {
@@ -266,6 +279,10 @@ pub(crate) fn format_remedy(view: &CaseView, wait: &Wait) -> Message {
         ),
         Wait::Drain(DrainWait::MoveFails { guest, .. }) => {
             message!("What helps: {}\n", wait.remedy_for_case(case.id)) + offer_shutdown(view, *guest)
+        }
+        Wait::DiskStep(step) => {
+            let commands: Message = step.commands().iter().map(|command| message!("  [$ {command}]\n")).collect();
+            message!("As root on {}:\n{commands}", case.node)
         }
         other => message!("What helps: {}\n", other.remedy_for_case(case.id)),
     }

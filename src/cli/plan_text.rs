@@ -1,4 +1,4 @@
-//! Formats the plan of a drain or of a disk change.
+//! Formats the plan of a drain or of a repair in place.
 
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::GuestId;
@@ -20,10 +20,10 @@ pub(crate) enum PlanWarnings {
 
 pub(crate) fn format_plan(assessment: &VerdictWithPlan, warnings: PlanWarnings) -> Message {
     if let Some(disks) = &assessment.in_place {
-        // The case is waiting to replace disks without a drain, so show that plan first. The plan for a full drain
+        // The case is waiting to replace a part without a drain, so show that plan first. The plan for a full drain
         // follows as an alternative.
         return message!(
-            "The node's case replaces disks while the node runs.\n{}\nTo drain the whole node instead ([pitlane drain {}]):\n{}",
+            "The node's case replaces a part while the node runs.\n{}\nTo drain the whole node instead ([pitlane drain {}]):\n{}",
             format_plan(disks, PlanWarnings::Listed),
             assessment.verdict.node,
             format_drain_plan(assessment, warnings)
@@ -50,7 +50,7 @@ fn format_drain_plan(assessment: &VerdictWithPlan, warnings: PlanWarnings) -> Me
     };
     let mut out = message!("Plan {} for {}:\n", plan.approval_hash().short_form(), plan.node);
     out.push(format_plan_effects(plan));
-    if !plan.in_place.is_empty() {
+    if plan.is_in_place() {
         plan.warnings.iter().for_each(|warning| out.push(message!("Warning: {warning}.\n")));
         return out;
     }
@@ -139,6 +139,9 @@ fn format_plan_effects(plan: &Plan) -> String {
     }
     for osd in &plan.in_place {
         out.push_str(&format!("- OSD {osd} is replaced while the node runs; no guest moves\n"));
+    }
+    if let Some(part) = &plan.part_in_place {
+        out.push_str(&format!("- {part} is replaced while the node runs; no guest moves, and no flag is set\n"));
     }
     for disk in &plan.disks {
         out.push_str(&format!("- to be replaced: {disk}\n"));

@@ -105,6 +105,7 @@ async fn choose_task_for_request(client: &ServiceClient, kind: &RequestKind) -> 
     match kind {
         RequestKind::Drain { node, .. } => LoopTask::WorkOnceAccepted(node.clone()),
         RequestKind::Approve { case, .. }
+        | RequestKind::ApproveInPlace { case }
         | RequestKind::Abort { case, .. }
         | RequestKind::Done { case, .. }
         | RequestKind::Retire { case, .. }

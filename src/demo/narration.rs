@@ -139,13 +139,12 @@ impl DemoNarrator {
         }
     }
 
-    /// Prints the part of the ticket that is meant for the technician. JSON has only events.
-    pub(crate) fn print_ticket(&self, mut order: WorkOrder) {
+    /// Prints the ticket. JSON has only events.
+    pub(crate) fn print_ticket(&self, order: WorkOrder) {
         if self.json {
             return;
         }
 
-        order.undo_commands.clear();
         let text = format!("Ticket: {}\n{}", order.title, order.to_text(None));
 
         self.write_line("");

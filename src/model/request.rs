@@ -43,6 +43,9 @@ pub enum RequestKind {
         /// waits for [`Self::Approve`].
         #[serde(default, skip_serializing_if = "Option::is_none")]
         approved_plan: Option<PlanHash>,
+        /// The person does the work, so no work order is written.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        no_ticket: bool,
     },
     /// Drains the node at a date, or reschedules work that has not begun. This is a separate variant so that an older
     /// service rejects it instead of draining at once.
@@ -67,6 +70,10 @@ pub enum RequestKind {
     Approve {
         case: CaseId,
         hash: PlanHash,
+    },
+    /// Instead of the drain, approves that the case's power supply or fan is replaced while the node runs.
+    ApproveInPlace {
+        case: CaseId,
     },
     Abort {
         case: CaseId,
@@ -171,7 +178,7 @@ impl RequestKind {
         match self {
             Self::Drain { node, .. } | Self::Schedule { node, .. } => format!("drain {node}"),
             Self::Proceed { case, .. } => format!("proceed {case}"),
-            Self::Approve { case, .. } => format!("approve {case}"),
+            Self::Approve { case, .. } | Self::ApproveInPlace { case } => format!("approve {case}"),
             Self::Abort { case, .. } => format!("abort {case}"),
             Self::Done { case, .. } => format!("done {case}"),
             Self::Note { case, .. } => format!("note {case}"),

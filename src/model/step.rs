@@ -186,14 +186,10 @@ pub struct WorkOrder {
     pub title: String,
     pub body: String,
     pub checklist: Vec<String>,
-    /// The commands with which an operator undoes pitlane's changes while pitlane is unavailable.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub undo_commands: Vec<String>,
 }
 
 impl WorkOrder {
-    /// The whole text below the title. `reporting_hint` is what a ticket system adds about reporting back. The commands
-    /// come last, because they are not meant for the technician.
+    /// The whole text below the title. `reporting_hint` is what a ticket system adds about reporting back.
     pub fn to_text(&self, reporting_hint: Option<&str>) -> String {
         let mut lines = vec![self.body.trim_end().to_owned()];
         lines.extend(reporting_hint.map(str::to_owned));
@@ -201,13 +197,6 @@ impl WorkOrder {
         if !self.checklist.is_empty() {
             lines.push("\nSteps:".to_owned());
             lines.extend(self.checklist.iter().map(|step| format!("- {step}")));
-        }
-
-        if !self.undo_commands.is_empty() {
-            lines.push(
-                "\nFor the operator only. If pitlane is unavailable, these commands undo its changes:".to_owned(),
-            );
-            lines.extend(self.undo_commands.iter().cloned());
         }
         lines.join("\n")
     }

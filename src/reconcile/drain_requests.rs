@@ -43,6 +43,7 @@ mod tests {
                 reason: "fan".into(),
                 yes: false,
                 shut_down: Default::default(),
+                no_ticket: false,
                 approved_plan: None,
             },
             revision: None,

@@ -120,7 +120,7 @@ impl StoryRunner {
                 if !verdict.is_clear() && !args.when_clear {
                     return Err(describe_verdict(verdict));
                 }
-                RequestKind::Drain { node, reason, yes, shut_down, approved_plan: None }
+                RequestKind::Drain { node, reason, yes, shut_down, no_ticket: false, approved_plan: None }
             }
             CliCommand::Approve { case, plan, .. } => {
                 let plan = plan.ok_or("--plan is missing")?;

@@ -100,6 +100,7 @@ impl StoryRunner {
                     reason: "new firmware".into(),
                     yes,
                     shut_down,
+                    no_ticket: false,
                     approved_plan: None,
                 }
             }

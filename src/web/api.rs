@@ -68,6 +68,7 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
     let now = web_state.clock.now();
     let turns = snapshot.is_loop_alive(now);
     ServiceStatus {
+        has_ticket_system: web_state.rules.work_orders.has_ticket_system,
         version: env!("CARGO_PKG_VERSION").to_owned(),
         now,
         mode: web_state.rules.mode,

@@ -170,7 +170,10 @@ fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
         RequestKind::Cluster(ClusterRequest::Start { without }) => {
             return without.iter().try_for_each(|node| super::api::parse_node_name(node.as_str()).map(drop));
         }
-        RequestKind::Heal { .. } | RequestKind::Retry { .. } | RequestKind::Resume => return Ok(()),
+        RequestKind::ApproveInPlace { .. }
+        | RequestKind::Heal { .. }
+        | RequestKind::Retry { .. }
+        | RequestKind::Resume => return Ok(()),
     };
     if text.chars().filter(|c| *c != '\r').count() > TEXT_MAX {
         return Err(HttpRefusal::Malformed(format!("the text is longer than {TEXT_MAX} characters; write less")));

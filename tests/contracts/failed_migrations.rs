@@ -123,6 +123,7 @@ async fn a_guest_frozen_by_a_corosync_outage_pages_within_a_minute_and_finally_r
         reason: "fan".into(),
         yes: true,
         shut_down: Default::default(),
+        no_ticket: false,
         approved_plan: None,
     })
     .await;

@@ -112,7 +112,6 @@ pub fn sample_work_order() -> WorkOrder {
         title: "pve2: FAN3 \"failing\" & <flapping>".into(),
         body: "It comes and goes.\nBefore you switch it off, ask.".into(),
         checklist: vec!["clean the fan".into(), "note the part's number".into()],
-        undo_commands: Vec::new(),
     }
 }
 

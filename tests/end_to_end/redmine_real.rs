@@ -87,7 +87,6 @@ async fn a_real_redmine_holds_the_contract() {
         title: "pve2: FAN3 \"failing\" & <flapping>".into(),
         body: "It comes and goes.".into(),
         checklist: vec!["clean the fan".into()],
-        undo_commands: Vec::new(),
     };
     let open = async |config: &HttpTicketConfig| {
         new_ticket_adapter(config).open_work_order(&step_id("work-order"), CASE, &order).await

@@ -99,7 +99,6 @@ fn sample_work_order(case: u64) -> WorkOrder {
         title: format!("pve2: FAN{case} failing"),
         body: "It comes and goes; it's \"urgent\".".into(),
         checklist: vec!["clean the fan".into()],
-        undo_commands: Vec::new(),
     }
 }
 

@@ -268,7 +268,6 @@ async fn a_mailed_work_order_is_one_thread_and_is_kept_on_the_board() {
         title: "pve2: fan".into(),
         body: "Fan 3 stands still.".into(),
         checklist: vec!["Ask pitlane before you begin.".into()],
-        undo_commands: Vec::new(),
     };
     let key = |what: &str| StepId::new(CASE, &what.into());
     let broken = mailed.open_work_order(&key("work-order"), CASE, &order).await.expect_err("the connection was cut");
@@ -317,13 +316,7 @@ async fn a_mail_server_that_is_down_leaves_the_work_order_on_the_board() {
     let store = store::open_store(dir.path(), Arc::new(RealClock)).expect("a fresh store");
     let post = SmtpConfig { port: 1, ..mail_config(&lab, MailTls::None, &["hands"]) };
     let mailed = MailTickets::new(Arc::new(store.ticket_board()), post, "lab", Arc::new(RealClock)).expect("is made");
-    let order = WorkOrder {
-        node: "pve2".into(),
-        title: "fan".into(),
-        body: "Fan 3.".into(),
-        checklist: Vec::new(),
-        undo_commands: Vec::new(),
-    };
+    let order = WorkOrder { node: "pve2".into(), title: "fan".into(), body: "Fan 3.".into(), checklist: Vec::new() };
     let key = StepId::new(CASE, &"work-order".into());
     for _ in 0..2 {
         let down = mailed.open_work_order(&key, CASE, &order).await.expect_err("nobody is there");

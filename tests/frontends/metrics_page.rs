@@ -32,7 +32,7 @@ looks_total: `source`; `outcome`: ok, unreachable, refused, nonsense, too_slow, 
 monitor_parts: `node`; `health`: good, warning, critical, unknown
 monitor_reading_timestamp_seconds: `node`; `source`
 monitor_source_up: `node`; `source`: disk-list, smart, zfs-pools, ceph-devices, bmc-summary, bmc-details, bmc-event-log
-node_condition: `node`; `condition`: failed, cluster-stopped, out, disk-change, not-seen, waits, watched, in-service
+node_condition: `node`; `condition`: failed, cluster-stopped, out, disk-change, part-change, not-seen, waits, watched, in-service
 node_maintenance: `node`
 notices_total: `outcome`
 owed: `what`: maintenance, noout, guest, work_order, silence

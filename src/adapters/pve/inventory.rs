@@ -122,6 +122,7 @@ fn disk_part(row: &wire::DiskRow, rows: &[wire::DiskRow], smart: Option<&SmartRe
         osds: osds_on_disk(row),
         osd_databases_and_logs: volume_counts.reduce(u64::saturating_add),
         path: Some(row.devpath.0.clone()),
+        id_link: known_text(row.by_id_link.as_ref()),
         is_foreign: !is_own_hardware(row),
     }
 }

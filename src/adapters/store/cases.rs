@@ -52,7 +52,7 @@ pub(crate) fn save_cases(
 /// does not keep the time.
 fn drain_start_time(case: &Case, entries: &[JournalEntry]) -> Option<Time> {
     match case.phase {
-        Phase::Draining { since, .. } => Some(since),
+        Phase::Draining { since, .. } => case.in_place.is_none().then_some(since),
         // The drain may have begun and ended within one turn, so look in the journal entries.
         _ => entries
             .iter()

@@ -14,7 +14,7 @@ const LINK_LABEL: &str = "Your job sheet, with what is safe now: ";
 
 /// The link that [`JobLinkTickets`] has put into the work order. Templates repeat it where it can be clicked.
 pub(super) fn find_sheet_link(order: &WorkOrder) -> Option<&str> {
-    order.body.strip_prefix(LINK_LABEL)?.lines().next()
+    order.body.lines().find_map(|line| line.strip_prefix(LINK_LABEL))
 }
 
 /// A ticket port that puts the job sheet's link into each new work order. Without a configured URL for the web pages it
@@ -31,7 +31,9 @@ impl TicketPort for JobLinkTickets {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
         let link = self.archive.find_case(case).await?.and_then(|stored| self.jobs.sheet_url(&stored));
         let Some(link) = link else { return self.tickets.open_work_order(key, case, order).await };
-        let body = format!("{LINK_LABEL}{link}\n\n{}", order.body);
+        // The first paragraph says which server is meant, and the next one refers to the sheet.
+        let (server, precautions) = order.body.split_once("\n\n").unwrap_or((&order.body, ""));
+        let body = format!("{server}\n\n{LINK_LABEL}{link}\n\n{precautions}");
         self.tickets.open_work_order(key, case, &WorkOrder { body, ..order.clone() }).await
     }
 

@@ -126,7 +126,8 @@ fn append_reporting_hint(text: &str) -> String {
 impl TicketPort for MailTickets {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
         let ticket = self.board.open_work_order(key, case, order).await?;
-        self.send_mail(key, case, &order.title, &order.to_text(Some(NO_REPLIES))).await?;
+        let hint = format!("The operator knows this work order as {ticket}. {NO_REPLIES}");
+        self.send_mail(key, case, &order.title, &order.to_text(Some(&hint))).await?;
         Ok(ticket)
     }
 

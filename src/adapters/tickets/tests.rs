@@ -79,7 +79,7 @@ fn work_order_step_id() -> StepId {
 
 fn sample_work_order() -> WorkOrder {
     let node = NodeName::from("pve2");
-    WorkOrder { node, title: "t".into(), body: "b".into(), checklist: Vec::new(), undo_commands: Vec::new() }
+    WorkOrder { node, title: "t".into(), body: "b".into(), checklist: Vec::new() }
 }
 
 #[tokio::test]

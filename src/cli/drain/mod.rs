@@ -118,15 +118,17 @@ impl<'a> Drain<'a> {
         }
         let scheduled = open.as_ref().filter(|case| case.schedule.pending_date().is_some());
         let consent = self.obtain_consent(judged, open.as_ref()).await?;
+        let no_ticket = self.is_ticket_declined(open.as_ref(), status).await;
         let begins_early = scheduled.filter(|_| args.now || matches!(consent, Consent::ToPlan(_)));
         if matches!(consent, Consent::ToPlan(_)) {
             printer.print_hint("Reading the cluster once more, to see that the plan still holds.");
         }
-        let accepted = self.request_drain(begins_early.map(|case| case.id), &consent).await.map_err(|error| {
-            // The service refused because it could not see whether the node is a member.
-            let is_unknown = error.exit == CliExit::Refused && exit_for_verdict(&judged.verdict) == CliExit::Unseen;
-            if is_unknown { CliError::new(CliExit::Unseen, error.text) } else { error }
-        })?;
+        let accepted =
+            self.request_drain(begins_early.map(|case| case.id), &consent, no_ticket).await.map_err(|error| {
+                // The service refused because it could not see whether the node is a member.
+                let is_unknown = error.exit == CliExit::Refused && exit_for_verdict(&judged.verdict) == CliExit::Unseen;
+                if is_unknown { CliError::new(CliExit::Unseen, error.text) } else { error }
+            })?;
         let Some(id) = accepted else { return Ok(CliExit::Done) };
         self.continue_after_acceptance(id, consent, observes).await
     }
@@ -284,8 +286,26 @@ impl<'a> Drain<'a> {
         Ok(Consent::ToPlan(Box::new(plan.clone())))
     }
 
+    /// Work of one's own needs no technician, so the default is a ticket only for a fault or for planned work.
+    async fn is_ticket_declined(&self, open: Option<&Case>, status: &ServiceStatus) -> bool {
+        const QUESTION: &str = "Send the technician a ticket when the node is empty?";
+        if !self.may_ask() || !status.has_ticket_system || open.is_some_and(|case| case.owed.work_order.is_some()) {
+            return false;
+        }
+        if open.is_some_and(|case| !case.faults.is_empty() || case.schedule.date.is_some()) {
+            !question::ask_with_default_yes("", QUESTION).await
+        } else {
+            !question::ask_yes_or_no("", QUESTION).await
+        }
+    }
+
     /// `scheduled` is a case that gives up its date first.
-    async fn request_drain(&self, scheduled: Option<CaseId>, consent: &Consent) -> Result<Option<CaseId>, CliError> {
+    async fn request_drain(
+        &self,
+        scheduled: Option<CaseId>,
+        consent: &Consent,
+        no_ticket: bool,
+    ) -> Result<Option<CaseId>, CliError> {
         let DrainArgs { reason, yes, .. } = self.args;
         let deadline = self.args.wait.wait.then_some(&self.deadline);
         let mut approved_plan = consent.hash_as_shown();
@@ -303,8 +323,14 @@ impl<'a> Drain<'a> {
             }
         }
         let shut_down = self.args.guests_to_shut_down();
-        let request =
-            RequestKind::Drain { node: self.node.clone(), reason: reason.clone(), yes: *yes, shut_down, approved_plan };
+        let request = RequestKind::Drain {
+            node: self.node.clone(),
+            reason: reason.clone(),
+            yes: *yes,
+            shut_down,
+            approved_plan,
+            no_ticket,
+        };
         submit_and_await_acceptance(self.client, &request, deadline).await
     }
 

@@ -114,6 +114,15 @@ fn find_failed_nodes(
     }))
 }
 
+/// An OSD is down for some seconds after its creation.
+fn is_new_osd(id: OsdId, case: &Case) -> bool {
+    matches!(
+        &case.phase,
+        Phase::HandedOver { handover: Handover::InPlace { host_osds_at_handover, .. }, .. }
+            if !host_osds_at_handover.contains(&id)
+    )
+}
+
 fn find_failed_osds(
     case: &Case,
     excused_nodes: &BTreeSet<&NodeName>,
@@ -131,7 +140,9 @@ fn find_failed_osds(
     for (id, osd) in ceph.osds.iter().filter(|(_, osd)| !osd.up) {
         let is_excused = match &case.in_place {
             // In a service in place only the serviced disks may be down; the rest of the host keeps running.
-            Some(parts) if Some(&osd.host) == own_host && is_in_place_repair_under_way(case) => parts.osds.contains(id),
+            Some(parts) if Some(&osd.host) == own_host && is_in_place_repair_under_way(case) => {
+                parts.osds.contains(id) || is_new_osd(*id, case)
+            }
             _ => excused_hosts.contains(&osd.host),
         };
         let was_out_before_drain = !osd.r#in && case.parts.osds_out_before_drain.contains(id);

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, Handover, InPlaceRepair, Phase};
+use pitlane_model::case::{Case, Handover, InPlaceKind, InPlaceRepair, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::part_place::PartPlace;
 use pitlane_model::rules::FaultResponse;
 use pitlane_model::wait::{DiskWait, Wait};
 
 use crate::rules::disks::{OsdDisk, find_faulty_disk};
+use crate::rules::pool_members::find_faulty_member;
 use crate::view::{DecisionView, fault_confirmation};
 
 /// Whether the case is in progress as a service in place.
@@ -23,13 +24,17 @@ pub(crate) fn is_in_place_repair_under_way(case: &Case) -> bool {
         }
 }
 
-/// The disks and OSDs to be serviced: those identified in this turn and those known from before.
+/// The disks and OSDs to be serviced: those identified in this turn and those known from before. Or else the member of a
+/// ZFS pool.
 ///
 /// # Errors
-/// A disk cannot be identified, or has no OSD.
+/// A disk cannot be identified, or has neither an OSD nor a mirror.
 pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<InPlaceRepair, Wait> {
     let known = case.in_place.clone().unwrap_or_default();
     let mut found = known.clone();
+    // The member of a pool is looked up anew, because the worst one may be another by now.
+    found.part = None;
+    let mut without_osd = None;
 
     for key in faults_to_service(case, &known, view)? {
         match find_faulty_disk(&key, view) {
@@ -45,10 +50,18 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
             // Its OSD was destroyed for the swap. That must not hide a second disk that fails meanwhile.
             Err(Wait::Disk(DiskWait::NoOsdOn { .. } | DiskWait::DiskOsdsUnknown { .. }))
                 if matches!(case.phase, Phase::HandedOver { .. }) => {}
+            Err(wait @ Wait::Disk(DiskWait::NoOsdOn { .. })) => {
+                let member = find_faulty_member(&key, case, view).ok_or_else(|| wait.clone())?;
+                if found.part.get_or_insert_with(|| member.clone()).name != member.name {
+                    return Err(wait);
+                }
+                without_osd = Some(wait);
+            }
             Err(wait) => return Err(wait),
         }
     }
-    Ok(found)
+    // One case does not change a pool and Ceph.
+    without_osd.filter(|_| !found.osds.is_empty()).map_or(Ok(found), Err)
 }
 
 /// Adds the disk with its place, instead of what was recorded while that was another or less of it was known.
@@ -82,7 +95,7 @@ fn faults_to_service(
     let mut confirmed = BTreeSet::new();
     for key in &case.faults {
         let policy = view.fault_policy(case, key)?;
-        if policy.respond.action != FaultResponse::InPlace {
+        if policy.respond.action != FaultResponse::InPlace || !InPlaceKind::of_class(&key.class).is_disk() {
             continue;
         }
         all.insert(key.clone());

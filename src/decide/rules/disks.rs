@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::fault::FaultKey;
-use pitlane_model::ids::OsdId;
+use pitlane_model::ids::{NodeName, OsdId};
 use pitlane_model::monitor::reading::{MonitorSource, PartReading};
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKind};
 use pitlane_model::seen::Seen;
@@ -54,8 +54,8 @@ pub(crate) fn check_osds_up(disk: &OsdDisk, view: &DecisionView) -> Result<(), W
     if down.is_empty() { Ok(()) } else { Err(CephWait::OsdsDown { osds: down }.into()) }
 }
 
-fn listed_parts<'a>(key: &FaultKey, view: &DecisionView<'a>) -> Result<&'a PartInventory, Wait> {
-    let listed = match view.seen.inventory.get(&key.node) {
+pub(super) fn listed_parts<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<&'a PartInventory, Wait> {
+    let listed = match view.seen.inventory.get(node) {
         Some(lists) => &lists.proxmox,
         None => &Seen::NotAsked,
     };
@@ -65,7 +65,7 @@ fn listed_parts<'a>(key: &FaultKey, view: &DecisionView<'a>) -> Result<&'a PartI
 
 /// Finds the disk in the running system's parts list.
 fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wait> {
-    let parts = listed_parts(key, view)?;
+    let parts = listed_parts(&key.node, view)?;
 
     let (serial, part) = match find_disk_known_only_by_wwn(key, parts, view)? {
         Some(known) => match parts.parts.iter().find(|(_, part)| part.identity.wwn == known.identity.wwn) {
@@ -230,7 +230,7 @@ fn find_disk_by_osd(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<O
     let node_osds = NodeOsds::from_view(&key.node, view)?;
 
     let mut osds = BTreeSet::new();
-    match listed_parts(key, view) {
+    match listed_parts(&key.node, view) {
         Ok(listed) => {
             for disk in listed.parts.values().filter(|part| part.osds.contains(&osd)) {
                 osds.extend(node_osds.find_on_listed_disk(key, disk, listed)?);

@@ -7,7 +7,7 @@ use pitlane_model::case::time_box::{TimeBox, TimeLimitScope};
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::time::{Period, Time, age_at, format_timestamp, time_after, time_before};
-use pitlane_model::wait::{ClusterWait, RepairWait, Wait};
+use pitlane_model::wait::{ClusterWait, DiskStep, RepairWait, Wait};
 
 use crate::rules::migration_tasks::expected_migration_time;
 use crate::view::{DecisionView, Reading};
@@ -25,7 +25,9 @@ const NOOUT_CLEAR_TIME: Duration = Duration::from_secs(30);
 /// policy is unknown.
 pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeBox> {
     let policy = view.case_policy(case).if_known("nothing is aborted without a policy")?;
-    let since = oldest_node_debt_time(case)?;
+    // Emptying a large disk takes days, and the data has all its copies meanwhile.
+    let is_emptying = matches!(case.wait, Some(Wait::DiskStep(DiskStep::OsdsEmptying { .. })));
+    let since = oldest_node_debt_time(case).filter(|_| !is_emptying)?;
     let now = view.now;
 
     // A round may have a longer soak than the policy. The time box then grows by the difference.

@@ -9,7 +9,7 @@ use pitlane_model::time::Period;
 use pitlane_model::wait::{Wait, WorkWait};
 
 use crate::features::case_context::CaseContext;
-use crate::features::cases::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now, proof_check_results};
+use crate::features::cases::{confirm_safe_to_power_off_now, confirm_safe_to_pull_now, proof_check_results};
 use crate::rules::migration_tasks::expected_migration_time;
 use crate::rules::nodes_out::explain_nodes_out;
 use crate::rules::part_places::find_part_place;
@@ -57,7 +57,7 @@ pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, 
                 None => confirm_safe_to_power_off_now(case, view),
             };
             safe.insert(case.id, judged.map_err(|wait| wait.to_string()));
-            if let Some(pull) = confirm_disks_safe_to_pull_now(case, view) {
+            if let Some(pull) = confirm_safe_to_pull_now(case, view) {
                 decision.display.safe_to_pull.insert(case.id, pull.map_err(|wait| wait.to_string()));
             }
         }

@@ -29,13 +29,13 @@ pub(crate) use faults::{DerivedFaults, count_firings_in_window, has_own_alert, w
 pub use faults::{fault_confirmation, map_alert_to_fault};
 pub(crate) use part_names::{
     baseline_inventory, find_disk_serial, has_vanished, is_disk_monitored_by_bmc, is_same_fault, is_same_part_name,
-    last_monitor_readings, monitor_classes_of, only_item,
+    last_monitor_readings, monitor_classes_of, normalize_part_name, only_item,
 };
 pub(crate) use pause::{add_pause, pause_wait, paused_by};
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::silence::SilencesView;
 use pitlane_model::attendance::WorkKey;
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, InPlaceKind, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::monitor::labels::AlertOrigin;
@@ -95,6 +95,8 @@ pub(crate) struct DecisionView<'a> {
     alarming_nodes: OnceCell<BTreeSet<NodeName>>,
     /// A cache, because the faults of targets are asked for every guest.
     draining_faults: OnceCell<BTreeMap<NodeName, Vec<FaultKey>>>,
+    /// A cache for the same reason.
+    nodes_with_part_in_repair: OnceCell<BTreeSet<NodeName>>,
 }
 
 impl<'a> DecisionView<'a> {
@@ -114,6 +116,7 @@ impl<'a> DecisionView<'a> {
             nodes_out: OnceCell::new(),
             alarming_nodes: OnceCell::new(),
             draining_faults: OnceCell::new(),
+            nodes_with_part_in_repair: OnceCell::new(),
         };
 
         match base.cluster() {
@@ -324,17 +327,40 @@ impl<'a> DecisionView<'a> {
         }))
     }
 
-    /// The nodes with a firing fault that drains or pages. Worn disks and silent BMCs last for days on many nodes, and
+    /// The nodes with a firing fault that drains or pages, or with a lost power feed. Worn disks and silent BMCs last for days on many nodes, and
     /// say nothing of the room or the power.
     pub(crate) fn nodes_with_serious_faults(&self) -> Result<&BTreeSet<NodeName>, Wait> {
-        let is_serious = |policy: &Policy| matches!(policy.respond.action, FaultResponse::Drain | FaultResponse::Page);
-        let faults = self.firing_faults()?.filter(|fault| self.rules.find_policy(&fault.policy).is_none_or(is_serious));
+        let faults = self.firing_faults()?.filter(|fault| {
+            self.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action == FaultResponse::Page)
+                || self.does_fault_drain(fault)
+                || (self.is_lost_spare_part(fault) && self.storms.iter().any(|storm| storm.faults.contains(&fault.key)))
+        });
         Ok(self.alarming_nodes.get_or_init(|| faults.map(|fault| fault.key.node.clone()).collect()))
     }
 
-    /// A fault whose policy is gone counts as one that drains.
+    /// A fault whose policy is gone counts as one that drains. For a power supply or a fan, the way of its case counts.
     pub(crate) fn does_fault_drain(&self, fault: &Fault) -> bool {
-        self.rules.find_policy(&fault.policy).is_none_or(|policy| policy.respond.action == FaultResponse::Drain)
+        let Some(policy) = self.rules.find_policy(&fault.policy) else { return true };
+        if policy.respond.action.needs_case()
+            && InPlaceKind::of_redundant_part(&fault.key.class).is_some()
+            && let Some(case) = self.state.cases.iter().find(|case| case.faults.contains(&fault.key))
+            && !matches!(case.phase, Phase::Confirming { .. })
+        {
+            return case.in_place.is_none();
+        }
+        policy.respond.action == FaultResponse::Drain
+    }
+
+    /// The nodes that run without a power supply or a fan, and are not to be drained for that.
+    pub(crate) fn nodes_with_part_in_repair(&self) -> Result<&BTreeSet<NodeName>, Wait> {
+        let faults =
+            self.firing_faults()?.filter(|fault| self.is_lost_spare_part(fault) && !self.does_fault_drain(fault));
+        Ok(self.nodes_with_part_in_repair.get_or_init(|| faults.map(|fault| fault.key.node.clone()).collect()))
+    }
+
+    fn is_lost_spare_part(&self, fault: &Fault) -> bool {
+        InPlaceKind::of_redundant_part(&fault.key.class).is_some()
+            && self.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case())
     }
 
     pub(crate) fn find_fault(&self, key: &FaultKey) -> Result<Option<&Fault>, Wait> {

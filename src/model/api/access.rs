@@ -19,6 +19,7 @@ impl AccessRight {
             RequestKind::Conversation { action, .. } if action.is_by_operator() => Self::Operate,
             RequestKind::Conversation { .. } => Self::Report,
             RequestKind::Approve { .. }
+            | RequestKind::ApproveInPlace { .. }
             | RequestKind::Round(RoundRequest::Approve { .. })
             | RequestKind::Recovery(RecoveryRequest::Approve { .. }) => Self::Approve,
             RequestKind::Drain { .. }

@@ -159,7 +159,7 @@ fn ends_released_call(event: &JournalEvent) -> bool {
         JournalEvent::Person(PersonEvent::Remark { by, plain, .. }) => !plain && by.as_str() != SHEET_USER,
         JournalEvent::Person(PersonEvent::Conversation { entry: ConversationEntry::Answer { .. }, .. })
         | JournalEvent::Repair(RepairEvent::ClaimedDone { .. } | RepairEvent::HandedOver { .. })
-        | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. }) => true,
+        | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. } | DiskEvent::PartHandedOver { .. }) => true,
         _ => false,
     }
 }

@@ -7,7 +7,7 @@ impl Case {
     /// A headline such as `The guests of pve2 are moving`.
     pub fn describe_current_work(&self) -> String {
         let node = &self.node;
-        match (&self.phase, self.in_place.is_some()) {
+        match (&self.phase, self.in_place_kind()) {
             _ if let Some(work) = self.active_helper_work() => format!("{node} {}", work.describe_activity()),
             (Phase::Proving { .. }, _) if let Worker::Helper(_) = self.worker() => {
                 format!("pitlane checks that {node} is healthy")
@@ -21,13 +21,13 @@ impl Case {
             _ if let Some(Wait::Drain(DrainWait::GuestsStartedAtBoot { .. })) = self.wait => {
                 format!("{node} is switched on again: report when the work is done")
             }
-            (Phase::HandedOver { .. }, true) => format!("A disk of {node} is being replaced"),
-            (Phase::HandedOver { .. }, false) => format!("{node} is handed over for the work"),
-            (Phase::Proving { .. }, true) => format!("pitlane watches the new disk of {node}"),
-            (Phase::Proving { .. }, false) => format!("pitlane watches the repair of {node}"),
+            (Phase::HandedOver { .. }, Some(kind)) => format!("A {kind} of {node} is being replaced"),
+            (Phase::HandedOver { .. }, None) => format!("{node} is handed over for the work"),
+            (Phase::Proving { .. }, Some(kind)) => format!("pitlane watches the new {kind} of {node}"),
+            (Phase::Proving { .. }, None) => format!("pitlane watches the repair of {node}"),
             (Phase::GivingBack { .. }, _) => format!("pitlane returns {node} to service"),
-            (_, true) => format!("pitlane prepares to replace a disk of {node}"),
-            (_, false) => format!("The guests of {node} are moving"),
+            (_, Some(kind)) => format!("pitlane prepares to replace a {kind} of {node}"),
+            (_, None) => format!("The guests of {node} are moving"),
         }
     }
 }

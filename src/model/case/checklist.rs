@@ -1,6 +1,6 @@
 //! The steps of a technician's work. The job sheet and the ticket show the same ones.
 
-use super::{Case, Handover, Phase, fill_work_order_text};
+use super::{Case, Handover, InPlaceKind, Phase, fill_work_order_text};
 use crate::fault::recurring::RecurringFault;
 use crate::machines::MachineDetails;
 use crate::rules::{Policy, is_serial_number_step};
@@ -10,13 +10,15 @@ pub const POWER_OFF_STEP: &str = "If the work needs it, switch the machine off";
 /// A server that has failed may look dead and still have power.
 pub const FAILED_SERVER_POWER_OFF_STEP: &str =
     "The server has failed and may still have power. Make sure that it is off";
+/// The policies of power supplies and fans serve drains too, so their steps do not say this.
+const LEAVE_ON_STEP: &str = "Leave the server on, and leave its other parts and cords in place";
 const POWER_ON_STEP: &str = "Put all cables back as they were, and switch the machine on";
 
 const STEP_CHARS_MAX: usize = 600;
 
 impl Case {
-    /// The steps of the policy's checklist. Unless the machine keeps running during the work, a step for switching it
-    /// off comes first, and one for switching it on comes last.
+    /// The steps of the policy's checklist, beginning with the serial number. Unless the machine keeps running during
+    /// the work, a step for switching it off precedes the others, and one for switching it on comes last.
     pub fn checklist(
         &self,
         policy: &Policy,
@@ -26,17 +28,22 @@ impl Case {
         let replacements =
             recurring.iter().filter(|one| one.needs_replacement).map(RecurringFault::replacement_instruction);
 
-        let shows_serial = self.serial_to_compare(machine).is_some();
-        let asked = policy.work_order.checklist.iter().filter(|step| shows_serial || !is_serial_number_step(step));
-        let asked = asked.map(|text| fill_work_order_text(text, self, &policy.class, recurring));
+        let (serial_steps, asked): (Vec<_>, Vec<_>) =
+            policy.work_order.checklist.iter().partition(|step| is_serial_number_step(step));
+        let fill = |text: &String| fill_work_order_text(text, self, &policy.class, recurring);
+        let serial_steps = serial_steps.into_iter().filter(|_| self.serial_to_compare(machine).is_some()).map(fill);
 
-        let mut steps: Vec<String> = replacements.chain(asked).map(|text| to_sentence(&text, STEP_CHARS_MAX)).collect();
-        if !self.keeps_server_running() {
-            let power_off = if self.has_server_failed() { FAILED_SERVER_POWER_OFF_STEP } else { POWER_OFF_STEP };
-            steps.insert(0, power_off.to_owned());
-            steps.push(POWER_ON_STEP.to_owned());
-        }
-        steps
+        let (first, last) = match (self.keeps_server_running(), self.has_server_failed()) {
+            (true, _) if self.in_place_kind().is_some_and(InPlaceKind::is_redundant_part) => {
+                (Some(LEAVE_ON_STEP), None)
+            }
+            (true, _) => (None, None),
+            (false, true) => (Some(FAILED_SERVER_POWER_OFF_STEP), Some(POWER_ON_STEP)),
+            (false, false) => (Some(POWER_OFF_STEP), Some(POWER_ON_STEP)),
+        };
+        let work = replacements.chain(asked.into_iter().map(fill));
+        let steps = serial_steps.chain(first.map(str::to_owned)).chain(work).chain(last.map(str::to_owned));
+        steps.map(|text| to_sentence(&text, STEP_CHARS_MAX)).collect()
     }
 
     /// The BMC's serial number, unless one is configured: the technician must then type its end instead of comparing it.

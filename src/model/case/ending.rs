@@ -11,7 +11,7 @@ use crate::ids::Person;
 #[serde(rename_all = "kebab-case", tag = "ending")]
 pub enum CaseEnding {
     Returned,
-    /// The disks were replaced while the node stayed in service.
+    /// A part was replaced while the node stayed in service.
     #[serde(rename = "served")]
     RepairedInPlace,
     /// A round installed packages while the node stayed in service.
@@ -32,7 +32,7 @@ impl fmt::Display for CaseEnding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Returned => f.write_str("the node is back in service"),
-            Self::RepairedInPlace => f.write_str("the disks are replaced"),
+            Self::RepairedInPlace => f.write_str("repaired while the node ran"),
             Self::UpdatedInPlace => f.write_str("the node is updated in place"),
             Self::FalseAlarm => f.write_str("a false alarm"),
             Self::Aborted { by, reason } if reason.is_empty() => write!(f, "aborted by {by}"),

@@ -6,6 +6,7 @@ pub mod comparison;
 mod conversation;
 mod ending;
 mod guest_choices;
+mod in_place;
 mod own_node;
 pub mod parts;
 mod person_needed;
@@ -22,6 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use conversation::{ConversationState, OpenMessage, SheetLink};
 pub use ending::CaseEnding;
 pub use guest_choices::{GuestChoices, MovedContainer, MovedContainerState};
+pub use in_place::{ChangedPart, InPlaceKind, InPlaceRepair};
 use parts::CaseHardware;
 pub use phase_name::PhaseName;
 use rounds::{NodeWork, WorkStage};
@@ -57,7 +59,7 @@ pub struct Case {
     /// The faults that the alarms report. A further alarm for the same node is added here.
     pub faults: BTreeSet<FaultKey>,
     pub phase: Phase,
-    /// Set if the node stays in service while some of its disks are replaced. `None` if the whole node is drained.
+    /// Set if the node stays in service while a part is replaced. `None` if the whole node is drained.
     #[serde(default)]
     pub in_place: Option<InPlaceRepair>,
     pub owed: Owed,
@@ -104,6 +106,9 @@ pub struct Case {
     /// The drain's plan warned that DRBD is unread, and was cleared all the same. So the node may go off without that reading.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unread_drbd_accepted: bool,
+    /// The person who asked for the drain does the work, and wants no ticket.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_ticket_declined: bool,
     /// Increases with each commit. A commit based on an older revision is refused.
     pub revision: u64,
 }
@@ -116,16 +121,6 @@ pub enum Worker<'a> {
     /// The node's helper, because the case belongs to a round. If the helper's work fails, a technician may still get a
     /// work order; [`Case::active_helper_work`] tells whether the helper has the node at present.
     Helper(&'a NodeWork),
-}
-
-/// The disks that are replaced while their node stays in service.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InPlaceRepair {
-    /// The OSDs on the failed disks; empty until they are known. The set only grows, because a removed disk cannot be
-    /// queried.
-    pub osds: BTreeSet<OsdId>,
-    /// The disks as shown to people: `sdb (bay 2, serial S1)`.
-    pub disks: BTreeSet<String>,
 }
 
 /// Why a case was opened.
@@ -224,8 +219,9 @@ pub enum Handover {
     Died {
         at: Time,
     },
-    /// Only the disks of these OSDs are handed over. The node keeps running its guests and must not be switched off.
+    /// Only a part is handed over. The node keeps running its guests and must not be switched off.
     InPlace {
+        /// The OSDs on the disks that are replaced. Empty for any other part.
         osds: BTreeSet<OsdId>,
         /// All OSDs of the host at the handover. The same number must exist afterwards, though their IDs may differ.
         #[serde(rename = "beside")]
@@ -265,6 +261,8 @@ pub enum ClaimSource {
     Here,
     /// The technician reported in the ticket system. A later change to the ticket can then withdraw the report.
     InTheTicket,
+    /// Nobody has reported anything yet, but the part reads good again.
+    Sensor,
 }
 
 /// A person's cancellation of a case after the node was handed over.
@@ -311,6 +309,7 @@ impl Case {
             has_dated_ticket_id: true,
             has_old_approval: false,
             is_unread_drbd_accepted: false,
+            is_ticket_declined: false,
             revision: 0,
         }
     }
@@ -435,6 +434,7 @@ impl Case {
     pub fn is_holding_node(&self) -> bool {
         match self.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Closed { .. } => false,
+            _ if self.is_changing_part_without_flags() => false,
             Phase::HandedOver { handover: Handover::UpdatingInPlace, .. }
             | Phase::Proving { handover: Handover::UpdatingInPlace, .. } => false,
             // If only the work order is still owed, the node is already back in service. The case may stay open just

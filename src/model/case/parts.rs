@@ -65,6 +65,9 @@ pub struct CaseHardware {
     /// Faults whose repair a person has accepted for the case that no sensor reads the part.
     #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
     pub accepted_without_sensor: BTreeMap<FaultKey, AcceptedDifference>,
+    /// The faulty power supply or fan of a drain that has not begun, while the server could run without it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changeable_in_place: Option<String>,
 }
 
 /// One source's inventory before the work, and when it was read.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Case, Phase};
+use super::{Case, InPlaceRepair, Phase};
 use crate::fault::FaultKey;
 use crate::harm::GuestHarm;
 use crate::ids::{CaseId, GuestId, NodeName};
@@ -209,6 +209,9 @@ impl Case {
         let is_preparing = matches!(self.phase, Phase::Preparing { .. });
         // A worn disk can wait for weeks until a person decides about it.
         if is_preparing && self.in_place.is_some() && self.needs_a_person() {
+            return false;
+        }
+        if self.in_place.as_ref().is_some_and(InPlaceRepair::needs_no_flag) && !self.is_holding_node() {
             return false;
         }
         let date = self.schedule.pending_date().filter(|_| is_preparing);

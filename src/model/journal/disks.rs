@@ -1,4 +1,4 @@
-//! Journal events: disks that are replaced while their node stays in service.
+//! Journal events: disks and other parts that are replaced while their node stays in service.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use crate::ids::{NodeName, OsdId, Person, PlanHash};
 use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::text::words::{format_list, format_osd_ids, format_reason_as_suffix};
 
-/// A journal event about disks that are replaced while their node stays in service.
+/// A journal event about parts that are replaced while their node stays in service.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DiskEvent {
@@ -26,6 +26,22 @@ pub enum DiskEvent {
     HandedOverInPlace {
         node: NodeName,
         osds: Vec<OsdId>,
+    },
+    /// The next three are about a part without an OSD.
+    PartPlanned {
+        part: String,
+        hash: PlanHash,
+    },
+    WouldReplacePart {
+        part: String,
+    },
+    PartHandedOver {
+        node: NodeName,
+        part: String,
+    },
+    /// The faults have ended, and nobody has reported the work.
+    PartReadsGood {
+        reading: String,
     },
     #[serde(rename = "also-in-place")]
     DisksAdded {
@@ -72,22 +88,32 @@ impl ToMessage for DiskEvent {
                  switched off.",
                 format_osd_ids(osds)
             ),
+            Self::PartPlanned { part, hash } => {
+                message!("Plan {}: {part} to be replaced in place; no guest moves.", hash.short_form())
+            }
+            Self::WouldReplacePart { part } => {
+                message!("Would have {part} replaced in place now; observe mode changes nothing.")
+            }
+            Self::PartHandedOver { node, part } => {
+                message!("{node} stays in service while {part} is replaced, and must not be switched off.")
+            }
+            Self::PartReadsGood { reading } => message!("The part works again: {reading}."),
             Self::DisksAdded { disks } => message!("Also to be replaced: {}.", format_list(disks)),
             Self::CalledOffInPlace { by, reason } => {
                 message!(
-                    "{by} aborts the case{}; noout stays set until nobody works on the server.",
+                    "{by} aborts the case{}; nothing is undone until nobody works on the server.",
                     format_reason_as_suffix(reason)
                 )
             }
             Self::FaultRequiresDrain { fault } => {
                 message!(
-                    "{fault} needs the whole node: the disk replacement becomes a drain, and the preflight checks \
+                    "{fault} needs the whole node: the repair in place becomes a drain, and the preflight checks \
                      run again."
                 )
             }
             Self::PersonRequiresDrain { by } => {
                 message!(
-                    "{by} needs the whole node: the disk replacement becomes a drain, and the preflight checks run \
+                    "{by} needs the whole node: the repair in place becomes a drain, and the preflight checks run \
                      again."
                 )
             }

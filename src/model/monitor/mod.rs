@@ -6,6 +6,7 @@
 pub mod disk;
 pub mod event_log;
 pub mod labels;
+pub mod pool;
 pub mod reading;
 pub mod record;
 pub mod rules;

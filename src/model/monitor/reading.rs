@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::disk::DiskProperties;
+use super::pool::PoolMember;
 use crate::ids::OsdId;
 use crate::part_identity::PartIdentity;
 use crate::seen::PortError;
@@ -92,6 +93,12 @@ pub struct PartReading {
     /// A pool that is resilvering. It is not healthy yet, but needs only time.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_rebuilding: bool,
+    /// The members of a pool's mirrors and raidz groups.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub members: Vec<PoolMember>,
+    /// An IPMI sensor that does not show a part at work, such as a fault signal or the state of all supplies.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_signal: bool,
     /// An IPMI sensor shows that its slot holds a part. Otherwise a critical reading may be that of an empty slot.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_slot_occupied: bool,
@@ -197,6 +204,8 @@ impl PartReading {
             disk: DiskProperties::default(),
             counters: BTreeMap::new(),
             is_rebuilding: false,
+            members: Vec::new(),
+            is_signal: false,
             is_slot_occupied: false,
             is_offline: false,
             is_of_neighbour: false,

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::assessment::NextActor;
 use crate::case::schedule::acting_cases_by_node;
-use crate::case::{Case, Phase};
+use crate::case::{Case, InPlaceKind, Phase};
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::need::PagedNeed;
 use crate::turn_snapshot::TurnSnapshot;
@@ -52,9 +52,11 @@ pub enum NodeCondition {
     Out,
     /// The node stays in service while a disk is replaced.
     DiskChange,
+    /// The node stays in service while another part is replaced.
+    PartChange,
     /// The node is offline without a reported outage, or the cluster cannot be read.
     NotSeen,
-    /// The node's case waits until the node may be drained.
+    /// The node's case waits until its work may begin.
     Waits,
     /// The node has a fault that is not confirmed yet.
     Watched,
@@ -137,6 +139,10 @@ impl TurnSnapshot {
             Some(case) if case.is_holding_node() && case.in_place.is_some() => NodeCondition::DiskChange,
             Some(case) if case.is_holding_node() => NodeCondition::Out,
             _ if is_online != Some(true) || without_quorum.is_some() => NodeCondition::NotSeen,
+            Some(case) if case.is_changing_part_without_flags() => match case.in_place_kind() {
+                Some(InPlaceKind::Disk) => NodeCondition::DiskChange,
+                _ => NodeCondition::PartChange,
+            },
             Some(Case { phase: Phase::Preparing { .. }, .. }) => NodeCondition::Waits,
             Some(Case { phase: Phase::Confirming { .. }, .. }) => NodeCondition::Watched,
             _ => NodeCondition::InService,
@@ -187,6 +193,7 @@ impl NodeCondition {
             Self::ClusterStopped => "cluster-stopped",
             Self::Out => "out",
             Self::DiskChange => "disk-change",
+            Self::PartChange => "part-change",
             Self::NotSeen => "not-seen",
             Self::Waits => "waits",
             Self::Watched => "watched",

@@ -99,6 +99,9 @@ pub struct HardwarePart {
     /// The device path in the running system, such as `/dev/sdb`.
     #[serde(default)]
     pub path: Option<String>,
+    /// A disk's link in `/dev/disk/by-id`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id_link: Option<String>,
     /// A removable medium, or a LUN of a storage array. It comes and goes without a fault in the machine.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_foreign: bool,

@@ -21,7 +21,7 @@ use super::rates::DrainForecast;
 use super::time::Time;
 use super::wait::Wait;
 
-/// The drain of one node, or the in-place repair of some of its disks.
+/// The drain of one node, or a repair in place.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
     pub node: NodeName,
@@ -53,6 +53,9 @@ pub struct Plan {
     /// The disks of those OSDs, with bay and serial number. This is not part of the approval.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub disks: BTreeSet<String>,
+    /// Another part that is replaced while the node stays in service. Then nothing in the cluster is changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub part_in_place: Option<String>,
     /// The guest that migrates first, before any other starts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<GuestId>,
@@ -82,7 +85,9 @@ impl Plan {
         let what = (&self.node, self.maintenance, &self.noout, moves, &self.ha, stops, stays, warnings);
         // An empty `in_place` is left out of the hash. This keeps the hash of a drain the same as in older versions, so
         // their stored approvals stay valid.
-        let bytes = if self.in_place.is_empty() {
+        let bytes = if let Some(part) = &self.part_in_place {
+            serde_json::to_vec(&(what, part))
+        } else if self.in_place.is_empty() {
             serde_json::to_vec(&what)
         } else {
             serde_json::to_vec(&(what, &self.in_place))
@@ -90,6 +95,11 @@ impl Plan {
         let mut bytes = bytes.expect("names, numbers and flags always serialise");
         self.timing_changes.append_to_hash_input(&mut bytes);
         PlanHash(hex::encode(Sha256::digest(bytes)))
+    }
+
+    /// Whether the node stays in service.
+    pub fn is_in_place(&self) -> bool {
+        !self.in_place.is_empty() || self.part_in_place.is_some()
     }
 
     /// The target nodes of pitlane's own migrations. An approval allows moving any of the plan's guests to any of them.

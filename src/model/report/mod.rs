@@ -344,7 +344,7 @@ pub fn phase_started_by(event: &JournalEvent) -> Option<PhaseName> {
             | RepairEvent::ProofBroken { .. }
             | RepairEvent::WorkResumed,
         )
-        | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. })
+        | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. } | DiskEvent::PartHandedOver { .. })
         | JournalEvent::Work(WorkEvent::HandedToHelper { .. })
         | JournalEvent::Person(PersonEvent::Conversation {
             entry: crate::conversation::ConversationEntry::DoneWithdrawn,

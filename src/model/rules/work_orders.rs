@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 pub struct WorkOrderRules {
     /// The phone number that a technician calls for help.
     pub phone: Option<String>,
-    /// Whether work orders begin with the link to their job sheet.
+    /// Whether work orders have the link to their job sheet.
     pub has_sheet_link: bool,
     /// Whether work orders also go to a ticket system or a mailbox.
     pub has_ticket_system: bool,

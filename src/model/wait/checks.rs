@@ -27,7 +27,7 @@ pub enum CheckWait {
         shutdown_offer: Option<ShutdownOffer>,
     },
 
-    #[says("no disk may be taken out now: {}", summarize_reasons(reasons))]
+    #[says("nothing may be taken out now: {}", summarize_reasons(reasons))]
     #[remedy(first_remedy(reasons, case))]
     #[wait(
         by = select_resolver(reasons),

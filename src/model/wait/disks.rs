@@ -22,7 +22,9 @@ pub enum DiskWait {
     #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{disk}")]
     DisksAlike { node: NodeName, disk: String },
 
-    #[says("disk {disk} of {node} carries no OSD (a boot mirror, or local storage); a person has to decide")]
+    #[says(
+        "disk {disk} of {node} carries no OSD, and is no known member of a ZFS mirror or raidz; a person has to decide"
+    )]
     #[remedy(unreleased_disk_remedy(node, case))]
     #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{disk}")]
     NoOsdOn { node: NodeName, disk: String },
@@ -50,7 +52,17 @@ pub enum DiskWait {
     #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{osds:?}")]
     OsdMissing { osds: Vec<OsdId> },
 
-    #[says("only disks are being replaced; {node} still runs its guests and must not be switched off")]
+    #[says("the disk is still in use; an operator has to release it first")]
+    #[remedy("[pitlane show {case}] has the next step")]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst)]
+    DiskStillInUse,
+
+    #[says("the new disk is in, and no other one is to be taken out")]
+    #[remedy("[pitlane show {case}] has the next step")]
+    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst)]
+    NewDiskIsIn,
+
+    #[says("only a part is being replaced; {node} still runs its guests and must not be switched off")]
     #[remedy("to switch it off, [pitlane drain {node}] first")]
     #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst)]
     ServedInPlace { node: NodeName },
@@ -64,5 +76,5 @@ fn describe_unknown_disk(node: &NodeName, disk: &str) -> Message {
 }
 
 fn unreleased_disk_remedy(node: &NodeName, case: CaseArgument) -> Message {
-    message!("replace it manually and [pitlane cancel {case}], or [pitlane drain {node}] to empty the node first")
+    message!("replace it manually and [pitlane done {case}], or [pitlane drain {node}] to empty the node first")
 }

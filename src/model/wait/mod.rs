@@ -15,6 +15,7 @@ mod checks;
 mod cluster;
 mod cluster_stop;
 mod customers;
+mod disk_steps;
 mod disks;
 mod down_cause;
 mod drain;
@@ -28,6 +29,7 @@ mod node_out_cause;
 mod obstacle_kind;
 mod other_maintenance;
 mod own_check;
+mod parts;
 mod precedent;
 mod reason;
 mod repair;
@@ -54,6 +56,7 @@ pub use self::checks::{CheckWait, ShutdownOffer, list_shutdown_options};
 pub use self::cluster::ClusterWait;
 pub use self::cluster_stop::StopWait;
 pub use self::customers::CustomerWait;
+pub use self::disk_steps::{DiskStep, NewDisk};
 pub use self::disks::DiskWait;
 pub use self::down_cause::GuestDownCause;
 pub use self::drain::DrainWait;
@@ -67,6 +70,7 @@ pub use self::node_out_cause::NodeOutCause;
 pub use self::obstacle_kind::ObstacleKind;
 pub use self::other_maintenance::{OtherMaintenance, select_shown_reasons, summarize_reason};
 pub use self::own_check::{CheckFailure, CheckProgress};
+pub use self::parts::PartWait;
 pub use self::precedent::{PrecedentObstacle, PrecedentWait};
 use self::reason::{CaseArgument, Reason};
 pub use self::repair::{ProofDelay, RepairWait};
@@ -100,12 +104,14 @@ flat_enum! {
         Cluster(ClusterWait),
         Customer(CustomerWait),
         Disk(DiskWait),
+        DiskStep(DiskStep),
         Drain(DrainWait),
         ExitNode(ExitNodeWait),
         Flag(FlagWait),
         Guest(GuestWait),
         Ha(HaWait),
         Maintenance(MaintenanceWait),
+        Part(PartWait),
         Repair(RepairWait),
         Round(RoundWait),
         Stop(StopWait),

@@ -8,6 +8,8 @@ use crate::ids::{GuestId, NodeName};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TargetRisk {
+    /// A power supply or a fan of the node is to be replaced in place. Other nodes are preferred, and nobody is asked.
+    PartInRepair,
     /// The node runs without a spare part, such as its second power supply.
     LostRedundancy,
     /// The node did not list something that has to be compared.
@@ -27,7 +29,7 @@ impl TargetRisk {
     /// decision depends on.
     pub fn consent_key(self, guest: GuestId, node: &NodeName) -> String {
         match self {
-            Self::LostRedundancy | Self::Unread => format!("{self:?}/{node}"),
+            Self::PartInRepair | Self::LostRedundancy | Self::Unread => format!("{self:?}/{node}"),
             Self::Network => format!("{self:?}/{guest}"),
             Self::Processor | Self::MissingMount | Self::FailingDisk => format!("{self:?}/{guest}/{node}"),
         }

@@ -41,7 +41,11 @@ impl Drill {
             _ if mode == AutomationMode::Observe => "only log the fault, because the mode is observe".to_owned(),
             FaultResponse::Record => "only record the fault".to_owned(),
             FaultResponse::Page => "only notify you".to_owned(),
-            FaultResponse::Drain | FaultResponse::InPlace => {
+            FaultResponse::InPlace => {
+                let asks = if mode == AutomationMode::Act { "" } else { "ask for approval, and then " };
+                format!("{asks}have the part replaced while {node} runs")
+            }
+            FaultResponse::Drain => {
                 let reconciler = self.leadership.reconciler_for_queries();
                 let (observed, _) = reconciler.observe_and_assess_node(node, &BTreeSet::new(), &snapshot.state).await?;
                 let (judged, needs_approval) = preview_drain_by_policy(node, policy, &snapshot.state, &observed, rules);

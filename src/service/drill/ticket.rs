@@ -31,7 +31,6 @@ impl Drill {
                 "This ticket is a test. Nothing is wrong with {node}, and it is in service. Do not touch it."
             ),
             checklist: Vec::new(),
-            undo_commands: Vec::new(),
         };
 
         if let Some(mail) = self.config.tickets.as_ref().and_then(|tickets| tickets.smtp.as_ref()) {

@@ -131,13 +131,7 @@ async fn the_simulated_helper_refuses_what_the_script_refuses() {
 #[tokio::test]
 async fn a_repeated_ticket_step_takes_effect_once() {
     let ports = three_node_ports();
-    let what = WorkOrder {
-        node: "pve1".into(),
-        title: "fan".into(),
-        body: String::new(),
-        checklist: Vec::new(),
-        undo_commands: Vec::new(),
-    };
+    let what = WorkOrder { node: "pve1".into(), title: "fan".into(), body: String::new(), checklist: Vec::new() };
     let key = |subject: &str| StepId::new(CaseId(1), &subject.into());
     ports.lock_cluster().inject_failure(PortCall::TicketOpen, InjectedFailure::AnswerLost, 1);
     assert!(ports.open_work_order(&key("open"), CaseId(1), &what).await.is_err());

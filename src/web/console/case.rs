@@ -84,6 +84,7 @@ async fn render_case_page(
                 @if undecided { (evidence) }
                 (date::render_date_card(web_state, caller, case, now))
                 (customers::pages::render_customers_card(web_state, caller, id).await)
+                (case_actions::render_other_way_card(&base, caller, case))
                 @if approval { (case_actions::render_decline_card(&base, caller, case)) }
                 (case_work::render_technician_card(web_state, caller, &case_view, now))
                 (crate::recovery::vendor::render_vendor_deadlines(web_state, id))
@@ -97,7 +98,13 @@ async fn render_case_page(
     let off = case.pending_cancellation().is_some();
     let planned = plan.is_some();
     let dated = case.schedule.date.is_some();
-    let form_set_id = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
+    let ways = (
+        case.in_place.is_some(),
+        case.offered_repair_in_place().is_some(),
+        matches!(case.wait, Some(pitlane_model::wait::Wait::Part(_))),
+    );
+    let form_set_id =
+        format!("case {} {approval} {planned} {dated} {off} {ways:?} {}", case.phase.name(), paused.is_some());
     let form_set_id = format!("{form_set_id} {} {}", describe_plan_and_cards(&case_view), conversation.form_set_id());
     // A tab in the background shows only its title, so the title says when somebody is needed.
     let heading = words::truncate_line(&words::case_heading(case), 70);

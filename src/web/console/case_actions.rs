@@ -93,6 +93,27 @@ pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &
     )
 }
 
+/// Offers a repair in place instead of a drain that has not begun, or the reverse.
+pub(crate) fn render_other_way_card(base_path: &str, caller: &Caller, case: &Case) -> Html {
+    let node = &case.node;
+    let is_stuck = matches!(case.wait, Some(Wait::Part(_)));
+    let may_drain = case.in_place.is_some() && (matches!(case.phase, Phase::Preparing { .. }) || is_stuck);
+    html! {
+        @if let Some(part) = case.offered_repair_in_place().filter(|_| caller.role.has_right(AccessRight::Approve)) {
+            section.card { h2 { "Without a drain?" } (render_case_decision_form(base_path, case, "approve-in-place", "", html! {
+                p { (node) " can run without " (part) ". It can be replaced while the guests stay, if the server is built for that." }
+                button.btn.wide { "Approve the repair in place" }
+            })) }
+        } @else if may_drain && caller.role.has_right(AccessRight::Operate) {
+            section.card { h2 { "With a drain?" } (render_decision_form(&format!("{base_path}/drain"), &Case::facts_of_node(node, Some(case)), html! {
+                input type="hidden" name="node" value=(node);
+                p { "The guests leave " (node) " first. Nothing moves before that plan is approved." }
+                button.btn.wide { "Ask for a plan to drain " (node) }
+            })) }
+        }
+    }
+}
+
 /// The form that closes the case instead of approving its plan.
 pub(crate) fn render_decline_card(base_path: &str, caller: &Caller, case: &Case) -> Html {
     html! {

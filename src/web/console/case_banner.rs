@@ -106,8 +106,8 @@ pub(crate) fn approval_can_start_work(case: &Case) -> bool {
 /// Returns the question that the operator is asked before approving the case.
 pub(crate) fn approval_question(case: &Case, plan: Option<&Plan>) -> String {
     let node = &case.node;
-    if case.in_place.is_some() {
-        return format!("May a disk of {node} be replaced while the node stays in service?");
+    if let Some(part) = case.name_part_in_place() {
+        return format!("May {part} of {node} be replaced while the node stays in service?");
     }
     match plan.map_or(0, |plan| plan.moves.len() + plan.ha.len()) {
         0 => format!("May pitlane drain {node}?"),
@@ -150,7 +150,7 @@ pub(crate) fn banner_mark_title_and_text(
                 @if let CaseEnding::Aborted { by, reason } | CaseEnding::Retired { by, reason } = ending {
                     "By " (by) @if !reason.is_empty() { ": “" (words::truncate_line(reason, 400)) "”" } ". "
                 }
-                @if case.is_updated_in_place() { "No guest was moved. " } @else { "All changes were undone. " } "It took " (formatting::format_duration(case_duration_secs(case, now))) ", until " (formatting::render_time(now, *at)) "."
+                @if case.is_updated_in_place() || *ending == CaseEnding::RepairedInPlace { "No guest was moved. " } @else { "All changes were undone. " } "It took " (formatting::format_duration(case_duration_secs(case, now))) ", until " (formatting::render_time(now, *at)) "."
             };
             (mark, word.to_owned(), text)
         }
@@ -199,12 +199,16 @@ pub(crate) fn banner_mark_title_and_text(
         Phase::Preparing { .. } if case.is_updated_in_place() => {
             (StatusMark::Idle, format!("{node} waits until it can be updated in place"), why)
         }
+        Phase::Preparing { .. } if let Some(kind) = case.in_place_kind() => {
+            (StatusMark::Idle, format!("{node} waits until its {kind} can be replaced"), why)
+        }
         Phase::Preparing { .. } => (StatusMark::Idle, format!("{node} waits until it can be drained"), why),
         phase => {
             let text = html! {
                 @match (phase, case_view.progress) {
                     (Phase::Draining { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests have left. " }
                     (Phase::GivingBack { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests are back. " }
+                    (Phase::HandedOver { .. }, _) if case.in_place.is_some() => "The node stays in service. ",
                     (Phase::HandedOver { claim: None, .. }, _) => "When the work is reported as done, pitlane verifies the repair and returns the node to service. ",
                     _ => "",
                 }

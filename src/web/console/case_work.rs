@@ -4,7 +4,7 @@
 use maud::{Html, html};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::time_box::TimeBox;
-use pitlane_model::case::{Case, DoneClaim, Phase, Worker};
+use pitlane_model::case::{Case, ClaimSource, DoneClaim, InPlaceKind, Phase, Worker};
 use pitlane_model::message::Message;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::roles::AccessRight;
@@ -37,6 +37,14 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
             @if case.is_updated_in_place() { p { "The node is updated in place: its guests stay on it. Do not switch it off." } }
             p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
             (crate::rounds::cards::render_job_output(&work.result.lines))
+        } }
+        @if case.is_untouched_repair() && reports { section.card {
+            details.fold { summary { "The part is already replaced?" }
+                (render_case_decision_form(&web_state.base_path(), case, "done", "", html! {
+                    label { "What was done" input name="text" maxlength="400"; }
+                    button.btn.wide { "Verify the repair" }
+                }))
+            }
         } }
         @if (with_technician && case.worker() == Worker::Technician) || ordered { section.card {
             h2 { (title.as_deref().unwrap_or("The work")) }
@@ -75,6 +83,9 @@ fn render_choices_to_leave_guests(case: &Case) -> Html {
 }
 
 fn render_done_claim(claim: &DoneClaim, now: Time) -> Html {
+    if claim.source == ClaimSource::Sensor {
+        return html! { p { "The part works again since " (formatting::render_time(now, claim.at)) "." } };
+    }
     html! {
         p { b { (claim.by) } " said “done” at " (formatting::render_time(now, claim.at))
             @if !claim.note.is_empty() { ": “" (words::truncate_line(&claim.note, 600)) "”" } "." }
@@ -111,7 +122,8 @@ fn render_power_off_status(case_view: &CaseView, now: Time) -> Html {
         }
     };
     html! {
-        @if let Some(pull) = &case_view.safe_to_pull { (line(pull, "The disk may be taken out", "Do not take the disk out")) }
+        @let kind = case_view.case.in_place_kind().unwrap_or(InPlaceKind::Other);
+        @if let Some(pull) = &case_view.safe_to_pull { (line(pull, &format!("The {kind} may be taken out"), &format!("Do not take the {kind} out"))) }
         (line(&case_view.safe_to_power_off, "Safe to power off", "Do not power it off"))
     }
 }

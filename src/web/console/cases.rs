@@ -119,7 +119,7 @@ fn render_open_case_tag(case: &Case, situation: &NodeSituation) -> Html {
 pub(crate) fn case_ending_mark_and_label(ending: &CaseEnding) -> (StatusMark, &'static str) {
     match ending {
         CaseEnding::Returned => (StatusMark::Good, "Back in service"),
-        CaseEnding::RepairedInPlace => (StatusMark::Good, "Disk replaced"),
+        CaseEnding::RepairedInPlace => (StatusMark::Good, "Repaired in place"),
         CaseEnding::UpdatedInPlace => (StatusMark::Good, "Updated in place"),
         CaseEnding::FalseAlarm => (StatusMark::Idle, "False alarm"),
         CaseEnding::Aborted { .. } => (StatusMark::Stop, "Cancelled"),

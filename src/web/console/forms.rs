@@ -52,6 +52,7 @@ pub(crate) async fn submit_case_form(
     let text = fields.text;
     let kind = match kind.as_str() {
         "approve" => RequestKind::Approve { case, hash: PlanHash(fields.plan) },
+        "approve-in-place" => RequestKind::ApproveInPlace { case },
         "abort" => RequestKind::Abort { case, reason: text },
         "done" => RequestKind::Done {
             case,
@@ -86,7 +87,7 @@ pub(crate) async fn submit_drain_form(
     let yes = false;
     let shut_down = parse_guest_list(&fields.shut_down)?;
     let kind = match (fields.at.as_str(), fields.lasts.trim()) {
-        ("", "") => RequestKind::Drain { node, reason, yes, shut_down, approved_plan: None },
+        ("", "") => RequestKind::Drain { node, reason, yes, shut_down, no_ticket: false, approved_plan: None },
         (at, lasts) => {
             let at = read_time(at, &TimeZone::system(), web_state.clock.now(), TimeDirection::Future);
             match (at, (!lasts.is_empty()).then(|| read_duration(lasts)).transpose()) {

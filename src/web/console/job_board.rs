@@ -2,16 +2,16 @@
 
 use maud::{Html, html};
 use pitlane_model::api::views::{CaseView, JournalLine};
-use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
+use pitlane_model::case::{Case, CaseEnding, Handover, InPlaceKind, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::{JournalEvent, RepairEvent};
 use pitlane_model::message::Message;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::rules::ProofCheck;
 use pitlane_model::state::ProofCheckStatus;
-use pitlane_model::text::words::{format_list, format_osd_ids};
+use pitlane_model::text::words::format_osd_ids;
 use pitlane_model::time::{Period, Time, time_after};
-use pitlane_model::wait::{ApprovalWait, Wait};
+use pitlane_model::wait::{ApprovalWait, ProofDelay, RepairWait, Wait};
 
 use super::marks::StatusMark;
 use super::messages;
@@ -71,6 +71,8 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
         Ok(at) => JobBanner { checked_at: Some(*at), ..new_banner(StatusMark::Good, title, text) },
         Err(why) => no(why),
     };
+    let stays_on = case_view.case.keeps_server_running();
+    let power_advice = if stays_on { "Leave the server on." } else { "If the server is off, switch it on." };
     match &case_view.case.phase {
         _ if case_view.case.is_updated_in_place() => new_banner(
             StatusMark::Stop,
@@ -82,26 +84,38 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
             "STOP WORKING",
             html! { "The job was cancelled. Leave the server as it is, and say so below." },
         ),
-        Phase::HandedOver { claim: Some(_), .. } => new_banner(
-            StatusMark::Working,
-            "PLEASE WAIT",
-            html! { "pitlane checks the repair. If the server is off, switch it on." },
+        Phase::HandedOver { claim: Some(_), .. } => {
+            new_banner(StatusMark::Working, "PLEASE WAIT", html! { "pitlane checks the repair. " (power_advice) })
+        }
+        Phase::Proving { .. } if matches!(case_view.case.wait, Some(Wait::DiskStep(_))) => new_banner(
+            StatusMark::Good,
+            "YOU CAN LEAVE",
+            html! { "Thank you! The operator sets the new disk up, and calls if something fails." },
         ),
-        Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } => match &case_view.safe_to_pull {
-            Some(pull) => {
-                let disks =
-                    case_view.case.in_place.as_ref().map(|served| format_list(&served.disks)).unwrap_or_default();
-                safe(
-                    pull,
-                    "TAKE OUT THE DISK",
-                    html! {
-                        b { "Only " (disks) " of " (node) "." } " This affects " (format_osd_ids(osds)) "."
+        Phase::HandedOver { handover: Handover::InPlace { .. }, .. } => {
+            match (&case_view.case.in_place, &case_view.safe_to_pull) {
+                (Some(repair), _) if repair.is_swapped => new_banner(
+                    StatusMark::Working,
+                    "THE NEW DISK IS IN",
+                    html! { "Take nothing else out. The operator sets it up. Say below that the work is done." },
+                ),
+                (Some(repair), Some(pull)) => {
+                    let title = match repair.kind {
+                        InPlaceKind::Disk => "TAKE OUT THE DISK",
+                        InPlaceKind::PowerSupply => "TAKE OUT THE POWER SUPPLY",
+                        InPlaceKind::Fan => "TAKE OUT THE FAN",
+                        InPlaceKind::Other => "TAKE OUT THE PART",
+                    };
+                    let text = html! {
+                        b { "Only " (repair.describe_parts()) " of " (node) "." }
+                        @if !repair.osds.is_empty() { " This affects " (format_osd_ids(&repair.osds)) "." }
                         " Leave the server on: it stays in service."
-                    },
-                )
+                    };
+                    safe(pull, title, text)
+                }
+                _ => no("it is not known which part it is"),
             }
-            None => no("it is not known which disk it is"),
-        },
+        }
         Phase::HandedOver { .. } => safe(&case_view.safe_to_power_off, "SAFE TO POWER OFF", only),
         Phase::Proving { soaking_since: None, .. }
             if case_view.case.wait.as_ref().is_some_and(Wait::is_repair_confirmed) =>
@@ -112,9 +126,14 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
                 html! { "The part reads good. Thank you! Its alert ends by itself. pitlane watches " (node) ", and calls if something fails." },
             )
         }
+        Phase::Proving { .. } if is_resilvering(&case_view.case) => new_banner(
+            StatusMark::Good,
+            "YOU CAN LEAVE",
+            html! { "Thank you! The new disk is being filled. pitlane watches " (node) ", and calls if something fails." },
+        ),
         Phase::Proving { soaking_since: None, .. } => {
             let good = case_view.proof.iter().filter(|line| line.why.is_none()).count();
-            let text = html! { @if !case_view.proof.is_empty() { (good) " of " (case_view.proof.len()) " checks are good. " } "If the server is off, switch it on." };
+            let text = html! { @if !case_view.proof.is_empty() { (good) " of " (case_view.proof.len()) " checks are good. " } (power_advice) };
             new_banner(StatusMark::Working, "PLEASE WAIT", text)
         }
         Phase::Proving { soaking_since: Some(since), .. } => {
@@ -124,7 +143,7 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
             )
         }
         Phase::GivingBack { why: CaseEnding::Returned | CaseEnding::RepairedInPlace, .. } => {
-            technician_may_leave_banner(html! { (node) " is in service again." })
+            technician_may_leave_banner(html! { (node) " is in service" @if !stays_on { " again" } "." })
         }
         Phase::GivingBack { .. } => new_banner(
             StatusMark::Stop,
@@ -134,6 +153,12 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
         Phase::Stranded { .. } => no("it has failed, and its guests are not back yet"),
         _ => no("it is not empty yet"),
     }
+}
+
+fn is_resilvering(case: &Case) -> bool {
+    let is_rebuilding =
+        matches!(case.wait, Some(Wait::Repair(RepairWait::Unproved { delay: Some(ProofDelay::Rebuilding), .. })));
+    is_rebuilding && case.keeps_server_running()
 }
 
 pub(crate) fn wrong_machine_banner(node: &NodeName) -> JobBanner {

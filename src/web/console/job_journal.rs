@@ -68,7 +68,7 @@ pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<String> {
     for line in journal {
         match &line.note.what {
             JournalEvent::Repair(RepairEvent::HandedOver { .. } | RepairEvent::ProofBroken { .. })
-            | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. }) => {
+            | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. } | DiskEvent::PartHandedOver { .. }) => {
                 done.clear();
             }
             JournalEvent::Person(PersonEvent::Conversation {
@@ -111,7 +111,7 @@ pub(crate) fn needs_serial_check(web_state: &WebState, case_view: &CaseView) -> 
 pub(crate) fn is_technician_at_right_machine(journal: &[JournalLine]) -> Option<bool> {
     journal.iter().fold(None, |before, line| match &line.note.what {
         JournalEvent::Repair(RepairEvent::HandedOver { .. })
-        | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. }) => None,
+        | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. } | DiskEvent::PartHandedOver { .. }) => None,
         JournalEvent::Person(PersonEvent::Conversation { entry, .. }) => match entry {
             ConversationEntry::SerialChecked { right, .. } => Some(*right),
             ConversationEntry::Message { report: Some(ProblemKind::WrongMachine), .. } => Some(false),

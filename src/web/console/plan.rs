@@ -69,6 +69,9 @@ fn render_moves(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Html {
     let choices = plan.ha.values().next();
     let free = plan.ha.values().all(|nodes| Some(nodes) == choices);
     html! {
+        @if let Some(part) = &plan.part_in_place {
+            p { "The node stays in service, no guest moves, and no flag is set. To be replaced: " (part) "." }
+        }
         @if !plan.in_place.is_empty() {
             p { "The node stays in service, and no guest moves. Taken out while it runs: " (format_osd_ids(&plan.in_place)) "." }
             @if !plan.disks.is_empty() { p { "To be replaced: " (format_list(&plan.disks)) "." } }

@@ -58,6 +58,7 @@ pub(crate) fn node_state_mark_and_label(node_summary: &NodeSummary, is_seen: boo
         }
         NodeCondition::ClusterStopped => (StatusMark::Idle, "Cluster stop"),
         NodeCondition::DiskChange => (StatusMark::Working, "Disk replacement"),
+        NodeCondition::PartChange => (StatusMark::Working, "Part replacement"),
         NodeCondition::NotSeen => (StatusMark::Unknown, "Unknown"),
         NodeCondition::Waits => (StatusMark::Idle, "Waiting"),
         NodeCondition::Watched => (StatusMark::Warning, "Confirming"),
@@ -187,7 +188,7 @@ fn render_whether_node_may_leave(base_path: &str, node_summary: &NodeSummary, pa
             if has_running_guests { "Out of service, but not empty" } else { "Drained" },
         ));
     }
-    if node_summary.situation.condition == NodeCondition::DiskChange {
+    if matches!(node_summary.situation.condition, NodeCondition::DiskChange | NodeCondition::PartChange) {
         return StatusMark::Working.render_inline("Stays in service");
     }
     if node_summary.situation.condition == NodeCondition::NotSeen {

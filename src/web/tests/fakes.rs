@@ -219,6 +219,7 @@ impl WebFixture {
             warnings: Vec::new(),
             design_limits: Vec::new(),
             in_place: Default::default(),
+            part_in_place: None,
             disks: Default::default(),
             canary: None,
             forecast: Some(DrainForecast { secs: 840, stream: 1 << 30, basis: ForecastBasis::Default }),

@@ -66,6 +66,7 @@ async fn answer_drain(scope: Option<CommandScope>, choose_hash: fn(PlanHash) -> 
         reason: "new firmware".into(),
         yes: false,
         shut_down: Default::default(),
+        no_ticket: false,
         approved_plan: Some(choose_hash(shown)),
     };
     let request =

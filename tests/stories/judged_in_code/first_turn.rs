@@ -32,6 +32,7 @@ async fn an_open_case_is_shown_before_the_first_turn_after_a_restart() {
         reason: "new firmware".into(),
         yes: true,
         shut_down: Default::default(),
+        no_ticket: false,
         approved_plan: None,
     };
     let request =

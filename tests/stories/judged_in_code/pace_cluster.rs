@@ -150,6 +150,7 @@ impl TimedCluster {
             reason: "new firmware".into(),
             yes: false,
             shut_down: BTreeSet::new(),
+            no_ticket: false,
             approved_plan: Some(plan.as_ref().expect("a plan").approval_hash()),
         };
         self.submit_request("drain", ask).await;

@@ -39,6 +39,7 @@ async fn count_reads_of_a_later_turn(waiting_nodes: &[&str]) -> usize {
             reason: "new firmware".into(),
             yes: false,
             shut_down: Default::default(),
+            no_ticket: false,
             approved_plan: None,
         };
         let request =

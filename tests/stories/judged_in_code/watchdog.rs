@@ -73,6 +73,7 @@ async fn start_loop(
         reason: "new firmware".into(),
         yes: true,
         shut_down: Default::default(),
+        no_ticket: false,
         approved_plan: None,
     };
     let request = OperatorRequest {

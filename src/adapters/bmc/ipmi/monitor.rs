@@ -133,8 +133,14 @@ impl IpmiClient {
     }
 
     async fn read_sensor_directory(&self) -> Result<Arc<SensorDirectory>, BmcError> {
-        let output = stdout_if_successful(SENSOR_DEFINITIONS.0, self.run_with_sdr_cache(SENSOR_DEFINITIONS).await?)?;
-        let sensors = Arc::new(SensorDirectory::from_verbose_output(&output)?);
+        let output = self.run_with_sdr_cache(SENSOR_DEFINITIONS).await?;
+        // A failure with a message, such as a timeout, may pass. FreeIPMI ends in silence at a sensor that it never gets past.
+        let has_given_up = output.rc != 0 && output.stderr.trim().is_empty() && !output.stdout.is_empty();
+        let sensors = Arc::new(if has_given_up {
+            SensorDirectory::from_partial_verbose_output(&output.stdout)?
+        } else {
+            SensorDirectory::from_verbose_output(&stdout_if_successful("ipmi-sensors --verbose", output)?)?
+        });
         self.monitor_cache.lock_ignoring_poison().sensors = Some(sensors.clone());
         Ok(sensors)
     }

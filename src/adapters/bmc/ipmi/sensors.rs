@@ -17,6 +17,9 @@ const FIELD_MAX: usize = 64;
 /// The entities "memory module" and "memory device", as the end of a definition's `Entity ID`.
 const MEMORY_MODULE_ENTITIES: [&str; 2] = ["(8)", "(32)"];
 
+/// The address of the BMC itself. FreeIPMI reads only the sensors on its first LUN, and prints `N/A` for all others.
+const BMC_OWNER: u8 = 0x20;
+
 /// How a log entry names its sensor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct SensorAddress {
@@ -37,7 +40,11 @@ struct SensorDefinition {
 
 /// What each sensor of a BMC is, by record id and position in the record. It changes only with the hardware or the firmware.
 #[derive(Debug, Default)]
-pub struct SensorDirectory(BTreeMap<(u16, usize), SensorDefinition>);
+pub struct SensorDirectory {
+    sensors: BTreeMap<(u16, usize), SensorDefinition>,
+    /// FreeIPMI gave up at a sensor, so the later ones are missing.
+    is_partial: bool,
+}
 
 impl SensorDirectory {
     /// Parses the output of `ipmi-sensors --verbose`: a block of `key: value` lines for each sensor.
@@ -72,14 +79,20 @@ impl SensorDirectory {
             sensors
                 .insert((id, position), SensorDefinition { printed_name, part_name, address, kind, is_memory_module });
         }
-        if sensors.is_empty() { Err(no_sensors_error()) } else { Ok(Self(sensors)) }
+        if sensors.is_empty() { Err(no_sensors_error()) } else { Ok(Self { sensors, is_partial: false }) }
+    }
+
+    /// Parses what `ipmi-sensors --verbose` has printed before it failed, as it does if the BMC refuses to tell one
+    /// sensor's thresholds.
+    pub fn from_partial_verbose_output(text: &str) -> Result<Self, BmcError> {
+        Ok(Self { is_partial: true, ..Self::from_verbose_output(text)? })
     }
 
     pub(super) fn find_part_name(&self, address: SensorAddress, class: PartClass) -> Option<&str> {
         let matches = |sensor: &&SensorDefinition| {
             sensor.address == Some(address) && sensor.kind.is_some_and(|kind| kind.class == class)
         };
-        self.0.values().find(matches).map(|sensor| sensor.part_name.as_str())
+        self.sensors.values().find(matches).map(|sensor| sensor.part_name.as_str())
     }
 
     /// Parses the output of `ipmi-sensors --comma-separated-output --no-header-output --output-event-bitmask`. Its columns
@@ -102,13 +115,24 @@ impl SensorDirectory {
             }
             let sensor = start.split_once(',').and_then(|(id, rest)| {
                 let id = id.parse::<u16>().ok()?;
-                let sensor = self.0.get(&(id, take_position(&mut positions, id)))?;
+                let sensor = self.sensors.get(&(id, take_position(&mut positions, id)))?;
                 rest.starts_with(&sensor.printed_name).then_some(sensor)
             });
+            let bits = bits.strip_suffix('h').and_then(|bits| u16::from_str_radix(bits, 16).ok());
+            if sensor.is_none() && self.is_partial {
+                parts.extend(read_undefined_sensor(start, bits, value, units, &parts));
+                continue;
+            }
             let sensor = sensor.ok_or_else(|| bad_line("names an unknown sensor, or one that was already listed"))?;
             let Some(kind) = sensor.kind else { continue };
-            let bits = bits.strip_suffix('h').and_then(|bits| u16::from_str_radix(bits, 16).ok());
+            let elsewhere = sensor.address.filter(|address| (address.owner, address.lun) != (BMC_OWNER, 0));
             if bits.is_none() && value == "N/A" {
+                if let Some(SensorAddress { owner, lun, .. }) = elsewhere {
+                    let text = format!("not read: it is on LUN {lun} of controller {owner:02X}h");
+                    let unread = PartReading::new(kind.class, &sensor.part_name, PartHealth::Unknown, text);
+                    parts.push(PartReading { is_signal: kind.is_signal(), ..unread });
+                    continue;
+                }
                 unreadable.push(parts.len());
             }
             if kind.is_redundancy() {
@@ -120,6 +144,7 @@ impl SensorDirectory {
                 || (kind.has_thresholds() && value.parse::<f64>().is_ok_and(|number| number > 0.0));
             parts.push(PartReading {
                 is_slot_occupied,
+                is_signal: kind.is_signal(),
                 ..PartReading::new(kind.class, &sensor.part_name, health, text)
             });
         }
@@ -130,6 +155,29 @@ impl SensorDirectory {
         fold_sensors_into_parts(&mut parts, &redundancies);
         Ok(parts)
     }
+}
+
+/// `start` has the columns id, name and type. `known` are the readings so far, whose names are taken.
+fn read_undefined_sensor(
+    start: &str,
+    bits: Option<u16>,
+    value: &str,
+    units: &str,
+    known: &[PartReading],
+) -> Option<PartReading> {
+    let (id, rest) = start.split_once(',')?;
+    let (name, printed_type) = rest.rsplit_once(',').filter(|_| known.len() < SENSORS_MAX)?;
+    let (class, kind) = SensorKind::guess_from_printed_type(printed_type, value.parse::<f64>().is_ok())?;
+    let (health, text) = match kind {
+        Some(kind) => judge_reading(kind, bits, value, units),
+        None => (PartHealth::Unknown, "not read: ipmi-sensors --verbose fails before this sensor".to_owned()),
+    };
+
+    let mut name = sanitize_name(name);
+    if known.iter().any(|part| part.class == class && part.name == name) {
+        name = name_repeated_sensor(&name, id);
+    }
+    Some(PartReading::new(class, name, health, text))
 }
 
 /// Counts a sensor of the record `id`, and returns how many came before it.

@@ -158,6 +158,34 @@ impl SensorKind {
         self.reading_type == REDUNDANCY && matches!(self.class, PartClass::Fan | PartClass::PowerSupply)
     }
 
+    /// Whether the sensor says something about power or cooling, but does not show one supply or fan at work.
+    pub(super) fn is_signal(self) -> bool {
+        match self.class {
+            PartClass::PowerSupply => !self.has_presence_bit,
+            PartClass::Fan => !matches!(self.reading_type, THRESHOLD | SEVERITY | AVAILABILITY),
+            _ => false,
+        }
+    }
+
+    /// The kind of a sensor whose definition is unknown, by the type that FreeIPMI prints. A fan or a temperature with a
+    /// number has thresholds. The state bits of any other sensor could mean anything, so only its class is known.
+    pub(super) fn guess_from_printed_type(printed_type: &str, has_number: bool) -> Option<(PartClass, Option<Self>)> {
+        let code = match printed_type {
+            "Temperature" => TEMPERATURE,
+            "Fan" => FAN,
+            "Cooling Device" => COOLING_DEVICE,
+            "Power Supply" => POWER_SUPPLY,
+            "Power Unit" => POWER_UNIT,
+            "Memory" => MEMORY,
+            "Drive Slot" => DRIVE_SLOT,
+            _ => return None,
+        };
+        if has_number {
+            return Self::from_codes(code, THRESHOLD).map(|kind| (kind.class, Some(kind)));
+        }
+        Self::from_codes(code, PRESENCE).map(|kind| (kind.class, None))
+    }
+
     pub(super) fn shows_memory_presence(self, bits: u16) -> bool {
         self.class == PartClass::Memory && self.reading_type == SENSOR_SPECIFIC && bits & MEMORY_PRESENT != 0
     }

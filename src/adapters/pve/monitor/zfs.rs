@@ -1,5 +1,6 @@
 //! Interprets Proxmox's rendering of `zpool status`.
 
+use pitlane_model::monitor::pool::{MemberState, PoolMember, split_partition};
 use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading};
 use pitlane_model::seen::PortError;
 use pitlane_model::text::sanitize::sanitize_name;
@@ -54,6 +55,7 @@ pub(super) fn pool_reading_from_status(
         device: member.map(|device| sanitize_name(device.path)),
         serial: replaceable.and_then(|device| find_serial_in_path(device.path, disks)),
         is_rebuilding,
+        members: status.children.iter().flatten().flat_map(|device| list_members(device, None, disks)).collect(),
         ..PartReading::new(PartClass::ZfsPool, sanitize_name(name), health, sanitize_name(&text))
     }
 }
@@ -90,8 +92,7 @@ fn collect_faulty_devices<'a>(device: &'a ZfsDeviceRow, found: &mut Vec<FaultyDe
     if found.len() > found_before {
         return;
     }
-    // A device that is gone is listed by its GUID, with `was PATH` behind it.
-    let path = device.msg.as_deref().and_then(|message| message.strip_prefix("was ")).unwrap_or(&device.name);
+    let path = path_of_device(device);
     let state = device.state.as_deref().filter(|state| FAULTY_STATES.contains(state));
     // The numbers are not shown, because Proxmox turns `1.2K` into 1.2.
     let counters = [("read", device.read), ("write", device.write), ("checksum", device.cksum)];
@@ -112,6 +113,52 @@ fn collect_faulty_devices<'a>(device: &'a ZfsDeviceRow, found: &mut Vec<FaultyDe
         is_online: state.is_none(),
         description,
     });
+}
+
+/// A device that is gone is listed by its GUID, with `was PATH` behind it.
+fn path_of_device(device: &ZfsDeviceRow) -> &str {
+    device.msg.as_deref().and_then(|message| message.strip_prefix("was ")).unwrap_or(&device.name)
+}
+
+/// The leaves at and below `device` that are in a mirror or raidz. `group` is the one that contains `device`.
+fn list_members(device: &ZfsDeviceRow, group: Option<&str>, disks: &[PartReading]) -> Vec<PoolMember> {
+    let name: &str = &device.name;
+    let children = device.children.as_deref().unwrap_or_default();
+    if children.is_empty() {
+        return Vec::from_iter(group.map(|group| member_from_leaf(device, group, disks)));
+    }
+
+    let group = if name.starts_with("mirror-") || name.starts_with("raidz") { group.or(Some(name)) } else { group };
+    // A pool may have a name such as `raidz-pool`.
+    let group = group.filter(|group| group.rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok()));
+    let mut members: Vec<_> = children.iter().flat_map(|child| list_members(child, group, disks)).collect();
+    if group.is_some() && name.starts_with("replacing") {
+        members.iter_mut().for_each(|member| member.state = MemberState::Replacing);
+    }
+    members
+}
+
+fn member_from_leaf(device: &ZfsDeviceRow, group: &str, disks: &[PartReading]) -> PoolMember {
+    let mut faulty = Vec::new();
+    collect_faulty_devices(device, &mut faulty);
+    let state = match faulty.first() {
+        None if device.state.as_deref() == Some("ONLINE") => MemberState::Sound,
+        Some(faulty) if !faulty.is_working => MemberState::Unused,
+        _ => MemberState::Failing,
+    };
+
+    let path = path_of_device(device);
+    // While ZFS has a device open, its name in `/dev` cannot pass on to another disk.
+    let is_open_disk =
+        |disk: &&PartReading| state != MemberState::Unused && disk.device.as_deref() == Some(split_partition(path).0);
+    let serial = find_serial_in_path(path, disks).or_else(|| disks.iter().find(is_open_disk)?.serial.clone());
+    PoolMember {
+        name: sanitize_name(&device.name),
+        path: sanitize_name(path),
+        group: sanitize_name(group),
+        state,
+        serial,
+    }
 }
 
 /// Finds the disk that a path such as `/dev/disk/by-id/ata-MODEL_SERIAL-part3` names. `/dev/sdb3` is not resolved,
@@ -152,6 +199,24 @@ mod tests {
             ("wwn-0x5000a", None),
         ] {
             assert_eq!(find_serial_in_path(&format!("{DISK_LINKS}{link}"), &disks).as_deref(), serial, "{link}");
+        }
+    }
+
+    #[test]
+    fn the_members_of_recorded_pools_are_those_of_the_mirror() {
+        use MemberState::{Failing, Sound, Unused};
+        for (answer, states) in [
+            (include_str!("../../../../tests/data/pve/disks/zfs-online.json"), &[Sound, Sound][..]),
+            (include_str!("../../../../tests/data/pve/disks/zfs-checksum.json"), &[Sound, Failing]),
+            (include_str!("../../../../tests/data/pve/disks/zfs-offline.json"), &[Sound, Unused]),
+            (include_str!("../../../../tests/data/pve/disks/zfs-missing.json"), &[Sound, Unused]),
+            (include_str!("../../../../tests/data/pve/disks/zfs-spare-in-use.json"), &[Sound, Unused, Sound]),
+        ] {
+            let status: ZfsPoolStatusResponse = serde_json::from_str(answer).expect("it is a status");
+            let members = pool_reading_from_status("tank", &status, &[]).members;
+            assert_eq!(members.iter().map(|member| member.state).collect::<Vec<_>>(), states, "{answer}");
+            assert!(members.iter().all(|member| member.group == "mirror-0"), "{answer}");
+            assert_eq!(members[1].path, "/srv/disk-b");
         }
     }
 

@@ -10,6 +10,7 @@ use super::{PerlBool, PerlInt, PerlMap, PerlStat, PerlString};
 #[derive(Debug, Clone, Deserialize)]
 pub(crate) struct DiskRow {
     pub devpath: PerlString,
+    pub by_id_link: Option<PerlString>,
     pub serial: Option<PerlString>,
     pub model: Option<PerlString>,
     pub vendor: Option<PerlString>,

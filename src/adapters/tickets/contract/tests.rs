@@ -165,13 +165,7 @@ fn step_id(subject: &str) -> StepId {
 
 fn sample_work_order() -> WorkOrder {
     let checklist = vec!["clean the fan".to_owned()];
-    WorkOrder {
-        node: NodeName::from("pve2"),
-        title: "pve2: FAN3".into(),
-        body: "It fails.".into(),
-        checklist,
-        undo_commands: Vec::new(),
-    }
+    WorkOrder { node: NodeName::from("pve2"), title: "pve2: FAN3".into(), body: "It fails.".into(), checklist }
 }
 
 fn new_clock() -> Arc<ManualClock> {

@@ -40,6 +40,12 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
             context.record_event(RepairEvent::CalledOffHalfway { by, reason });
             Ok(())
         }
+        // pitlane has sent nobody to the machine, and has changed nothing.
+        Phase::Proving { .. } if context.case.in_place.as_ref().is_some_and(|repair| repair.is_unplanned) => {
+            context.record_event(ReturnEvent::ReturnBegins { why: ending.clone() });
+            context.case.phase = context.giving_back_phase(ending, None);
+            Ok(())
+        }
         // A technician may be at the machine already, so nothing is undone before their "hands off".
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } if order_is_out => {
             let by = cancellation.by.clone();

@@ -89,7 +89,9 @@ pub(crate) fn report_passed_deadlines(context: &mut CaseContext) {
     // A limit that applies again after a failed check or an absence may be long over, and with it the chance to cancel in time.
     let is_long_over =
         (time_box.scope == TimeLimitScope::Work || context.case.has_old_approval) && time_box.is_exceeded(now);
-    if !matches!(context.case.phase, Phase::GivingBack { .. }) && time_box.is_past_safe_abort(now) && !is_long_over {
+    let has_way_back =
+        !matches!(context.case.phase, Phase::GivingBack { .. }) && !context.case.is_changing_part_without_flags();
+    if has_way_back && time_box.is_past_safe_abort(now) && !is_long_over {
         report_safe_abort_deadline_passed(context, &time_box);
     }
     if time_box.is_exceeded(now) && !context.case.overran {

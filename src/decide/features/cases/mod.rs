@@ -28,6 +28,9 @@ pub(crate) use effects::{
     try_abandon_locate_leds, try_accept_failed_returns, warn_of_missed_backups,
 };
 pub(super) use effects::{hold_silence, keep_flags_set_after_handover, release_silence};
+pub(crate) use in_place::clearance::confirm_safe_to_pull_now;
+pub(crate) use in_place::early_repair::begin_proof_of_unplanned_repair;
+pub(crate) use in_place::offer::approve_repair_in_place;
 pub(crate) use in_place::{escalate_to_drain, escalate_to_drain_if_required, initial_in_place_state};
 pub(crate) use inventory::accept_parts_difference;
 pub(super) use inventory::record_parts_baseline;
@@ -36,8 +39,8 @@ pub(super) use node_comparison::{
     find_losses_of_node, try_accept_difference,
 };
 pub(crate) use notices::add_case_notices;
+pub(crate) use phases::handed_over::confirm_safe_to_power_off_now;
 pub(super) use phases::handed_over::unexpected_guests_wait;
-pub(crate) use phases::handed_over::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now};
 pub(super) use phases::presence::check_still_member;
 pub(crate) use phases::work_hold::withdraw_done_claim;
 pub(super) use phases::{

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::case::{Case, Handover, Phase, PhaseName, Worker};
+use pitlane_model::case::{Case, Handover, InPlaceKind, Phase, PhaseName, Worker};
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
 use pitlane_model::monitor::record::{NodeCondition, PartId, TrackedPart};
 use pitlane_model::observed::PartSource;
@@ -38,12 +38,21 @@ fn is_updated_unattended(case: &Case) -> bool {
     matches!(case.worker(), Worker::Helper(work) if !work.is_stuck()) && case.owed.work_order.is_none()
 }
 
+fn is_redundant_part_handed_over(case: &Case) -> bool {
+    case.in_place_kind().is_some_and(InPlaceKind::is_redundant_part)
+}
+
 fn node_condition(case: Option<&Case>, is_online: bool) -> NodeCondition {
     if let Some(case) = case
         && let Phase::HandedOver { handover, .. } = &case.phase
     {
         if is_online && matches!(handover, Handover::InPlace { .. }) {
-            return NodeCondition::DiskWork;
+            // Whether a power supply or a fan may be pulled depends on the others, so nothing is excused for it.
+            return if is_redundant_part_handed_over(case) {
+                NodeCondition::InService
+            } else {
+                NodeCondition::DiskWork
+            };
         }
         return if is_updated_unattended(case) { NodeCondition::Offline } else { NodeCondition::HandedOver };
     }
@@ -53,7 +62,8 @@ fn node_condition(case: Option<&Case>, is_online: bool) -> NodeCondition {
 
 /// The case's phase and its start, if that phase judges the part by fresh readings.
 fn phase_waiting_for_readings(case: &Case) -> Option<(PhaseName, Time)> {
-    let is_waiting = matches!(case.phase, Phase::Confirming { .. } | Phase::Proving { .. });
+    let is_waiting =
+        matches!(case.phase, Phase::Confirming { .. } | Phase::Proving { .. }) || case.is_changing_part_without_flags();
     is_waiting.then(|| (case.phase.name(), case.phase.since()))
 }
 

@@ -59,6 +59,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
         result.add_blocker(full);
     }
 
+    let case = case.filter(|case| case.in_place.is_none());
     if today >= budgets.drains_per_day_max && case.is_some_and(Case::counts_against_daily_limit) {
         result.add_blocker(BudgetWait::DailyDrainLimit { count: today, max: budgets.drains_per_day_max });
     }

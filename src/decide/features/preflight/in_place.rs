@@ -1,18 +1,19 @@
-//! The verdict on pulling disks while their node keeps running. Guests, HA and capacity are not checked, because
-//! nothing leaves. But nobody else may be working on the machine, and no data may depend on these disks alone.
+//! The verdict on pulling a part while its node keeps running. Guests, HA and capacity are not checked, because nothing
+//! leaves. For the disk of an OSD, nobody else may be working on the machine, and no data may depend on it alone. Any
+//! other part concerns only its own server, so no budget applies.
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, InPlaceRepair};
+use pitlane_model::case::{Case, ChangedPart, InPlaceKind, InPlaceRepair};
 use pitlane_model::ceph_codes::FAILING_DISK_CODES;
 use pitlane_model::ids::OsdId;
 use pitlane_model::observed::ShutdownState;
 use pitlane_model::plan::Plan;
-use pitlane_model::seen::UnseenReason;
+use pitlane_model::seen::{Seen, UnseenReason};
 use pitlane_model::text::words::{format_count, format_list, format_osd_ids};
 use pitlane_model::verdict::{CheckName, Verdict};
 use pitlane_model::wait::{
-    AccessWait, CephWait, ClusterWait, DiskWait, FlagWait, MaintenanceWait, ReadingSource, Wait,
+    AccessWait, CephWait, ClusterWait, DiskWait, FlagWait, MaintenanceWait, PartWait, ReadingSource, Wait,
 };
 
 use super::alarms::check_alarms;
@@ -26,18 +27,64 @@ use super::window::evaluate_work_window_check;
 use crate::rules::cluster_needs::{count_pool_osds, find_excused_daemons, max_copies_on_host};
 use crate::rules::disk_service::find_disks_to_service;
 use crate::rules::drain_plan::empty_plan;
+use crate::rules::spare_parts::{ensure_part_is_not_needed, find_faulty_part};
 use crate::rules::unknown_domain::unknown_domain_warning;
 use crate::view::{DecisionView, HostFlagOwner};
 
-/// Runs every check that applies, and returns the verdict with its plan, which only sets noout.
-pub(crate) fn verdict_for_disk_service(
+/// Runs every check that applies, and returns the verdict with its plan, which sets noout at most.
+pub(crate) fn verdict_for_repair_in_place(
     case: &Case,
     view: &DecisionView,
 ) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
     // No guest moves, so there is no drain plan. This error only stands in for it.
     let unplanned = Wait::Access(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked });
     let context = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
-    let disks = find_disks_to_service(case, view);
+
+    if let Some(kind) = case.in_place_kind().filter(|kind| kind.is_redundant_part()) {
+        return verdict_for_part(&context, case, kind, find_faulty_part(case, kind, view));
+    }
+    match find_disks_to_service(case, view) {
+        Ok(InPlaceRepair { part: Some(member), .. }) => verdict_for_part(&context, case, InPlaceKind::Disk, Ok(member)),
+        disks => verdict_for_osd_disks(context, case, disks),
+    }
+}
+
+fn verdict_for_part(
+    context: &CheckContext,
+    case: &Case,
+    kind: InPlaceKind,
+    part: Result<ChangedPart, Wait>,
+) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
+    let view = context.view;
+    let others = part.clone().and_then(|part| ensure_part_is_not_needed(&case.node, kind, &part, view));
+    let redundancy = match others {
+        Ok(others) => Ok(CheckResult::new(format!("the server runs on with {others}"))),
+        Err(needed @ Wait::Part(PartWait::PartNeeded { .. })) => Ok(blocked_by(&needed)),
+        Err(unknown) => Err(unknown),
+    };
+    let checks = vec![
+        context.finish_check(CheckName::Redundancy, &Seen::<()>::NotAsked, redundancy),
+        context.finish_check(CheckName::Quorum, &view.seen.pve.first, evaluate_membership(context)),
+        check_alarms(context),
+        evaluate_work_window_check(context, view.case_policy(case)),
+    ];
+
+    let verdict = Verdict { node: case.node.clone(), at: view.now, checks, cards: Vec::new() };
+    let planned = part.map(|part| {
+        let description =
+            if kind.is_disk() { part.description.clone() } else { format!("{kind} {}", part.description) };
+        let plan = Plan { part_in_place: Some(description), ..plan_with_warnings(case, &verdict, view) };
+        (plan, InPlaceRepair { part: Some(part), ..InPlaceRepair::of_kind(kind) })
+    });
+    (verdict, planned)
+}
+
+fn verdict_for_osd_disks(
+    context: CheckContext,
+    case: &Case,
+    disks: Result<InPlaceRepair, Wait>,
+) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
+    let view = context.view;
     let osds = disks.as_ref().map(|disks| &disks.osds).map_err(Wait::clone);
 
     let mut checks = vec![
@@ -80,21 +127,29 @@ fn in_place_plan(case: &Case, disks: &InPlaceRepair, verdict: &Verdict, view: &D
         noout: view.crush_host(&case.node)?.cloned(),
         in_place: disks.osds.clone(),
         disks: disks.disks.clone(),
+        ..plan_with_warnings(case, verdict, view)
+    })
+}
+
+fn plan_with_warnings(case: &Case, verdict: &Verdict, view: &DecisionView) -> Plan {
+    Plan {
         warnings: verdict.warnings().cloned().chain(unknown_domain_warning(case, view)).collect(),
         design_limits: verdict.design_limits().cloned().collect(),
         ..empty_plan(&case.node)
-    })
+    }
+}
+
+fn blocked_by(wait: &Wait) -> CheckResult {
+    let mut result = CheckResult::new(wait.to_string());
+    result.add_blocker(wait.clone());
+    result
 }
 
 fn evaluate_disks(disks: &Result<InPlaceRepair, Wait>) -> Result<CheckResult, Wait> {
     match disks {
         Ok(disks) => Ok(CheckResult::new(format!("{} on {}", format_osd_ids(&disks.osds), format_list(&disks.disks)))),
         Err(unknown @ Wait::Access(AccessWait::CannotSee { .. })) => Err(unknown.clone()),
-        Err(wait) => {
-            let mut result = CheckResult::new(wait.to_string());
-            result.add_blocker(wait.clone());
-            Ok(result)
-        }
+        Err(wait) => Ok(blocked_by(wait)),
     }
 }
 

@@ -34,7 +34,7 @@ mod window;
 pub(super) use budgets::blocking_budgets;
 use context::{CheckContext, CheckResult};
 pub(super) use ha::ensure_ha_services_run;
-pub(super) use in_place::verdict_for_disk_service;
+pub(super) use in_place::verdict_for_repair_in_place;
 pub(super) use network::find_staged_network_changes;
 pub(crate) use on_request::{find_shutdown_offer, policy_of_manual_drain};
 pub use on_request::{guests_that_might_make_room, preview_drain_by_policy, verdict_and_plan_for_node};

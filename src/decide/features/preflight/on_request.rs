@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::case::{Case, CaseOrigin, GuestChoices, Phase};
+use pitlane_model::case::{Case, CaseOrigin, GuestChoices, InPlaceKind, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{GuestId, NodeName, PolicyName};
 use pitlane_model::observation::Observed;
@@ -14,7 +14,7 @@ use pitlane_model::rules::{MANUAL_POLICY, Policy, Rules};
 use pitlane_model::state::StoredState;
 use pitlane_model::wait::{ApprovalWait, ShutdownOffer, Wait};
 
-use super::in_place::verdict_for_disk_service;
+use super::in_place::verdict_for_repair_in_place;
 use super::verdict_and_plan;
 use crate::rules::consent::{is_reviewed_by_person, needs_consent};
 use crate::rules::drain_plan::plan_drain;
@@ -43,7 +43,7 @@ pub fn verdict_and_plan_for_node(
     let Some(case) = case.filter(|case| shut_down.is_subset(&case.guest_choices.shut_down)) else { return Ok(manual) };
     Ok(match &case.phase {
         Phase::Preparing { .. } if case.in_place.is_some() => {
-            let (verdict, planned) = verdict_for_disk_service(case, &view);
+            let (verdict, planned) = verdict_for_repair_in_place(case, &view);
             let disks = VerdictWithPlan::new(verdict, planned.for_display().map(|(plan, _)| plan));
             VerdictWithPlan { in_place: Some(Box::new(disks)), ..manual }
         }
@@ -98,13 +98,13 @@ pub fn guests_that_might_make_room(
 
 /// The policy that the case gets when a person requests a drain of its node. If the case's alarm ended before it was
 /// confirmed, the manual policy applies. The calendar and the sensor of the alarm's policy then play no part in the
-/// drain.
+/// drain. The same holds for a disk, whose policy is written for a server that stays on.
 pub(crate) fn policy_of_manual_drain(case: &Case, view: &DecisionView) -> PolicyName {
     let is_quiet = |key| {
         view.find_fault(key).is_known_and("the alarm's own policy stays", |fault| !fault.is_some_and(Fault::is_firing))
     };
     let unconfirmed = matches!(case.phase, Phase::Confirming { .. }) && case.owed.is_settled();
-    if case.in_place.is_some() || (unconfirmed && case.faults.iter().all(is_quiet)) {
+    if case.in_place_kind() == Some(InPlaceKind::Disk) || (unconfirmed && case.faults.iter().all(is_quiet)) {
         return MANUAL_POLICY.into();
     }
     case.policy.clone()

@@ -2,7 +2,7 @@
 //! abort it, or turn it into a repair if an alarm fires.
 
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::case::{CaseCancellation, CaseEnding, CaseOrigin, Phase};
+use pitlane_model::case::{CaseCancellation, CaseEnding, CaseOrigin, InPlaceKind, Phase};
 use pitlane_model::journal::RepairEvent;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rules::{AutomationMode, FaultResponse};
@@ -193,7 +193,10 @@ fn try_convert_to_alarm_case(context: &mut RoundContext, case: &mut CaseContext)
         ))
     });
     let mut drains = confirmed.filter(|(_, policy)| {
-        policy.respond.action == FaultResponse::Drain && view.rules.effective_mode(policy) != AutomationMode::Observe
+        let is_lost_spare =
+            policy.respond.action.needs_case() && InPlaceKind::of_redundant_part(&policy.class).is_some();
+        (policy.respond.action == FaultResponse::Drain || is_lost_spare)
+            && view.rules.effective_mode(policy) != AutomationMode::Observe
     });
     let Some((fault, policy)) = drains.next() else { return false };
 

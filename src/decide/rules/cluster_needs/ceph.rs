@@ -86,7 +86,17 @@ pub(crate) fn ensure_no_other_copy_is_missing(
     if has_down_osd && ceph.unclean_pg_counts_by_state().keys().all(|state| is_stuck_undersized(state)) {
         return Ok(());
     }
+    // The OSD of a disk that is replaced may be out, with too little room for its data on the others.
+    if case.in_place.is_some() && ceph.unclean_pg_counts_by_state().keys().all(|state| only_lacks_room(state)) {
+        return Ok(());
+    }
     view.ensure_pgs_clean()
+}
+
+/// Whether a placement group in this state has all its copies, and cannot move one to a full OSD.
+fn only_lacks_room(state: &str) -> bool {
+    const WHOLE: [&str; 4] = ["active", "remapped", "backfill_wait", "backfill_toofull"];
+    state.starts_with("active+") && state.split('+').all(|word| WHOLE.contains(&word))
 }
 
 /// Checks by the pools' rules that each keeps `min_size` copies without these OSDs, which may be on several hosts.

@@ -116,7 +116,8 @@ pub(super) fn warn_of_risks(
             (Some(GuestDeparture::Ha(nodes)), _) => nodes.iter().collect(),
             _ => vec![&hop.to],
         };
-        for MoveRisk { guest, node, risk, why, help } in list_move_risks(hop.guest, nodes, &plan.node, view)? {
+        let risks = list_move_risks(hop.guest, nodes, &plan.node, view)?.into_iter().filter(MoveRisk::needs_consent);
+        for MoveRisk { guest, node, risk, why, help } in risks {
             guests_by_risk.entry((node, risk, why, help)).or_default().insert(guest);
         }
     }

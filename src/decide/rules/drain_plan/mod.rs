@@ -73,6 +73,7 @@ pub(crate) fn empty_plan(node: &NodeName) -> Plan {
         stays: BTreeMap::new(),
         in_place: BTreeSet::new(),
         disks: BTreeSet::new(),
+        part_in_place: None,
         canary: None,
         warnings: Vec::new(),
         design_limits: Vec::new(),

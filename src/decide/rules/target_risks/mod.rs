@@ -29,9 +29,13 @@ pub(crate) struct MoveRisk {
 }
 
 impl MoveRisk {
+    pub(crate) fn needs_consent(&self) -> bool {
+        self.risk != TargetRisk::PartInRepair
+    }
+
     pub(crate) fn is_accepted_by(&self, approved: &Plan) -> bool {
         let key = self.risk.consent_key(self.guest, &self.node);
-        approved.warnings.iter().any(|warning| warning.consent_keys().contains(&key))
+        !self.needs_consent() || approved.warnings.iter().any(|warning| warning.consent_keys().contains(&key))
     }
 }
 
@@ -55,6 +59,10 @@ pub(crate) fn list_move_risks<'n>(
     let mut risks = Vec::new();
     for node in nodes {
         let mut add = |risk, why, help| risks.push(MoveRisk { guest: id, node: node.clone(), risk, why, help });
+
+        if view.nodes_with_part_in_repair()?.contains(node) {
+            add(TargetRisk::PartInRepair, "waits for a power supply or a fan".to_owned(), String::new());
+        }
 
         let faults = view.draining_faults_by_node()?.get(node).into_iter().flatten();
         let lost_parts: Vec<_> = faults.filter(|fault| is_only_lost_redundancy(fault)).collect();
@@ -89,6 +97,7 @@ pub(crate) fn find_unaccepted_risk(
 ) -> Result<Option<MigrationObstacle>, Wait> {
     ensure_disks_are_freshly_read(id, node, case, view)?;
     let mut risks = list_move_risks(id, [node], &case.node, view)?;
+    risks.retain(MoveRisk::needs_consent);
     if let Phase::Draining { clearance, .. } = &case.phase {
         risks.retain(|risk| !risk.is_accepted_by(clearance.plan()));
     }

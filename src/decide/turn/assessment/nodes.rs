@@ -12,6 +12,7 @@ use pitlane_model::owed::GuestLocation::{Leaving, ShutDown};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{capitalize_first, format_guest_ids};
 use pitlane_model::turn_snapshot::TurnSnapshot;
+use pitlane_model::wait::Wait;
 
 use super::fault_before_date::assess_fault_before_date;
 use crate::view::LastReading;
@@ -118,7 +119,11 @@ fn assess_blocked_case(case: &Case) -> Concern {
         Some(_) => message!("It was aborted. The changes are undone as soon as nobody works on the server."),
         None => describe_wait(case),
     };
-    let concern = Concern::new(ConcernKind::Blocked, format!("The work on {} cannot go on", case.node), detail);
+    let headline = match &case.wait {
+        Some(Wait::DiskStep(_)) => format!("The disk replacement in {} needs its next step", case.node),
+        _ => format!("The work on {} cannot go on", case.node),
+    };
+    let concern = Concern::new(ConcernKind::Blocked, headline, detail);
     with_guests_off(concern, case).linked_to(ConsolePage::Case(case.id))
 }
 
@@ -126,7 +131,7 @@ fn assess_blocked_case(case: &Case) -> Concern {
 fn assess_routine(case: &Case, actor: NextActor) -> Concern {
     let node = &case.node;
     let concern = match &case.phase {
-        _ if case.is_holding_node() => {
+        _ if case.is_holding_node() || case.is_changing_part_without_flags() => {
             with_guests_off(Concern::new(ConcernKind::Work, case.describe_current_work(), Message::new()), case)
         }
         Phase::Confirming { .. } => {

@@ -1,6 +1,6 @@
 //! A request for a drain opens a case, or takes over the one that the node has.
 
-use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::case::{Case, CaseOrigin, InPlaceKind, Phase};
 use pitlane_model::ids::{CaseId, NodeName, PolicyName};
 use pitlane_model::journal::{CaseEvent, DiskEvent, JournalEvent};
 use pitlane_model::message::{Message, message};
@@ -64,7 +64,7 @@ pub(super) fn request_drain<'a>(
             Phase::Confirming { .. } | Phase::Preparing { .. } => {
                 context.case.policy = policy_of_manual_drain(&context.case, view);
                 // A manual drain of a faulty node is an emergency and does not wait for customers.
-                let sick = is_queueable(&context.case) && context.case.in_place.is_none();
+                let sick = is_queueable(&context.case) && context.case.in_place_kind() != Some(InPlaceKind::Disk);
                 context.case.schedule.emergency |= sick && view.rules.public;
                 // If the case belongs to a round, a drain request takes it out of the round. A request that only sets a
                 // date leaves it in the round.
@@ -81,10 +81,10 @@ pub(super) fn request_drain<'a>(
                 context.record_event(CaseEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 Ok(Some(id))
             }
-            // A disk is being replaced in place, and the operator wants the whole node drained.
+            // A part is being replaced in place, and the operator wants the whole node drained.
             _ if is_in_place_repair_under_way(&context.case) => {
                 context.case.origin = origin;
-                context.case.policy = PolicyName::from(MANUAL_POLICY);
+                context.case.policy = policy_of_manual_drain(&context.case, view);
                 context.record_event(CaseEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 context.record_event(DiskEvent::PersonRequiresDrain { by: request.by.clone() });
                 escalate_to_drain(context, &format!("{} needs the whole node", request.by));

@@ -98,6 +98,7 @@ pub(super) fn apply_request<'a>(
             Ok(Some(*case))
         }
         RequestKind::Approve { case, .. }
+        | RequestKind::ApproveInPlace { case }
         | RequestKind::Abort { case, .. }
         | RequestKind::Done { case, .. }
         | RequestKind::Note { case, .. }
@@ -117,6 +118,9 @@ pub(super) fn apply_request<'a>(
         Ok(case) => {
             if let Some(context) = contexts.iter_mut().find(|context| Some(context.case.id) == case) {
                 revisions::record_decision(request, &mut context.case);
+                if let RequestKind::Drain { no_ticket, .. } = &request.ask {
+                    context.case.is_ticket_declined = *no_ticket;
+                }
                 if let RequestKind::Drain { approved_plan: Some(hash), .. } = &request.ask {
                     let approval =
                         PlanApproval { by: request.by.clone(), at: request.at, hash: hash.clone(), second: None };
@@ -129,6 +133,7 @@ pub(super) fn apply_request<'a>(
             let about = contexts.iter().find(|context| match &request.ask {
                 RequestKind::Drain { node, .. } | RequestKind::Schedule { node, .. } => &context.case.node == node,
                 RequestKind::Approve { case, .. }
+                | RequestKind::ApproveInPlace { case }
                 | RequestKind::Abort { case, .. }
                 | RequestKind::Done { case, .. }
                 | RequestKind::Note { case, .. }

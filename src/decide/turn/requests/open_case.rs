@@ -16,8 +16,8 @@ use super::dates::proceed_without_waiting;
 use super::retry::retry_failed_guests;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::{
-    abort_case, accept_parts_difference, approve_plan, try_abandon_locate_leds, try_accept_failed_returns,
-    update_vendor_entry,
+    abort_case, accept_parts_difference, approve_plan, approve_repair_in_place, begin_proof_of_unplanned_repair,
+    try_abandon_locate_leds, try_accept_failed_returns, update_vendor_entry,
 };
 use crate::rules::emptiness::stranded_guests;
 use crate::view::{DecisionView, Reading};
@@ -35,6 +35,7 @@ pub(super) fn apply_request_to_case(
         RequestKind::Approve { hash, .. } => {
             approve_plan(context, PlanApproval { by, at, hash: hash.clone(), second: None })
         }
+        RequestKind::ApproveInPlace { .. } => approve_repair_in_place(context, by, at),
         RequestKind::Abort { reason, .. } => abort_case(context, CaseCancellation { by, at, reason: reason.clone() }),
         RequestKind::Done { .. } if let Some(NodeWork { round, .. }) = context.case.active_helper_work() => {
             Err(message!(
@@ -58,7 +59,20 @@ pub(super) fn apply_request_to_case(
             context.case.phase = context.handed_over_phase(died, None);
             apply_request_to_case(request, context, decision)
         }
+        RequestKind::Done { hands_off: false, note, .. } if context.case.is_untouched_repair() => {
+            context.record_event(RepairEvent::ClaimedDone { by: by.clone(), note: note.clone() });
+            let claim = DoneClaim { by, at, note: note.clone(), source: ClaimSource::Here };
+            context.case.phase = begin_proof_of_unplanned_repair(context, claim);
+            context.case.wait = None;
+            Ok(())
+        }
         RequestKind::Done { note, hands_off, leave_guests, leave_containers, .. } => match &mut context.case.phase {
+            // The sensor was faster than the technician, whose report is kept for the record.
+            Phase::Proving { claim, cancelled: None, .. } if claim.source == ClaimSource::Sensor && !hands_off => {
+                *claim = DoneClaim { by: by.clone(), at: claim.at, note: note.clone(), source: ClaimSource::Here };
+                context.record_event(RepairEvent::ClaimedDone { by, note: note.clone() });
+                Ok(())
+            }
             // A cancelled case takes only "hands off", and any other only "done".
             Phase::HandedOver { claim, cancelled, .. } if *hands_off == cancelled.is_some() => {
                 *claim = Some(DoneClaim { by: by.clone(), at, note: note.clone(), source: ClaimSource::Here });
@@ -196,7 +210,7 @@ fn resume_health_checks_if_called_back(
 fn explain_refused_done(case: &Case) -> Message {
     let Case { id, node, .. } = case;
     match (&case.phase, &case.wait) {
-        (Phase::Proving { .. }, Some(Wait::Repair(RepairWait::Soaking { until }))) => {
+        (Phase::Proving { .. }, Some(Wait::Repair(RepairWait::Soaking { until }))) if case.in_place.is_none() => {
             message!("the work on {node} is already reported as done; its guests return at about {}", until)
         }
         (Phase::Proving { .. }, _) => {

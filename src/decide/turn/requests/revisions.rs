@@ -52,6 +52,7 @@ fn facts_of_request(kind: &RequestKind, subjects: &RequestSubjects) -> Option<Su
         // Only a page of work that has not begun sends a revision. The form that stops running work sends none.
         RequestKind::Abort { case, .. } => facts_of_case(*case, &[Approval, Timing]),
         RequestKind::Done { case, .. }
+        | RequestKind::ApproveInPlace { case }
         | RequestKind::Retire { case, .. }
         | RequestKind::Accept { case, .. }
         | RequestKind::Heal { case } => facts_of_case(*case, &[Phase]),

@@ -95,6 +95,7 @@ fn a_second_drain_without_a_reason_keeps_the_first() {
             reason: again.into(),
             yes: false,
             shut_down: Default::default(),
+            no_ticket: false,
             approved_plan: None,
         };
         let request = OperatorRequest {

@@ -87,6 +87,9 @@ pub struct ServiceStatus {
     /// Neither the monitor nor another system can report a hardware fault.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_alert_source: bool,
+    /// Work orders go to a ticket system or a mailbox.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_ticket_system: bool,
     /// The loop is running, the store works, and the last turn observed the cluster.
     pub ready: bool,
     /// The loop is running, whether or not it can observe the cluster.

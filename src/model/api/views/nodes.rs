@@ -59,6 +59,8 @@ pub enum NodeDisplayState {
     Out,
     /// The node stays in service while a disk is replaced.
     DiskChange,
+    /// The node stays in service while another part is replaced.
+    PartChange,
     NotSeen,
     /// The node's case is waiting until the node may be drained.
     Waits,
@@ -238,6 +240,7 @@ impl NodeDisplayState {
             NodeCondition::Failed | NodeCondition::NotSeen => Self::NotSeen,
             NodeCondition::Out | NodeCondition::ClusterStopped => Self::Out,
             NodeCondition::DiskChange => Self::DiskChange,
+            NodeCondition::PartChange => Self::PartChange,
             NodeCondition::Waits => Self::Waits,
             NodeCondition::Watched => Self::Watched,
             NodeCondition::InService => Self::InService,

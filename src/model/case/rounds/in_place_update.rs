@@ -1,5 +1,5 @@
 //! An update in place: a node installs harmless packages while its guests keep running, so it is not drained. It is not
-//! to be confused with [`super::super::InPlaceRepair`], in which a technician replaces a disk.
+//! to be confused with [`super::super::InPlaceRepair`], in which a technician replaces a part.
 
 use serde::{Deserialize, Serialize};
 

@@ -146,13 +146,7 @@ fn shutting_down_a_guest_without_permission_panics() {
 #[should_panic(expected = "two work orders for case 7")]
 fn opening_a_second_work_order_for_a_case_panics() {
     let mut world = four_node_cluster();
-    let order = WorkOrder {
-        node: "pve1".into(),
-        title: "fan".into(),
-        body: String::new(),
-        checklist: Vec::new(),
-        undo_commands: Vec::new(),
-    };
+    let order = WorkOrder { node: "pve1".into(), title: "fan".into(), body: String::new(), checklist: Vec::new() };
     let key = |n: u32| StepId::new(CaseId(7), &format!("try-{n}").into());
     let first = world.open_work_order(&key(1), CaseId(7), &order);
     assert_eq!(world.open_work_order(&key(1), CaseId(7), &order), first, "the same key is the same order");

@@ -111,8 +111,8 @@ impl NodePage<'_> {
                 @if let Some(found) = &judged.plan { (plan::render_folded_plan(found, last_turn.observed.pve.first.last_value())) }
             }
             @if let Some(disks) = &judged.in_place {
-                h3 { "Its case replaces disks without a drain" }
-                p { "While the node stays in service, " @if disks.verdict.is_clear() { "they may be taken out now." } @else { "they may not be taken out now." } }
+                h3 { "Its case replaces a part without a drain" }
+                p { "While the node stays in service, " @if disks.verdict.is_clear() { "it may be taken out now." } @else { "it may not be taken out now." } }
                 (render_blocking_reasons(base_path, &disks.verdict, last_turn, now))
             }
         }

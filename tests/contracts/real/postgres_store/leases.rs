@@ -54,13 +54,7 @@ async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
         assert!(is_fenced(
             past.sync_active_alerts(vec![], vec![alert_episode("a", None).key()], FixedStoreClock.now()).await
         ));
-        let order = WorkOrder {
-            node: "pve1".into(),
-            title: String::new(),
-            body: String::new(),
-            checklist: vec![],
-            undo_commands: Vec::new(),
-        };
+        let order = WorkOrder { node: "pve1".into(), title: String::new(), body: String::new(), checklist: vec![] };
         assert!(is_fenced(past.ticket_board().open_work_order(&key, CaseId(1), &order).await));
         assert!(is_fenced(past.ticket_board().add_comment(&key, CaseId(1), "words").await));
         // Ingesting alerts needs no lease.

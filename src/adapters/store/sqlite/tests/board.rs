@@ -12,7 +12,6 @@ async fn repeated_ticket_operations_take_effect_once() {
         title: "pve1: FAN3 failing".into(),
         body: "see the sheet".into(),
         checklist: vec!["compare the serial".into()],
-        undo_commands: Vec::new(),
     };
     assert!(matches!(board.observe_work_order(CaseId(1)).await, Seen::Unknown { why: PortError::Refused(_) }));
     assert!(board.add_comment(&id("c"), CaseId(1), "to nobody").await.is_err());

@@ -18,13 +18,8 @@ fn closed_case(id: u64) -> Case {
 /// open work order, and case 3 is open.
 async fn store_with_three_cases() -> StoreFixture {
     let fixture = StoreFixture::new();
-    let order = WorkOrder {
-        node: "pve1".into(),
-        title: "a fan".into(),
-        body: "see there".into(),
-        checklist: Vec::new(),
-        undo_commands: Vec::new(),
-    };
+    let order =
+        WorkOrder { node: "pve1".into(), title: "a fan".into(), body: "see there".into(), checklist: Vec::new() };
     let story = TurnDecision {
         cases: vec![closed_case(1), closed_case(2), case_with_fan_fault(3, confirming_phase())],
         notes: [1, 2, 1, 3, 1].iter().map(|id| journal_entry(*id, remark_event(&format!("of case {id}")))).collect(),

@@ -65,6 +65,22 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             "moves no guest back. The node is handed over for repair again.",
             format!("have {node} repaired again. {show}"),
         ),
+        // A repair that pitlane has not ordered: the case asks for an approval again.
+        JournalEvent::Repair(RepairEvent::ProofBroken { why, .. }) if case.is_untouched_repair() => {
+            let title = format!("{node}: not repaired, {why}");
+            notice_text(Tell, "proof-broken", title, "follows the fault's policy again.", show)
+        }
+        JournalEvent::Repair(RepairEvent::ProofBroken { why, .. }) if case.is_changing_part_without_flags() => {
+            let title = format!("{node}: not repaired, {why}");
+            notice_text(Tell, "proof-broken", title, "reopens the work order. The node stays in service.", show)
+        }
+        JournalEvent::Repair(RepairEvent::TimeBoxOverrun { time_box })
+            if let Some(part) = case.name_part_in_place().filter(|_| case.is_changing_part_without_flags()) =>
+        {
+            let title = format!("{node}: {part} is not replaced after {time_box}");
+            let todo = format!("ask the technician; pitlane drain {node} empties the node meanwhile");
+            notice_text(Tell, "overrun", title, "keeps the work order open. The node stays in service.", todo)
+        }
         JournalEvent::Repair(RepairEvent::ProofBroken { why, .. }) => notice_text(
             Page(PageCause::RepairFailed),
             "proof-broken",
@@ -178,7 +194,7 @@ fn describe_how_to_accept(case: &Case) -> String {
 fn describe_closing(ending: &CaseEnding) -> &'static str {
     match ending {
         CaseEnding::Returned => "has checked the node after the work, and returned it to service.",
-        CaseEnding::RepairedInPlace => "has checked the disks after the work. The node stayed in service.",
+        CaseEnding::RepairedInPlace => "has checked the part after the work. The node stayed in service.",
         CaseEnding::UpdatedInPlace => "has checked the node after the update. It stayed in service.",
         CaseEnding::FalseAlarm | CaseEnding::Aborted { .. } | CaseEnding::Retired { .. } => "has nothing left to undo.",
     }

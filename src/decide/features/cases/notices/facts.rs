@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::case::schedule::WorkDate;
-use pitlane_model::case::{Case, CaseEnding, CaseOrigin, DoneClaim, Phase};
+use pitlane_model::case::{Case, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Phase};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::{GuestFate, Plan, PlanEffect, RestartPause};
 use pitlane_model::text::sanitize::sanitize_name;
@@ -83,7 +83,10 @@ fn describe_finished_work(case: &Case) -> Option<String> {
         return None;
     }
 
-    let DoneClaim { by, at, note, .. } = case.proven_claim.as_ref()?;
+    let DoneClaim { by, at, note, source } = case.proven_claim.as_ref()?;
+    if *source == ClaimSource::Sensor {
+        return Some(format_line("Work", &format!("the part works again since {}: {note}", format_timestamp(*at))));
+    }
     let report = format!("reported as done by {by} at {}", format_timestamp(*at));
     let text = if note.trim().is_empty() { report } else { format!("{report} with the note: {note}") };
     Some(format_line("Work", &text))
@@ -105,7 +108,7 @@ fn describe_date(WorkDate { begins, ends }: WorkDate) -> String {
 
 /// Names the guests that are interrupted, the worst first, and counts those that keep running.
 fn describe_effect(plan: &Plan, view: &DecisionView) -> String {
-    if !plan.in_place.is_empty() {
+    if plan.is_in_place() {
         return "no guest moves or stops".to_owned();
     }
 

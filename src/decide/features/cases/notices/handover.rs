@@ -1,11 +1,11 @@
-//! The notice that a node or a disk is handed over. It names the ticket, so it waits briefly for the ticket system.
+//! The notice that a node or a part is handed over. It names the ticket, so it waits briefly for the ticket system.
 
 use std::time::Duration;
 
-use pitlane_model::case::{Handover, Phase, Worker};
-use pitlane_model::journal::{DiskEvent, JournalEvent, RepairEvent};
+use pitlane_model::case::{Case, Handover, Phase, Worker};
+use pitlane_model::journal::{JournalEvent, RepairEvent};
 use pitlane_model::need::NoticeKind::Tell;
-use pitlane_model::owed::undo_commands::describe_undo_without_own_node;
+use pitlane_model::owed::undo_commands::{commands_to_undo, describe_undo_without_own_node};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 
@@ -21,10 +21,7 @@ const WHERE_THE_SHEET_IS: &str = "\nThe job sheet's link is secret; it is in the
 
 /// The notice for a journal entry of a hand-over, unless it has to wait for the ticket.
 pub(super) fn notice_for_handover(event: &JournalEvent, context: &CaseContext) -> Option<NoticeText> {
-    let is_handover = matches!(
-        event,
-        JournalEvent::Repair(RepairEvent::HandedOver { .. }) | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. })
-    );
+    let is_handover = matches!(event, JournalEvent::Repair(RepairEvent::HandedOver { .. }));
     if !is_handover || (may_wait_for_ticket(context) && is_ticket_expected(context)) {
         return None;
     }
@@ -33,17 +30,29 @@ pub(super) fn notice_for_handover(event: &JournalEvent, context: &CaseContext) -
 
 /// The notice that may have waited for the ticket. It is offered in every turn, and its id lets it go out only once.
 pub(super) fn delayed_handover_notice(context: &CaseContext) -> Option<NoticeText> {
-    (may_wait_for_ticket(context) && !is_ticket_expected(context)).then(|| compose_handover_notice(context))
+    let is_due = match context.case.phase {
+        Phase::HandedOver { handover: Handover::InPlace { .. }, .. } => is_handover_of_part_news(context),
+        _ => may_wait_for_ticket(context),
+    };
+    (is_due && !is_ticket_expected(context)).then(|| compose_handover_notice(context))
+}
+
+/// A part is handed over with its work order. Whoever has approved that knows of it, and has nothing to do or undo if a
+/// ticket goes out and no flag is set.
+fn is_handover_of_part_news(context: &CaseContext) -> bool {
+    let case = &context.case;
+    let is_expected = case.last_decision.is_some() && context.view.rules.work_orders.has_ticket_system;
+    case.owed.work_order.is_some()
+        && case.pending_cancellation().is_none()
+        && !(is_expected && case.is_changing_part_without_flags())
 }
 
 /// If pitlane goes off with the node, there may be no later turn.
 fn may_wait_for_ticket(context: &CaseContext) -> bool {
     let case = &context.case;
     let rules = context.view.rules;
-    let is_work_due = matches!(
-        case.phase,
-        Phase::HandedOver { handover: Handover::Drained { .. } | Handover::InPlace { .. }, cancelled: None, .. }
-    );
+    let is_work_due =
+        matches!(case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, cancelled: None, .. });
     let is_for_technician = matches!(case.worker(), Worker::Technician);
     is_work_due && is_for_technician && rules.work_orders.has_ticket_system && !case.may_take_pitlane_down(rules)
 }
@@ -51,7 +60,10 @@ fn may_wait_for_ticket(context: &CaseContext) -> bool {
 fn is_ticket_expected(context: &CaseContext) -> bool {
     let Some(order) = &context.case.owed.work_order else { return false };
     let has_failed = context.step_failure(&StepKey::OPEN_WORK_ORDER).is_some();
-    order.ticket.is_none() && !has_failed && age_at(context.view.now, order.since) < TICKET_WAIT_MAX
+    context.view.rules.work_orders.has_ticket_system
+        && order.ticket.is_none()
+        && !has_failed
+        && age_at(context.view.now, order.since) < TICKET_WAIT_MAX
 }
 
 fn compose_handover_notice(context: &CaseContext) -> NoticeText {
@@ -59,16 +71,17 @@ fn compose_handover_notice(context: &CaseContext) -> NoticeText {
     let rules = context.view.rules;
     let id = case.id;
     let node = &case.node;
-    let has_link = rules.site_features().technicians && rules.work_orders.has_sheet_link;
+    let undo = describe_undo(case);
+    let has_link = rules.site_features().technicians && rules.work_orders.has_sheet_link && !case.is_ticket_declined;
     let sheet = if has_link { WHERE_THE_SHEET_IS } else { "" };
 
-    let text = if case.keeps_server_running() {
+    let text = if let Some(part) = case.name_part_in_place() {
         notice_text(
             Tell,
             "handed-over",
-            format!("{node}: a disk is handed over for the work, the node stays in service"),
-            "keeps noout set until the disk is back and the health checks pass.",
-            format!("before pulling the disk, ask: pitlane show {id}. When done: pitlane done {id}{sheet}"),
+            format!("{node}: {part} may be swapped; the node stays in service"),
+            "verifies the repair when the work is done.",
+            format!("before pulling it, ask: pitlane show {id}. When done: pitlane done {id}{sheet}{undo}"),
         )
     } else if case.may_take_pitlane_down(rules) {
         notice_text(
@@ -87,15 +100,24 @@ fn compose_handover_notice(context: &CaseContext) -> NoticeText {
             "handed-over",
             format!("{node} is handed over for the work"),
             "keeps the node out until the work is done and the health checks pass.",
-            format!("before switching it off, ask: pitlane show {id}. When done: pitlane done {id}{sheet}"),
+            format!("before switching it off, ask: pitlane show {id}. When done: pitlane done {id}{sheet}{undo}"),
         )
     };
     NoticeText { facts: describe_ticket_and_deadline(context), ..text }
 }
 
+/// Empty if there is no command to run.
+fn describe_undo(case: &Case) -> String {
+    let commands = commands_to_undo(&case.node, &case.owed);
+    if commands.iter().all(|line| line.starts_with('#')) {
+        return String::new();
+    }
+    format!("\nOnly if pitlane is unavailable, these commands undo its changes:\n  {}", commands.join("\n  "))
+}
+
 fn describe_ticket_and_deadline(context: &CaseContext) -> Vec<String> {
     let deadline = format_line("Deadline", &describe_work_deadline(&context.case, context.view));
-    if !context.view.rules.work_orders.has_ticket_system {
+    if !context.view.rules.work_orders.has_ticket_system || context.case.is_ticket_declined {
         return vec![deadline];
     }
 
@@ -105,7 +127,7 @@ fn describe_ticket_and_deadline(context: &CaseContext) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::case::Case;
+    use pitlane_model::journal::DiskEvent;
     use pitlane_model::rules::Rules;
     use pitlane_model::seen::PortError;
     use pitlane_model::state::{StoredState, TurnDecision};

@@ -53,7 +53,9 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
         if matches!(wait, Some(Wait::Drain(DrainWait::MoveFails { tries, .. })) if *tries > tries_max) {
             continue;
         }
-        if wait.is_some_and(Wait::is_refusal_for_late_answers) {
+        if wait.is_some_and(|wait| {
+            wait.is_refusal_for_late_answers() || repetition::is_approval_request_delayed(wait, case)
+        }) {
             continue;
         }
         let Some(text) = find_notice_text(&entry.what, context) else { continue };
@@ -69,12 +71,13 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
         add_notice(draft, may_repeat, context.view, decision);
     }
 
-    let late_answers = repetition::find_refusal_after_late_answers(context)
+    let delayed = repetition::find_refusal_after_late_answers(context)
+        .or_else(|| repetition::find_due_approval_request(context))
         .and_then(|wait| find_notice_text(&CaseEvent::Waits { wait: wait.clone() }.into(), context));
     let lasting = planned::planned_date_notices(context)
         .into_iter()
         .chain(unread_warnings::unchecked_needs_notice(context))
-        .chain(late_answers);
+        .chain(delayed);
     for text in lasting.chain(handover::delayed_handover_notice(context)).chain(lasting_case_pages(context)) {
         add_notice(draft_case_notice(context, text), false, context.view, decision);
     }

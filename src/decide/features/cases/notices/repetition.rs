@@ -2,14 +2,16 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::need::{NoticeKind, PageCause};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, Wait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::notices::NoticeText;
 
+const APPROVAL_REQUEST_DELAY: Duration = Duration::from_secs(30);
 /// A late survey is used again for a minute, so one late answer can hold a verdict up for that long.
 const LATE_ANSWER_EXCUSED_FOR: Duration = Duration::from_secs(90);
 
@@ -28,10 +30,27 @@ pub(super) fn find_refusal_after_late_answers<'c>(context: &'c CaseContext) -> O
     (matches!(wait, Wait::Check(_)) && !wait.needs_detailed_read() && !is_excused).then_some(wait)
 }
 
+/// Whoever has just asked for a drain usually approves its plan at once, so the others are asked a little later.
+pub(super) fn is_approval_request_delayed(wait: &Wait, case: &Case) -> bool {
+    matches!(wait, Wait::Approval(ApprovalWait::Approval { .. }))
+        && matches!(case.origin, CaseOrigin::Person { .. })
+        && !case.belongs_to_round()
+        && !case.has_old_approval
+}
+
+/// The case's wait, if that is a delayed request for approval whose time has come.
+pub(super) fn find_due_approval_request<'c>(context: &'c CaseContext) -> Option<&'c Wait> {
+    let case = &context.case;
+    let asked_at = case.last_decision.as_ref().map_or(case.opened_at, |decision| decision.at);
+    let is_due = age_at(context.view.now, asked_at) >= APPROVAL_REQUEST_DELAY;
+    case.wait.as_ref().filter(|wait| is_due && is_approval_request_delayed(wait, case))
+}
+
 /// Whether a newly journaled wait is news, even if a notice with this subject was sent before.
 pub(super) fn may_repeat_notice(wait: &Wait, text: &NoticeText, context: &CaseContext) -> bool {
     // The first reason in a verdict changes every few minutes, and so may a plan that waits for its approval.
-    if matches!(wait, Wait::Check(_) | Wait::Approval(_)) {
+    // A step with other commands has another subject.
+    if matches!(wait, Wait::Check(_) | Wait::Approval(_) | Wait::DiskStep(_)) {
         return false;
     }
 

@@ -4,8 +4,8 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::wait::{
-    AlarmWait, ApprovalWait, BudgetWait, CephWait, CheckWait, ClusterWait, CustomerWait, DrainWait, GuestWait, HaWait,
-    MaintenanceWait, RepairWait, StorageWait, TargetWait, Wait, WorkWait,
+    AlarmWait, ApprovalWait, BudgetWait, CephWait, CheckWait, ClusterWait, CustomerWait, DiskStep, DrainWait,
+    GuestWait, HaWait, MaintenanceWait, PartWait, RepairWait, StorageWait, TargetWait, Wait, WorkWait,
 };
 
 use crate::features::notices::{NoticeText, notice_text, short_hash};
@@ -34,6 +34,10 @@ fn page_for_unsafe_work(wait: &Wait, case: &Case) -> Option<NoticeText> {
         Wait::Alarm(AlarmWait::SecondFailure { what, .. }) => {
             let todo = format!("look at the other failure first; pitlane cancel {id} undoes all changes");
             page("second-failure", format!("second failure while {node} is out: {what}"), STARTS_NOTHING, todo)
+        }
+        Wait::Part(PartWait::PartNeeded { .. }) => {
+            let todo = format!("see that nobody pulls it; {}", wait.remedy_for_case(*id));
+            page(wait.name(), wait.to_string(), "shows the job sheet in red, and warns on the work order.", todo)
         }
         Wait::Ceph(CephWait::MonQuorumAtRisk { .. }) => {
             stop_work("monitors", STARTS_NOTHING, "bring the other monitors back")
@@ -147,6 +151,10 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
         Wait::Ha(HaWait::HaGuestInError { .. }) | Wait::Work(WorkWait::WorkHangs { .. }) if case.is_holding_node() => {
             tell_plainly(WAITS)
         }
+        Wait::Part(PartWait::SparesUnread { .. }) => {
+            tell(wait.name(), wait.to_string(), "shows the job sheet in red until it can.")
+        }
+        Wait::DiskStep(step) => return tell_of_disk_step(step, wait, case),
         Wait::Cluster(ClusterWait::NodeNotBack) => tell_plainly(WAITS),
         Wait::Ha(HaWait::HaDisarmed) if case.is_holding_node() => {
             let does = "keeps its changes in place; HA accepts no requests and moves no guests.";
@@ -157,7 +165,7 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
             tell("no-maintenance-call", title, &format!("waits, because {wait}."))
         }
         Wait::Approval(ApprovalWait::Approval { hash }) => {
-            let title = format!("{node} needs a drain: approve plan {}?", hash.short_form());
+            let title = format!("{}: approve plan {}?", describe_needed_work(case), hash.short_form());
             let does = if case.has_old_approval {
                 format!("has not followed this work, and asks again. If it is over: pitlane cancel {id}")
             } else {
@@ -166,24 +174,67 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
             let text = tell(&subject_of_approval_request(case), title, &does);
             let todo =
                 format!("read and approve the plan on the case's page; or pitlane show {id}, then {}", text.todo);
-            NoticeText { todo, ..text }
+            NoticeText { todo: todo + &describe_other_way(case), ..text }
         }
         Wait::Approval(ApprovalWait::SecondPerson { hash, .. }) => {
             let does = "waits; nothing is changed until a second person agrees.";
-            tell(&format!("approve-too-{}", hash.short_form()), format!("{node} needs a drain: {wait}"), does)
+            tell(&format!("approve-too-{}", hash.short_form()), format!("{}: {wait}", describe_needed_work(case)), does)
         }
         Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons })
             if is_only_window_closed(reasons) =>
         {
             tell("waits-for-its-window", format!("{node} waits for its window"), &format!("waits: {wait}."))
         }
-        Wait::Check(CheckWait::Verdict { .. } | CheckWait::NotInPlaceNow { .. })
-        | Wait::Budget(BudgetWait::TimeBoxTooShort { .. }) => {
+        Wait::Check(CheckWait::NotInPlaceNow { .. }) => {
+            let title = format!("{node}: {} fails, and cannot be replaced in place now", case.name_part_in_place()?);
+            tell("may-not-leave", title, &format!("waits: {wait}."))
+        }
+        Wait::Check(CheckWait::Verdict { .. }) | Wait::Budget(BudgetWait::TimeBoxTooShort { .. }) => {
             let fault = if case.faults.is_empty() { "" } else { " has a fault and" };
-            tell("may-not-leave", format!("{node}{fault} cannot be drained now"), &format!("waits: {wait}."))
+            let text =
+                tell("may-not-leave", format!("{node}{fault} cannot be drained now"), &format!("waits: {wait}."));
+            let offer = case.offered_repair_in_place().map(|_| describe_other_way(case));
+            NoticeText { todo: format!("{}{}", text.todo, offer.unwrap_or_default()), ..text }
         }
         _ => return None,
     })
+}
+
+fn describe_needed_work(case: &Case) -> String {
+    let node = &case.node;
+    case.name_part_in_place().map_or_else(|| format!("{node} needs a drain"), |part| format!("{node}: replace {part}"))
+}
+
+/// A line with the command for whoever prefers a drain to a repair in place, or the reverse.
+fn describe_other_way(case: &Case) -> String {
+    match case.offered_repair_in_place() {
+        Some(part) => format!("\nTo have {part} replaced while the node runs: pitlane approve {} --in-place", case.id),
+        None if case.in_place.is_some() => format!("\nTo empty the node first: pitlane drain {}", case.node),
+        None => String::new(),
+    }
+}
+
+/// Each command has a line of its own, so that it can be copied.
+fn tell_of_disk_step(step: &DiskStep, wait: &Wait, case: &Case) -> Option<NoticeText> {
+    let node = &case.node;
+    let next = match step {
+        DiskStep::OsdsEmptying { .. } => return None,
+        DiskStep::MarkOsdsOut { .. } => "mark it out",
+        DiskStep::RemoveOsds { .. } => "destroy the OSD",
+        DiskStep::CreateOsd { .. } => "create the new OSD",
+        DiskStep::TakeMemberOffline { .. } => "take it offline",
+        DiskStep::ReplaceMember { .. } => "put the new disk into the pool",
+    };
+    let then = match step {
+        DiskStep::MarkOsdsOut { .. } => "tells you when the data has moved",
+        _ if step.precedes_swap() => "then has the disk swapped",
+        _ => "then verifies the repair",
+    };
+
+    let subject = format!("{}-{}", wait.name(), short_hash(&wait.deduplication_key()));
+    let title = format!("{}: {next}", describe_needed_work(case));
+    let todo = format!("{wait}. As root on {node}:\n  {}", step.commands().join("\n  "));
+    Some(notice_text(Tell, &subject, title, &format!("waits for this step, and {then}."), todo))
 }
 
 /// A plan changes with every guest that comes or goes. So operators are asked again only after somebody has decided

@@ -4,13 +4,13 @@
 
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::journal::CaseEvent;
-use pitlane_model::rules::{FaultResponse, ProofCheck};
+use pitlane_model::rules::ProofCheck;
 use pitlane_model::time::{age_at, time_after};
 use pitlane_model::wait::{AlarmWait, DiskWait, Wait};
 
 use super::presence::detect_node_death;
 use crate::features::case_context::CaseContext;
-use crate::features::cases::in_place::{find_confirmed_fault, initial_in_place_state};
+use crate::features::cases::in_place::{escalate_to_drain_if_required, find_confirmed_fault, initial_in_place_state};
 use crate::features::cases::inventory::{PartsMismatch, compare_parts_with_baseline, record_parts_baseline};
 use crate::rules::disks::{check_osds_up, find_faulty_disk};
 use crate::rules::part_health::{part_reading, sensor_query_for_fault};
@@ -39,7 +39,9 @@ fn confirm_or_dismiss_alarm(context: &mut CaseContext) -> Result<Option<Phase>, 
         // The case follows the confirmed fault's policy, whichever alarm opened it.
         context.case.policy = policy.name.clone();
         context.case.in_place = initial_in_place_state(policy);
-        return Ok(Some(Phase::new_preparing(context.view.now)));
+        context.case.phase = Phase::new_preparing(context.view.now);
+        escalate_to_drain_if_required(context);
+        return Ok(Some(context.case.phase.clone()));
     }
     dismiss_false_alarm(context)
 }
@@ -63,7 +65,7 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
         // In this phase a case has debts only if it has already replaced a disk on the running node. The new disk has
         // passed the proof and needs no check.
         let served = !context.case.owed.is_settled();
-        if policy.respond.action == FaultResponse::InPlace && !served {
+        if initial_in_place_state(policy).is_some_and(|repair| repair.kind.is_disk()) && !served {
             // A disk that has dropped off its bus raises no alarm either, so check that it works.
             let unproved = |wait: Wait| Wait::Alarm(AlarmWait::QuietButUnproved { why: wait.to_string() });
             match find_faulty_disk(key, context.view) {

@@ -9,7 +9,6 @@ use pitlane_model::rates::DrainTimes;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{AlarmWait, ApprovalWait, CephWait, DrainWait, HaWait, RepairWait, Wait};
 
-use super::handed_over::ensure_disks_are_not_needed;
 use super::presence::detect_node_death;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{
@@ -18,6 +17,7 @@ use crate::features::cases::effects::{
     record_ties_of_containers, request_ha_maintenance, request_moves_of_ha_containers, restart_guests_on_home_node,
     shut_down_ha_guests, track_migrations, wait_until_down_guests_reported, warn_on_work_order,
 };
+use crate::features::cases::in_place::clearance::ensure_disks_are_not_needed;
 use crate::features::preflight::find_staged_network_changes;
 use crate::gate::find_second_failure;
 use crate::rules::cluster_needs::{

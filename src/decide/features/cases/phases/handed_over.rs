@@ -4,11 +4,9 @@
 //! After an abort the guests stay away until a technician confirms "hands off", because somebody may still be working
 //! in the machine. The node is then proved without the checks of the part, since nothing was repaired.
 
-use std::collections::BTreeSet;
-
 use pitlane_model::case::{Case, ClaimSource, DoneClaim, Handover, Phase};
-use pitlane_model::ids::{GuestId, OsdId, Person, TicketRef};
-use pitlane_model::journal::{DiskEvent, RepairEvent};
+use pitlane_model::ids::{GuestId, Person, TicketRef};
+use pitlane_model::journal::RepairEvent;
 use pitlane_model::observed::NodeStatus;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::on_off::OnOff;
@@ -17,8 +15,8 @@ use pitlane_model::recovery::RestoreResult::{Elsewhere, Marked};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{
-    AccessWait, ApprovalWait, CephWait, DiskWait, DrainWait, FlagWait, MaintenanceWait, RepairWait, TargetWait, Wait,
-    WorkWait,
+    AccessWait, ApprovalWait, CephWait, DiskStep, DiskWait, DrainWait, FlagWait, MaintenanceWait, RepairWait,
+    TargetWait, Wait, WorkWait,
 };
 
 use super::presence::{check_is_member, check_node_back_after_work, check_still_member, detect_node_death};
@@ -28,12 +26,15 @@ use crate::features::cases::effects::{
     hold_silence, keep_flags_set_after_handover, light_locate_leds, note_cancellation_on_work_order, open_work_order,
     release_silence, warn_on_work_order, work_order_status,
 };
+use crate::features::cases::in_place::add_newly_failed_disks;
+use crate::features::cases::in_place::clearance::find_danger_of_pulling;
+use crate::features::cases::in_place::disk_steps::{find_disk_step, track_disk_steps};
+use crate::features::cases::in_place::early_repair::claim_repair_by_sensor;
 use crate::features::cases::undone_by_hand::record_if_undone_by_hand;
 use crate::gate::find_second_failure;
 use crate::rules::cluster_needs::{
     ensure_drbd_is_read, ensure_no_other_copy_is_missing, ensure_pools_keep_min_size, obstacle_to_power_off,
 };
-use crate::rules::disk_service::find_disks_to_service;
 use crate::rules::drain_plan::needs_ha_maintenance;
 use crate::rules::emptiness::{active_guests_on, confirm_node_is_empty};
 use crate::rules::task_evidence::{wait_for_targets_of_containers, wait_for_unknown_targets};
@@ -55,6 +56,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     }
     if in_place {
         add_newly_failed_disks(context);
+        track_disk_steps(context);
     }
 
     // If the node has left the cluster, no flag can be set for it and it is unknown whether it is empty.
@@ -68,8 +70,8 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     };
 
     // A work order error is reported later: `pitlane done` must work even while the ticket system is down.
-    let work_order_result = if halfway {
-        // The work is cancelled, so the work order is not reopened.
+    let disk_step = find_disk_step(&context.case, context.view);
+    let work_order_result = if halfway || !needs_work_order(&context.case, &disk_step) {
         note_cancellation_on_work_order(context)
     } else {
         open_work_order(context).and_then(|()| note_cancellation_on_work_order(context))
@@ -105,8 +107,13 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
             if !(is_held && matches!(work_order_result, Err(Wait::Repair(RepairWait::WorkOrderPending)))) {
                 work_order_result?;
             }
+            if wait == Wait::Repair(RepairWait::Technician)
+                && let Some(step) = disk_step?
+            {
+                return Err(step.into());
+            }
             return Err(match (&context.case.in_place, wait) {
-                (Some(parts), Wait::Repair(RepairWait::Technician)) if in_place => {
+                (Some(parts), Wait::Repair(RepairWait::Technician)) if in_place && !parts.osds.is_empty() => {
                     RepairWait::DisksWithTechnician { osds: parts.osds.iter().copied().collect() }.into()
                 }
                 (_, wait) => choose_wait_or_led_error(wait, led_result),
@@ -126,6 +133,22 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
         context.record_event(RepairEvent::NodeBack { node });
     }
     Ok(Phase::Proving { since: context.view.now, handover, claim, soaking_since: None, cancelled })
+}
+
+/// The technician is called for a disk only when nothing uses it any more. A work order that is out stays looked after.
+fn needs_work_order(case: &Case, disk_step: &Result<Option<DiskStep>, Wait>) -> bool {
+    match &case.phase {
+        _ if case.owed.work_order.is_some() => true,
+        Phase::HandedOver { handover: Handover::InPlace { .. }, cancelled, claim, .. } => {
+            let is_disk_free = disk_step
+                .as_ref()
+                .is_known_and("nobody is called yet", |step| step.as_ref().is_none_or(|step| !step.precedes_swap()));
+            let is_swapped = case.in_place.as_ref().is_some_and(|repair| repair.is_swapped);
+            cancelled.is_none() && claim.is_none() && is_disk_free && !is_swapped
+        }
+        Phase::HandedOver { handover: Handover::Drained { .. }, .. } => !case.is_ticket_declined,
+        _ => true,
+    }
 }
 
 fn needs_flags(context: &CaseContext) -> bool {
@@ -148,6 +171,9 @@ fn needs_flags(context: &CaseContext) -> bool {
 
 /// What makes the technician's work dangerous at the moment. `keeps_guests` means that the node was not emptied.
 fn find_danger(context: &CaseContext, keeps_guests: bool, is_undone: bool) -> Result<Option<Wait>, Wait> {
+    if context.case.is_changing_part_without_flags() {
+        return find_danger_of_pulling(&context.case, context.view);
+    }
     if let Some(failure) = find_second_failure(&context.case, context.view)? {
         return Ok(Some(failure));
     }
@@ -177,33 +203,6 @@ fn report_danger(context: &mut CaseContext, danger: Option<Wait>) -> Result<(), 
     let Some(danger) = danger else { return Ok(()) };
     let was_reported = earlier_warning == Some(danger.to_string());
     Err(if was_reported { explain_why_guests_stay(danger, context) } else { danger })
-}
-
-/// Adds the node's newly failed disks to the service in progress, since the technician is already there. Ceph is then
-/// asked whether all of the disks may stop together.
-fn add_newly_failed_disks(context: &mut CaseContext) {
-    // If unknown, no more disks may be pulled.
-    let Ok(found) = find_disks_to_service(&context.case, context.view) else { return };
-    let known = context.case.in_place.clone().unwrap_or_default();
-    if found.osds == known.osds {
-        // A disk may have changed bays. An additional description is that of a spare.
-        if found.disks.len() == known.disks.len()
-            && let Some(repair) = &mut context.case.in_place
-        {
-            repair.disks = found.disks;
-        }
-        return;
-    }
-    let mut disks: Vec<String> = found.disks.difference(&known.disks).cloned().collect();
-    if disks.is_empty() {
-        // A known disk has turned out to hold more OSDs.
-        disks.extend(found.osds.difference(&known.osds).map(|osd| format!("OSD {osd}")));
-    }
-    context.record_event(DiskEvent::DisksAdded { disks });
-    if let Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } = &mut context.case.phase {
-        osds.extend(&found.osds);
-    }
-    context.case.in_place = Some(found);
 }
 
 /// Replaces the wait for guests on the node with the gate's refusal to let HA move them away, if there is one.
@@ -278,11 +277,18 @@ fn excuse_start_at_boot(wait: Wait, context: &CaseContext) -> Option<Wait> {
     (!guests.is_empty()).then(|| DrainWait::GuestsStartedAtBoot { guests }.into())
 }
 
-/// The technician's claim that the work is done, from a request or from the ticket system.
+/// The claim that the work is done: from a request, from the ticket system, or from the part's sensor.
 fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, Wait> {
     ensure_work_may_finish(context)?;
     let now = context.view.now;
     let ticket_status = work_order_status(context);
+
+    if let Phase::HandedOver { handover: Handover::InPlace { .. }, claim: None, cancelled: None, .. } =
+        context.case.phase
+        && let Some(claim) = claim_repair_by_sensor(context)
+    {
+        return Ok(claim);
+    }
 
     // Unreachable: only this phase calls the function.
     let Phase::HandedOver { claim, cancelled, .. } = &mut context.case.phase else {
@@ -369,60 +375,6 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
     }
 
     Ok(view.now)
-}
-
-/// Checks whether the serviced disks may be pulled at this moment. The result is never stored, and is valid for 15
-/// seconds. `None` if no disk is being serviced.
-pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -> Option<Result<Time, Wait>> {
-    let (osds, claim, cancelled) = match &case.phase {
-        Phase::HandedOver { handover: Handover::InPlace { osds, .. }, claim, cancelled, .. } => {
-            (osds, claim, cancelled)
-        }
-        // A disk may have been serviced earlier, but the work has been cancelled.
-        Phase::HandedOver { handover: Handover::Halfway, .. } => return Some(Err(RepairWait::HandsOffPending.into())),
-        _ => return None,
-    };
-    // The work is reported as done or is aborted, so no disk may be pulled.
-    if claim.is_some() || cancelled.is_some() {
-        return Some(Err(RepairWait::HandsOffPending.into()));
-    }
-    if let Some(hold) = case.conversation.hold() {
-        return Some(Err(hold));
-    }
-    Some(confirm_osds_may_stop_now(case, osds, view))
-}
-
-fn confirm_osds_may_stop_now(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<Time, Wait> {
-    // Ceph needs nothing of destroyed OSDs. If they were the node's last, it has no CRUSH host either.
-    let ceph = view.ceph_status()?;
-    if osds.iter().all(|id| !ceph.osds.contains_key(id)) {
-        return find_second_failure(case, view)?.map_or(Ok(view.now), Err);
-    }
-
-    let host = view.crush_host(&case.node)?.ok_or_else(|| CephWait::HostUnknown { node: case.node.clone() })?;
-    // A person who let Ceph heal has chosen to do without noout.
-    if !case.may_ceph_heal && !ceph.has_noout(host) {
-        return Err(FlagWait::NooutPending { host: host.clone() }.into());
-    }
-    if let Some(wait) = find_second_failure(case, view)? {
-        return Err(wait);
-    }
-    ensure_disks_are_not_needed(case, osds, view)?;
-    Ok(view.now)
-}
-
-/// Checks that no data depends on these OSDs, by Ceph's word and by pitlane's own count.
-pub(super) fn ensure_disks_are_not_needed(
-    case: &Case,
-    osds: &BTreeSet<OsdId>,
-    view: &DecisionView,
-) -> Result<(), Wait> {
-    ensure_no_other_copy_is_missing(case, osds, view)?;
-    let ok_to_stop = view.osds_ok_to_stop(&case.node, osds)?;
-    if !ok_to_stop.ok {
-        return Err(DiskWait::DisksNeeded { osds: osds.iter().copied().collect(), bad_pgs: ok_to_stop.bad_pgs }.into());
-    }
-    ensure_pools_keep_min_size(view.ceph_status()?, &ok_to_stop.asked)
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::time::Duration;
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{NodeName, OsdId};
+use pitlane_model::monitor::reading::PartHealth;
 use pitlane_model::rules::{AlarmsSetup, Policy, ProofCheck};
 use pitlane_model::state::ProofCheckStatus;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
@@ -19,6 +20,7 @@ use crate::features::cases::node_comparison::{find_open_differences, have_differ
 use crate::rules::node_off::ensure_rebooted_since_takeover;
 use crate::rules::part_health::monitor::is_part_rebuilding;
 use crate::rules::part_health::{has_no_sensor, part_reading, sensor_query_for_fault};
+use crate::rules::pool_members::read_pool;
 use crate::view::DecisionView;
 
 /// The largest clock offset that the proof accepts. A larger one disturbs corosync and Ceph's monitors.
@@ -60,6 +62,10 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
 /// Any work on a whole node can break its network or services, so those are checked whatever the policy lists.
 pub(super) fn required_proof_checks(policy: &Policy, context: &CaseContext) -> Vec<ProofCheck> {
     let mut checks: Vec<_> = policy.prove.checks.to_vec();
+    // The rest of a node that ran all along is no matter of the repair.
+    if context.case.is_changing_part_without_flags() && context.case.in_place.iter().all(|it| it.osds.is_empty()) {
+        checks.retain(|check| matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk | ProofCheck::Inventory));
+    }
     if !checks.contains(&ProofCheck::NodeServices) && context.case.in_place.is_none() {
         checks.push(ProofCheck::NodeServices);
     }
@@ -137,11 +143,11 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
     let case = &context.case;
     match check {
         ProofCheck::AlertsClear => check_alerts_clear(context)?,
-        ProofCheck::SensorsOk => case
-            .faults
-            .iter()
-            .filter(|key| needs_good_sensor(key, context))
-            .try_for_each(|key| check_sensor(key, context))?,
+        ProofCheck::SensorsOk => {
+            let mut faults = case.faults.iter().filter(|key| needs_good_sensor(key, context));
+            faults.try_for_each(|key| check_sensor(key, context))?;
+            check_pool_of_replaced_member(context)?;
+        }
         ProofCheck::Inventory => compare_parts_with_baseline(case, view).map_err(|mismatch| match mismatch {
             PartsMismatch::Unseen(wait) => ProofFailure::Unseen(wait),
             PartsMismatch::Differs(text) => ProofFailure::Bad(text),
@@ -224,16 +230,32 @@ fn check_sensor(fault: &FaultKey, context: &CaseContext) -> Result<(), ProofFail
     };
     match part_reading(fault, query, case, view) {
         Ok(reading) if reading.good => Ok(()),
-        Ok(_) if is_part_rebuilding(fault, case, view) => Err(rebuilding_failure(fault)),
+        Ok(_) if is_part_rebuilding(fault, case, view) => Err(rebuilding_failure(&fault.component, &fault.node)),
         Ok(reading) => Err(ProofFailure::Bad(format!("the sensor of {fault} reads {}", reading.text))),
         Err(wait) if is_accepted && has_no_sensor(&wait) => Ok(()),
         Err(wait) => Err(wait.into()),
     }
 }
 
+/// The case's fault may be only the old disk's, which says nothing about the pool.
+fn check_pool_of_replaced_member(context: &CaseContext) -> Result<(), ProofFailure> {
+    let node = &context.case.node;
+    let member = context.case.in_place.as_ref().and_then(|repair| repair.part.as_ref());
+    let Some(member) = member.filter(|member| member.pool.is_some()) else { return Ok(()) };
+
+    let pool = read_pool(node, member, context.view)?;
+    if pool.is_rebuilding {
+        return Err(rebuilding_failure(&pool.name, node));
+    }
+    match pool.health {
+        PartHealth::Good => Ok(()),
+        _ => Err(ProofFailure::Bad(format!("pool {} of {node} reads {}", pool.name, pool.text))),
+    }
+}
+
 /// A resilver can take a day, and the technician cannot shorten it.
-fn rebuilding_failure(pool: &FaultKey) -> ProofFailure {
-    ProofFailure::Delayed(ProofDelay::Rebuilding, format!("pool {} of {} is resilvering", pool.component, pool.node))
+fn rebuilding_failure(pool: &str, node: &NodeName) -> ProofFailure {
+    ProofFailure::Delayed(ProofDelay::Rebuilding, format!("pool {pool} of {node} is resilvering"))
 }
 
 /// Alert rules keep firing for a while after a repair. The proof waits for that without reopening the work order.
@@ -255,7 +277,7 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
         .into_iter()
         .partition(|fault| is_part_rebuilding(&fault.key, &context.case, view));
     let Some(first) = failing.first() else {
-        return rebuilding.first().map_or(Ok(()), |pool| Err(rebuilding_failure(&pool.key)));
+        return rebuilding.first().map_or(Ok(()), |pool| Err(rebuilding_failure(&pool.key.component, &pool.key.node)));
     };
 
     let fires = |fault: &Fault| format!("the alert fires: {}", fault.key);
@@ -320,11 +342,13 @@ fn check_osd_count(context: &CaseContext) -> Result<(), ProofFailure> {
 fn check_host_osds_up(context: &CaseContext) -> Result<(), ProofFailure> {
     if let Phase::Proving { handover: Handover::InPlace { osds, host_osds_at_handover }, cancelled, .. } =
         &context.case.phase
+        && !osds.is_empty()
     {
         // If the work was cancelled, only the OSDs that still exist have to work. Replacing a removed OSD is left to
         // the operator.
         let none = BTreeSet::new();
-        let host_osds_at_handover = if cancelled.is_some() { &none } else { host_osds_at_handover };
+        let may_be_fewer = cancelled.is_some() || context.case.parts.osds_given_up.is_some();
+        let host_osds_at_handover = if may_be_fewer { &none } else { host_osds_at_handover };
         return ensure_osds_back_and_list_new(&context.case, osds, host_osds_at_handover, context.view)
             .map(|_| ())
             .map_err(|wait| match wait {

@@ -1,10 +1,10 @@
 //! The phase in which a confirmed case gets its verdict and its approval. An approval is bound to the plan's hash, and
 //! becomes void when a change in the cluster changes the plan.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::fault::recurring::RecurringFault;
 use pitlane_model::journal::{CaseEvent, DiskEvent, DrainEvent, JournalEvent, PlanEvent};
@@ -25,6 +25,8 @@ use crate::features::cases::approval::{
 };
 use crate::features::cases::deadlines::ensure_time_box_fits;
 use crate::features::cases::effects::{record_stopped_guests, restart_guests_on_home_node};
+use crate::features::cases::in_place::early_repair::{begin_proof_of_unplanned_repair, claim_repair_by_sensor};
+use crate::features::cases::in_place::offer::update_offer_of_repair_in_place;
 use crate::features::cases::inventory::{journal_parts_baseline, record_parts_baseline, wait_for_first_parts_reading};
 use crate::features::cases::node_comparison::{record_active_storages, record_description, record_guest_bridges};
 use crate::features::cases::queue::ensure_not_held_in_queue;
@@ -35,7 +37,7 @@ use crate::features::cases::schedule::{
 use crate::features::customers::check_customer_consent;
 use crate::features::preflight::{
     WindowOpen, find_open_window, find_shutdown_offer, is_only_window_closed, verdict_and_plan,
-    verdict_for_disk_service,
+    verdict_for_repair_in_place,
 };
 use crate::rules::approval::approval_from_round;
 use crate::rules::case_history::recurring_faults;
@@ -53,6 +55,12 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
         && let Ok(Some(phase)) = dismiss_false_alarm(context)
     {
         return Ok(phase);
+    }
+    if matches!(context.case.origin, CaseOrigin::Alarm { .. })
+        && context.case.is_untouched_repair()
+        && let Some(claim) = claim_repair_by_sensor(context)
+    {
+        return Ok(begin_proof_of_unplanned_repair(context, claim));
     }
     // A case that has already changed the cluster must notice here if its node dies.
     // If unknown, the node is not declared dead.
@@ -82,8 +90,11 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
 
     let policy = context.view.case_policy(&context.case)?;
     let (verdict, plan) = match context.case.in_place {
-        Some(_) => prepare_in_place_disk_repair(context)?,
-        None => prepare_drain(context, policy)?,
+        Some(_) => prepare_repair_in_place(context)?,
+        None => {
+            update_offer_of_repair_in_place(context);
+            prepare_drain(context, policy)?
+        }
     };
     ensure_time_box_fits(&context.case, &plan, context.view)?;
 
@@ -116,7 +127,10 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
         return Err(own_check.clone());
     }
 
-    begin_drain(context, &verdict, plan, approval)
+    match plan.part_in_place {
+        Some(part) => hand_over_part(context, part),
+        None => begin_drain(context, &verdict, plan, approval),
+    }
 }
 
 /// The verdict and the plan of a drain. The verdict may be a refusal, if the plan can be approved all the same.
@@ -212,10 +226,10 @@ fn request_details_of_displaceable_guests(
     Err(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked }.into())
 }
 
-/// The verdict and plan for a service in place. The disks are stored in the case, so that the next turn asks Ceph about
+/// The verdict and plan for a repair in place. The parts are stored in the case, so that the next turn asks Ceph about
 /// exactly these.
-fn prepare_in_place_disk_repair(context: &mut CaseContext) -> Result<(Verdict, Plan), Wait> {
-    let (verdict, planned) = verdict_for_disk_service(&context.case, context.view);
+fn prepare_repair_in_place(context: &mut CaseContext) -> Result<(Verdict, Plan), Wait> {
+    let (verdict, planned) = verdict_for_repair_in_place(&context.case, context.view);
     context.verdict_with_plan =
         Some((verdict.clone(), planned.as_ref().if_known("the wait is returned below").map(|(plan, _)| plan.clone())));
     // If unknown, the wait is returned below.
@@ -229,7 +243,7 @@ fn prepare_in_place_disk_repair(context: &mut CaseContext) -> Result<(Verdict, P
 }
 
 /// Journals the plan if it differs from the last one journaled.
-fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
+pub(crate) fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
     let hash = plan.approval_hash();
     let Phase::Preparing { shown, .. } = &mut context.case.phase else { return };
     if shown.as_ref() == Some(&hash) {
@@ -244,7 +258,9 @@ fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
     let moves = plan.moves.len();
     let ha = plan.ha.len();
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
-    context.record_event(if osds.is_empty() {
+    context.record_event(if let Some(part) = plan.part_in_place.clone() {
+        JournalEvent::Disk(DiskEvent::PartPlanned { part, hash })
+    } else if osds.is_empty() {
         let stays = plan.stays.len();
         let stops = Some(plan.stops.len());
         JournalEvent::Plan(PlanEvent::Planned { moves, ha, stays, stops, hash })
@@ -259,7 +275,9 @@ fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
         context.view.rules.effective_mode(policy) == AutomationMode::Observe
     });
     if observe {
-        context.record_event(if osds.is_empty() {
+        context.record_event(if let Some(part) = plan.part_in_place.clone() {
+            JournalEvent::Disk(DiskEvent::WouldReplacePart { part })
+        } else if osds.is_empty() {
             JournalEvent::Plan(PlanEvent::WouldDrain { moves, ha })
         } else {
             JournalEvent::Disk(DiskEvent::WouldServe { osds })
@@ -338,6 +356,16 @@ pub(crate) fn record_health_baseline(context: &mut CaseContext) -> Result<(), Wa
     record_dead_osds(context)?;
     record_expected_osds(context)?;
     record_active_storages(context)
+}
+
+/// A part without an OSD needs no change of the cluster, so it goes to the technician at once.
+fn hand_over_part(context: &mut CaseContext, part: String) -> Result<Phase, Wait> {
+    wait_for_first_parts_reading(context)?;
+    journal_parts_baseline(context);
+    renew_case_approval(context);
+    context.record_event(DiskEvent::PartHandedOver { node: context.case.node.clone(), part });
+    let handover = Handover::InPlace { osds: BTreeSet::new(), host_osds_at_handover: BTreeSet::new() };
+    Ok(context.handed_over_phase(handover, None))
 }
 
 fn begin_drain(

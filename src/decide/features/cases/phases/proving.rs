@@ -22,6 +22,8 @@ use super::soak::{
 };
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::{is_ticket_open_again, keep_flags_set_after_handover, release_silence};
+use crate::features::cases::in_place::disk_steps::{find_disk_step, track_disk_steps};
+use crate::features::cases::in_place::early_repair::restart_after_unplanned_repair;
 use crate::features::cases::in_place::ensure_osds_back_and_list_new;
 use crate::features::cases::inventory::journal_replaced_parts;
 use crate::features::cases::node_comparison::{is_node_starting, track_differences};
@@ -79,6 +81,12 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
             Ok(()) | Err(Wait::Approval(ApprovalWait::ObserveOnly)) => {}
             Err(wait) => return Err(wait),
         }
+    }
+
+    track_disk_steps(context);
+    // If unknown, the health checks lack the same readings.
+    if let Ok(Some(step)) = find_disk_step(&context.case, context.view) {
+        return Err(step.into());
     }
 
     ensure_rebooted_since_takeover(&node, context.view)?;
@@ -187,6 +195,9 @@ fn journal_replaced_osds(context: &mut CaseContext) {
     let Phase::Proving { handover: Handover::InPlace { osds, host_osds_at_handover }, .. } = &context.case.phase else {
         return journal_replaced_host_osds(context);
     };
+    if osds.is_empty() {
+        return;
+    }
     // If unknown, only a journal entry is missing.
     let Ok(new) = ensure_osds_back_and_list_new(&context.case, osds, host_osds_at_handover, context.view) else {
         return;
@@ -292,14 +303,17 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
     context.record_event(RepairEvent::ProofBroken { check, why: text.clone() });
     let phase = return_to_technician(context, &text).ok_or(wait)?;
     context.case.parts.comparison.may_accept_end_call_back =
-        !matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk) && !context.case.belongs_to_round();
+        !matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk)
+            && !context.case.belongs_to_round()
+            && matches!(phase, Phase::HandedOver { .. });
     Ok(phase)
 }
 
 /// The OSD of a disk that was replaced in place is made by an operator.
 fn may_call_technician_back(case: &Case, check: ProofCheck) -> bool {
     let awaits_new_osd = check == ProofCheck::OsdsUp && case.in_place.is_some();
-    case.owed.work_order.is_some() && case.pending_cancellation().is_none() && !awaits_new_osd
+    let is_unplanned = case.in_place.as_ref().is_some_and(|repair| repair.is_unplanned);
+    (case.owed.work_order.is_some() || is_unplanned) && case.pending_cancellation().is_none() && !awaits_new_osd
 }
 
 /// `None` if the failure may mean that the node is not repaired.
@@ -354,6 +368,11 @@ pub(crate) fn return_to_technician(context: &mut CaseContext, reason: &str) -> O
         _ => return None,
     };
     context.case.parts.comparison.may_accept_end_call_back = false;
+    if cancelled.is_none()
+        && let Some(phase) = restart_after_unplanned_repair(context)
+    {
+        return Some(phase);
+    }
     if let Some(order) = &mut context.case.owed.work_order {
         order.record_reopening(reason);
     }

@@ -266,7 +266,7 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
     };
     let drained = matches!(handover, Some(Handover::Drained { .. }))
         || matches!(context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. });
-    let in_place = matches!(handover, Some(Handover::InPlace { .. }));
+    let in_place = matches!(handover, Some(Handover::InPlace { osds, .. }) if !osds.is_empty());
 
     if drained || is_flag_still_wanted(context, context.case.owed.maintenance.as_ref(), &SET_MAINTENANCE) {
         match keep_node_in_ha_maintenance(context) {

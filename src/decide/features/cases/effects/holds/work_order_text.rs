@@ -5,14 +5,13 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, Worker, fill_work_order_title};
+use pitlane_model::case::{Case, CaseOrigin, Phase, Worker, fill_work_order_title};
 use pitlane_model::fault::recurring::{RecurringFault, ordinal_word};
 use pitlane_model::machines::MachineDetails;
-use pitlane_model::owed::undo_commands::commands_to_undo;
 use pitlane_model::rules::Policy;
 use pitlane_model::step::WorkOrder;
 use pitlane_model::text::sanitize::{join_into_one_line, truncate_line};
-use pitlane_model::text::words::{format_list, format_osd_ids};
+use pitlane_model::text::words::format_osd_ids;
 use pitlane_model::time::format_in_days;
 use pitlane_model::wait::Wait;
 
@@ -48,7 +47,6 @@ pub(super) fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wai
         title: truncate_line(&compose_title(context, policy, &recurring), TITLE_CHARS_MAX),
         body: lines.iter().map(|line| join_into_one_line(line)).collect::<Vec<_>>().join("\n"),
         checklist: case.checklist(policy, machine, &recurring),
-        undo_commands: commands_to_undo(&case.node, &case.owed),
     })
 }
 
@@ -71,12 +69,7 @@ fn compose_title(context: &CaseContext, policy: &Policy, recurring: &[RecurringF
 /// Leaves out what the technician must read from the machine as a proof: the end of a configured serial number, and the
 /// number of a failed server.
 fn describe_machine(case: &Case, machine: Option<&MachineDetails>, has_sheet_link: bool) -> Vec<String> {
-    let mut lines = vec![format!("Server: {}", case.node)];
-    if let Some(machine) = machine.filter(|machine| !machine.place.is_empty()) {
-        lines.push(format!("Place: {}", machine.place));
-    }
-
-    lines.extend(case.parts.machine_model().map(|model| format!("Model: {model}")));
+    let mut lines = Vec::new();
     if let Some((shown, _)) = machine.and_then(MachineDetails::split_serial_into_shown_and_hidden) {
         let rest = if has_sheet_link { "the job sheet asks for" } else { "without" };
         lines.push(format!("Serial number: {shown}.... ({rest} its last 4 characters)"));
@@ -85,6 +78,12 @@ fn describe_machine(case: &Case, machine: Option<&MachineDetails>, has_sheet_lin
     {
         lines.push(format!("Serial number, as its BMC reports it: {serial}"));
     }
+
+    lines.push(format!("Server: {}", case.node));
+    if let Some(machine) = machine.filter(|machine| !machine.place.is_empty()) {
+        lines.push(format!("Place: {}", machine.place));
+    }
+    lines.extend(case.parts.machine_model().map(|model| format!("Model: {model}")));
     lines
 }
 
@@ -133,14 +132,15 @@ fn describe_precautions(context: &CaseContext) -> Result<Vec<String>, Wait> {
     let check = describe_safety_check(context);
 
     let state = match &case.phase {
-        Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. }
-        | Phase::Proving { handover: Handover::InPlace { osds, .. }, .. } => {
-            let disks = format_list(case.in_place.iter().flat_map(|parts| &parts.disks));
-            let osds = format_osd_ids(osds);
+        _ if let Some(repair) =
+            case.in_place.as_ref().filter(|_| case.keeps_server_running() && !case.has_server_failed()) =>
+        {
+            let osds =
+                if repair.osds.is_empty() { String::new() } else { format!(", with {}", format_osd_ids(&repair.osds)) };
             return Ok(vec![
                 format!("{node} still runs its guests: do NOT switch it off."),
-                format!("To be replaced: {disks}, with {osds}."),
-                format!("Before you take a disk out, {check}."),
+                format!("To be replaced: {}{osds}.", repair.describe_parts()),
+                format!("Before you take a {} out, {check}.", repair.kind),
             ]);
         }
         Phase::Stranded { .. } if context.view.cluster()?.is_online(node) => {
@@ -174,6 +174,7 @@ fn describe_reporting(context: &CaseContext) -> String {
 #[cfg(test)]
 mod tests {
     use pitlane_model::alert::annotations::AlertAnnotations;
+    use pitlane_model::case::Handover;
     use pitlane_model::fault::{Fault, FaultKey};
     use pitlane_model::rules::Rules;
     use pitlane_model::state::StoredState;
@@ -206,6 +207,7 @@ mod tests {
         rules.work_orders.has_sheet_link = true;
         let text = compose_text(case_with_work_order(Handover::Halfway), &rules);
 
+        assert!(text.starts_with("Serial number: 5N81") && !text.contains("ceph osd"), "{text}");
         let mut rest = text.as_str();
         for part in [
             "Place: rack 14",
@@ -218,7 +220,6 @@ mod tests {
             "When the work is done",
             "If the work needs it",
             "switch the machine on",
-            "For the operator only",
         ] {
             rest = rest.split_once(part).unwrap_or_else(|| panic!("{part} is missing or out of order: {text}")).1;
         }
