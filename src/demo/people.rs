@@ -46,7 +46,8 @@ impl DemoActors {
         Ok(Self { http: HttpClient::new(settings)?, url })
     }
 
-    /// Replaces the broken parts of each node whose work a user has reported as done, and resolves their alerts.
+    /// Takes the operator's steps for disks. Replaces the broken parts of each node whose work a user has reported as
+    /// done, and resolves their alerts.
     pub(crate) async fn replace_parts_reported_as_done(
         &self,
         ports: &SimulatedPorts,
@@ -54,6 +55,10 @@ impl DemoActors {
     ) -> anyhow::Result<()> {
         let is_done =
             |case: &&Case| matches!(case.phase, Phase::HandedOver { claim: Some(_), .. } | Phase::Proving { .. });
+        for case in &snapshot.state.cases {
+            // The simulated node has no shell, so the demo runs the printed commands. It may see a step once more.
+            drop(ports.lock_cluster().operator_follows_disk_step(case));
+        }
         for case in snapshot.state.cases.iter().filter(is_done) {
             for (fault, starts_at) in firing_faults_with_start_times(snapshot, &case.node) {
                 // A part without a simulated sensor is one whose alert the user sends and resolves.

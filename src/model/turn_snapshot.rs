@@ -134,7 +134,7 @@ impl TurnSnapshot {
 impl TurnSnapshot {
     /// Checks that this case's disks may be removed now. Returns when that was last determined, or the reason why they
     /// may not be removed. Returns `None` if no disk is repaired in place.
-    pub fn disk_pull_clearance_time_or_refusal(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
+    pub fn pull_clearance_time_or_refusal(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
         Some(match self.display.safe_to_pull.get(&case)? {
             Ok(at) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
             Ok(at) => Err(describe_old_check(age_at(now, *at))),

@@ -184,6 +184,12 @@ impl StoryRunner {
                 Ok(())
             }
             ["technician", "pulls", osd, "of", node] => self.pull_disk_when_safe(osd, node),
+            ["technician", "swaps", node, "if-green"] if self.disk_pull_status(node) != Ok(Ok(())) => Ok(()),
+            ["technician", "swaps", node, ..] => self.swap_part_when_safe(node),
+            ["operator", how @ ("follows" | "takes-a-step")] => {
+                self.follow_disk_steps(*how == "follows");
+                Ok(())
+            }
             ["pull-page", node] => self.remark_disk_pull_status(node),
             ["work-order"] => self.remark_work_order(),
             _ => {

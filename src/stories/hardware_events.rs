@@ -12,6 +12,7 @@
 //! - `hardware pve2 disk SERIAL arrives as /dev/sdx`, `hardware pve2 usb-stick SERIAL arrives`.
 //! - `hardware pve2 log shifts by 3600`: the times of all entries change by so many seconds.
 //! - `hardware pve2 mirror rpool sda sdx`, `… zfs faults sdx`, `… zfs replaces sdx by sdy in SECS`.
+//! - `hardware pve2 boots-from sda sdx`: the mirror `rpool`, as the installer makes it.
 //! - `reports pve2 fan "Fan 3" bad`; also `good` and `unknown`: another monitoring system calls the webhook.
 //! - `faults` adds the current faults to the history, with the number of firings of each source.
 
@@ -73,6 +74,7 @@ pub(crate) fn apply_hardware_event(world: &mut SimCluster, node: &str, words: &[
         ["disk", disk, "vanishes"] => world.disk_vanishes(node, disk),
         ["disk", disk, "worries-ceph"] => world.set_ceph_device_warning(node, disk, true),
         ["mirror", pool, first, second] => world.add_zfs_mirror(node, pool, &[first, second]),
+        ["boots-from", first, second] => world.add_boot_mirror(node, &[first, second]),
         ["zfs", "faults", disk] => world.change_zfs_member(node, disk, |member| member.state = SimZfsState::Faulted),
         ["zfs", "replaces", old, "by", new, "in", secs] => {
             world.replace_zfs_member(node, old, new, parse_number(secs)?)

@@ -81,6 +81,8 @@ pub struct StoryRunner {
     pub kill_file: Option<std::path::PathBuf>,
     /// How many more times the technician may retry when a page does not say "safe".
     pub technician_retries: u32,
+    /// The steps of disk replacements whose commands the operator has run.
+    pub followed_steps: BTreeSet<(pitlane_model::ids::CaseId, String)>,
     /// The nodes whose technician waits for their page to say "safe".
     pub awaiting_opening: BTreeSet<String>,
     /// The process does not run before this time.
@@ -152,6 +154,7 @@ impl StoryRunner {
             stop_progress: StopProgress::default(),
             ups_script: None,
             technician_retries: 60,
+            followed_steps: BTreeSet::new(),
             awaiting_opening: BTreeSet::new(),
             dead_until: began,
             firing: BTreeMap::new(),

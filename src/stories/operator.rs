@@ -122,6 +122,9 @@ impl StoryRunner {
                 }
                 RequestKind::Drain { node, reason, yes, shut_down, no_ticket: false, approved_plan: None }
             }
+            CliCommand::Approve { case, in_place: true, .. } => {
+                RequestKind::ApproveInPlace { case: self.resolve_case(case)? }
+            }
             CliCommand::Approve { case, plan, .. } => {
                 let plan = plan.ok_or("--plan is missing")?;
                 RequestKind::Approve { case: self.resolve_case(case)?, hash: PlanHash(plan) }

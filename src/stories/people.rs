@@ -7,7 +7,8 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::conversation::{ConversationAction, ConversationSide, WorkDecision};
 use pitlane_model::ids::{CaseId, GuestId, Person, PlanHash, RequestId};
 use pitlane_model::request::{OperatorRequest, RequestKind};
-use pitlane_model::time::{Period, age_at, time_after};
+use pitlane_model::time::{Period, Time, age_at, time_after};
+use pitlane_model::wait::Wait;
 use pitlane_ports::Clock as _;
 
 use crate::cluster_stop::parse_cluster_request;
@@ -70,6 +71,43 @@ impl StoryRunner {
         Ok(())
     }
 
+    /// The technician replaces the part as soon as the job sheet is green.
+    pub(super) fn swap_part_when_safe(&mut self, node: &str) -> Result<(), String> {
+        match self.disk_pull_status(node)? {
+            Ok(()) => {
+                let turn = self.reconciler.subscribe_snapshots().borrow().clone();
+                let case = turn.state.cases.iter().find(|case| case.node.as_str() == node).ok_or("no case")?;
+                self.ports.lock_cluster().technician_swaps_part(case);
+                self.remarks.push((self.now(), format!("(the technician swaps the part of {node})")));
+            }
+            Err(why) if self.technician_retries == 0 => return Err(format!("not to be taken out: {why}")),
+            Err(_) => {
+                self.technician_retries -= 1;
+                self.repeat_in_ten_seconds(&["technician", "swaps", node]);
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs the commands of each disk's step. With `keeps_watching`, does so every ten seconds while a case is open.
+    pub(super) fn follow_disk_steps(&mut self, keeps_watching: bool) {
+        let turn = self.reconciler.subscribe_snapshots().borrow().clone();
+        for case in &turn.state.cases {
+            // A step is shown until pitlane has seen its effect, and nobody runs it twice.
+            let Some(step) = case.wait.as_ref().map(|wait| (case.id, wait.deduplication_key())) else { continue };
+            if !matches!(case.wait, Some(Wait::DiskStep(_))) || !self.followed_steps.insert(step) {
+                continue;
+            }
+            let result = self.ports.lock_cluster().operator_follows_disk_step(case);
+            let lines = result.unwrap_or_else(|refusal| vec![refusal]);
+            let now = self.now();
+            self.remarks.extend(lines.into_iter().map(|line| (now, format!("(root on {}: {line})", case.node))));
+        }
+        if keeps_watching && (turn.turn_at == Time::MIN || turn.state.cases.iter().any(Case::is_open)) {
+            self.repeat_in_ten_seconds(&["operator", "follows"]);
+        }
+    }
+
     pub(super) async fn submit_request(&mut self, words: &[&str]) -> Result<(), String> {
         let (person, words) = match words {
             ["by", name, rest @ ..] => (Some(*name), rest),
@@ -115,6 +153,7 @@ impl StoryRunner {
                 RequestKind::Proceed { case: case(), reason: (*reason).to_owned(), emergency: *how == "emergency" }
             }
             ["approve"] => RequestKind::Approve { case: case(), hash: pending_plan_hash(open.as_ref())? },
+            ["approve", "in-place"] => RequestKind::ApproveInPlace { case: case() },
             ["approve", hash] => RequestKind::Approve { case: case(), hash: PlanHash((*hash).to_owned()) },
             ["abort", reason] => RequestKind::Abort { case: case(), reason: (*reason).to_owned() },
             ["done"] => done("", ""),

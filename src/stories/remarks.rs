@@ -85,7 +85,7 @@ impl StoryRunner {
         let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
         let Some(case) = find_shown_case(&snapshot, node)? else { return Ok(Err(NOT_STARTED.to_owned())) };
         Ok(snapshot
-            .disk_pull_clearance_time_or_refusal(case, self.ports.now())
+            .pull_clearance_time_or_refusal(case, self.ports.now())
             .unwrap_or(Err("no disk is served".to_owned()))
             .map(|_| ()))
     }
@@ -94,8 +94,8 @@ impl StoryRunner {
         let status = self.disk_pull_status(node)?;
         self.observations.record_clearance(self.now(), node, status.is_ok());
         let says = match status {
-            Ok(()) => "the disk may be taken out".to_owned(),
-            Err(why) => format!("do not take the disk out: {why}"),
+            Ok(()) => "the part may be taken out".to_owned(),
+            Err(why) => format!("do not take the part out: {why}"),
         };
         self.remarks.push((self.now(), format!("(the page of {node}: {says})")));
         Ok(())

@@ -157,7 +157,9 @@ fn work_approved_by(request: &RequestKind, cases: &[Case]) -> Option<SimWork> {
         RequestKind::Drain { node, yes: true, .. }
         | RequestKind::Drain { node, approved_plan: Some(_), .. }
         | RequestKind::Schedule { node, yes: true, .. } => SimWork::Drain(node.clone()),
-        RequestKind::Approve { case, .. } => SimWork::Drain(cases.iter().find(|one| one.id == *case)?.node.clone()),
+        RequestKind::Approve { case, .. } | RequestKind::ApproveInPlace { case } => {
+            SimWork::Drain(cases.iter().find(|one| one.id == *case)?.node.clone())
+        }
         RequestKind::Round(
             RoundRequest::Start { yes: true, .. }
             | RoundRequest::Start { hash: Some(_), .. }

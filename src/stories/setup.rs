@@ -265,6 +265,12 @@ fn apply_setup_line(
             rules.notify.channels_in_cluster.insert((*name).into(), ChannelHost::Guest(GuestId(id(guest)?)));
             builder
         }
+        ["action", action, "for", name] => {
+            let policy = rules.policies.iter_mut().find(|policy| policy.name.as_str() == *name);
+            policy.ok_or("no such policy")?.respond.action =
+                serde_json::from_value((*action).into()).map_err(|why| why.to_string())?;
+            builder
+        }
         ["action", action] => {
             let action = match *action {
                 "page" => FaultResponse::Page,

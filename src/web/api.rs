@@ -292,7 +292,7 @@ fn build_case_view(web_state: &WebState, case: Case, journal: Vec<(u64, JournalE
         time_box: snapshot.display.time_boxes.get(&id).copied().filter(|_| case.is_open()),
         proof: snapshot.display.proofs.get(&id).cloned().filter(|_| case.is_open()).unwrap_or_default(),
         safe_to_power_off: power_off_clearance_time_or_refusal(&snapshot, &case, latest),
-        safe_to_pull: snapshot.disk_pull_clearance_time_or_refusal(id, latest).filter(|_| case.is_open()),
+        safe_to_pull: snapshot.pull_clearance_time_or_refusal(id, latest).filter(|_| case.is_open()),
         moves,
         running_migrations: snapshot.running_migrations(&case, now),
         moved_guests: Vec::new(),

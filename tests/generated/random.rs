@@ -7,7 +7,7 @@ use pitlane_sim::world::SeededRng;
 
 /// The features that CI's seeds do not draw. Add the name together with its feature, and remove it once a nightly run
 /// is clean. It is a name given to [`RandomStream::feature`], or an entry of a list, such as `"Lock"` or `"PveHa"`.
-const NEW_FEATURES: &[&str] = &["cluster stop", "absence"];
+const NEW_FEATURES: &[&str] = &["cluster stop", "absence", "parts in place"];
 
 /// CI runs seeds below this one. Sequences are played on the clusters of their seeds, so both share the limit.
 pub(crate) const CI_SEED_COUNT: u64 = 64;

@@ -135,7 +135,7 @@ impl<'a> DecisionView<'a> {
 
     /// Checks that the placement groups are clean, but tolerates copies that are missing on other hosts. If this node's
     /// OSDs are all up and another host's are down, waiting would not help, and keeping noout on this node would
-    /// protect nothing. The same holds for the copies on the node's own OSDs that may stay dead.
+    /// protect nothing. The same holds for the copies on the node's own OSDs that may stay dead or destroyed.
     ///
     /// # Errors
     /// Some placement groups are not clean, or Ceph cannot be observed.
@@ -144,7 +144,11 @@ impl<'a> DecisionView<'a> {
         let is_working = |id: &OsdId| ceph.osds.get(id).is_some_and(|osd| osd.up && osd.r#in);
         let keeps_dead_osd =
             case.parts.osds_down_before_drain.iter().any(|id| may_osd_stay_dead(case, *id) && !is_working(id));
-        if keeps_dead_osd && ceph.unclean_pg_counts_by_state().keys().all(|state| is_serving_io(state)) {
+        let keeps_bay_empty =
+            is_repair_over(case) && case.in_place.as_ref().is_some_and(|repair| !repair.destroyed_osds.is_empty());
+        if (keeps_dead_osd || keeps_bay_empty)
+            && ceph.unclean_pg_counts_by_state().keys().all(|state| is_serving_io(state))
+        {
             return Ok(());
         }
 
@@ -234,9 +238,12 @@ impl<'a> DecisionView<'a> {
 /// Only the health checks wait for an OSD that was down before the drain, and only until a person gives it up or cancels
 /// the work. The node then returns as it left.
 fn may_osd_stay_dead(case: &Case, osd: OsdId) -> bool {
-    let is_repair_over = case.parts.osds_given_up.is_some()
-        || matches!(case.phase, Phase::Proving { cancelled: Some(_), .. } | Phase::GivingBack { .. });
-    is_repair_over && case.parts.osds_down_before_drain.contains(&osd)
+    is_repair_over(case) && case.parts.osds_down_before_drain.contains(&osd)
+}
+
+fn is_repair_over(case: &Case) -> bool {
+    case.parts.osds_given_up.is_some()
+        || matches!(case.phase, Phase::Proving { cancelled: Some(_), .. } | Phase::GivingBack { .. })
 }
 
 /// Returns the wait for daemons whose machine is unknown.

@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::disk::DiskProperties;
 use pitlane_model::monitor::event_log::{LogEvent, LogPage, LogPosition};
+use pitlane_model::monitor::pool::{MemberState, PoolMember};
 use pitlane_model::monitor::reading::{PartClass, PartCounter, PartHealth, PartReading, PartReadings};
 use pitlane_model::observed::{HardwarePart, PartKind};
 use pitlane_model::patches::FirmwareVersions;
@@ -15,7 +16,7 @@ use pitlane_ports::{BmcMonitorPort, DiskMonitorPort};
 
 use super::{SimulatedPorts, pick_reachable_member};
 use crate::SimCluster;
-use crate::world::disk_health::{SimZfsPool, SimZfsState};
+use crate::world::disk_health::{SimZfsMember, SimZfsPool, SimZfsState};
 use crate::world::{PortCall, SimBmc, SimMachine, SimNode};
 
 /// Small, so that stories reach a second page.
@@ -138,7 +139,7 @@ fn to_pool_reading(name: &str, pool: &SimZfsPool, now: Time) -> PartReading {
     let health = match state {
         SimZfsState::Online if faulty.is_none() => PartHealth::Good,
         SimZfsState::Online | SimZfsState::Degraded => PartHealth::Warning,
-        SimZfsState::Faulted | SimZfsState::Removed => PartHealth::Critical,
+        SimZfsState::Faulted | SimZfsState::Offline | SimZfsState::Removed => PartHealth::Critical,
     };
     let detail = match faulty {
         Some(member) if member.state == SimZfsState::Online => format!(": {} has checksum errors", member.path),
@@ -148,7 +149,21 @@ fn to_pool_reading(name: &str, pool: &SimZfsPool, now: Time) -> PartReading {
     };
     let reading = PartReading::new(PartClass::ZfsPool, name, health, format!("{}{detail}", state.as_str()));
     let device = faulty.map(|member| member.path.clone());
-    PartReading { device, is_rebuilding: pool.is_resilvering_at(now), ..reading }
+    let members = pool.members.iter().map(to_pool_member).collect();
+    PartReading { device, members, is_rebuilding: pool.is_resilvering_at(now), ..reading }
+}
+
+fn to_pool_member(member: &SimZfsMember) -> PoolMember {
+    let state = match member.state {
+        SimZfsState::Online if member.checksum_errors == 0 => MemberState::Sound,
+        state if state.is_in_use() => MemberState::Failing,
+        _ => MemberState::Unused,
+    };
+    // The letter of a disk that is not in use may be another disk's.
+    let is_identified = member.state.is_in_use() || member.path.contains(&member.serial);
+    let path = member.path.clone();
+    let serial = is_identified.then(|| member.serial.clone());
+    PoolMember { name: path.clone(), path, group: "mirror-0".to_owned(), state, serial }
 }
 
 fn to_part_class(kind: PartKind) -> Option<PartClass> {

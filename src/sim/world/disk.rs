@@ -39,6 +39,7 @@ impl SimCluster {
     pub fn human_purges_osd(&mut self, osd: OsdId) {
         if let Some(ceph) = &mut self.ceph {
             ceph.osds.remove(&osd);
+            ceph.changed = self.now;
         }
         self.mark_changed();
     }

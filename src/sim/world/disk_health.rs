@@ -61,6 +61,7 @@ pub enum SimZfsState {
     Online,
     Degraded,
     Faulted,
+    Offline,
     Removed,
 }
 
@@ -95,8 +96,13 @@ impl SimZfsState {
             Self::Online => "ONLINE",
             Self::Degraded => "DEGRADED",
             Self::Faulted => "FAULTED",
+            Self::Offline => "OFFLINE",
             Self::Removed => "REMOVED",
         }
+    }
+
+    pub fn is_in_use(self) -> bool {
+        matches!(self, Self::Online | Self::Degraded)
     }
 }
 
@@ -174,6 +180,15 @@ impl SimCluster {
         let members = disks.iter().map(|disk| self.new_zfs_member(node, disk)).collect::<Option<_>>()?;
         let pools = &mut self.machines.get_mut(node)?.disk_health.zfs_pools;
         pools.insert(pool.to_owned(), SimZfsPool { members, resilvers_until: None });
+        Some(())
+    }
+
+    /// Like [`Self::add_zfs_mirror`], with the links and partitions that Proxmox's installer uses.
+    pub fn add_boot_mirror(&mut self, node: &NodeName, disks: &[&str]) -> Option<()> {
+        self.add_zfs_mirror(node, "rpool", disks)?;
+        for member in &mut self.machines.get_mut(node)?.disk_health.zfs_pools.get_mut("rpool")?.members {
+            member.path = format!("/dev/disk/by-id/ata-SSD_{}-part3", member.serial);
+        }
         Some(())
     }
 

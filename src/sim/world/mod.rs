@@ -12,6 +12,7 @@ pub mod bmc_log;
 mod bmc_power;
 pub mod build;
 mod disk;
+mod disk_commands;
 pub mod disk_health;
 mod downloads;
 pub mod drbd;

@@ -5,7 +5,8 @@
 //! `PITLANE_SEQUENCES_FROM` the first, and `PITLANE_SEQUENCE=17,40` runs only those. One failure of each kind is shrunk
 //! and printed as a story script; `PITLANE_SCRIPTS` sets how many at most. The script and the history of every failure
 //! are saved in `target/tmp/sequences`. With `PITLANE_CLUSTER_STOP=1`, every sequence ends with a stop of the cluster.
-//! With `PITLANE_ABSENCES=1`, pitlane is away or gets an old store in every sequence.
+//! With `PITLANE_ABSENCES=1`, pitlane is away or gets an old store in every sequence. With `PITLANE_PARTS=1`, every
+//! sequence has repairs in place.
 
 mod absences;
 mod advice;
@@ -20,6 +21,7 @@ mod judge;
 mod new_features;
 mod old_approvals;
 mod pairs;
+mod parts;
 mod people;
 mod plan;
 mod power_failure;
@@ -84,6 +86,10 @@ enum SequenceProperty {
     ReadyGuestRunsAgain,
     /// Only the sequences with an absence exercise this.
     OldYesStartsNothing,
+    /// Only the sequences with repairs in place exercise this.
+    LastPartStaysIn,
+    /// No two cases wait for each other, and none for a node that is repaired in place without a flag.
+    NoCaseWaitsInVain,
     /// Few sequences restore a guest, so only a long run must exercise these.
     Restore(RestoreProperty),
 }

@@ -9,7 +9,7 @@ use pitlane_sim::world::ha::SimHaServiceState;
 
 use super::plan::SERIAL;
 use super::run::SequenceRun;
-use super::{damage, judge};
+use super::{damage, judge, parts};
 
 /// Where two people are required, the second one is sometimes missing, and the first one tries twice.
 pub(super) fn approvers(run: &mut SequenceRun) -> Vec<&'static str> {
@@ -39,6 +39,7 @@ pub(super) async fn do_what_pitlane_asks(run: &mut SequenceRun<'_>) -> Result<()
         }
     }
     damage::answer_differences(run).await?;
+    parts::follow_repairs(run).await?;
     for situation in run.turn_snapshot().node_situations() {
         let node = &situation.node;
         if situation.failure.is_some_and(|failure| failure.next_step != RecoveryStep::Repair) {

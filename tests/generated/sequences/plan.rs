@@ -115,6 +115,7 @@ pub(super) struct SequencePlan {
     pub events: Vec<PlannedEvent>,
     pub compares_answers: bool,
     pub damage: Option<NodeDamage>,
+    pub has_repairs_in_place: bool,
     /// For what people choose after the last event.
     pub closing_rng: RandomStream,
     pub absence: Option<PlannedAbsence>,
@@ -146,6 +147,7 @@ impl SequencePlan {
     pub(super) fn draw(seed: u64, rng: &RandomStream, mut cluster: GeneratedCluster, troubles: &[EventKind]) -> Self {
         add_settings(&mut cluster, rng);
         let damage = draw_damage(rng, &mut cluster);
+        let has_repairs_in_place = super::parts::draw_parts(rng, &mut cluster);
         let compares_answers = seed.is_multiple_of(COMPARING_SEEDS_APART);
         if !compares_answers {
             draw_earlier_configurations(rng, &mut cluster);
@@ -168,6 +170,7 @@ impl SequencePlan {
             events,
             compares_answers,
             damage,
+            has_repairs_in_place,
             closing_rng: rng.stream("closing"),
             absence: draw_absence(rng),
             cluster_stop_rng,

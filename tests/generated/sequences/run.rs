@@ -21,8 +21,8 @@ use super::damage::{NodeDamage, check_damaged_node_stays_out};
 use super::old_approvals::OldApprovalWatch;
 use super::plan::{EventGap, SequencePlan};
 use super::{
-    SequenceFindings, absences, advice, agreement, cluster_stop, endless, events, forecasts, judge, pairs, people,
-    power_failure, progress,
+    SequenceFindings, absences, advice, agreement, cluster_stop, endless, events, forecasts, judge, pairs, parts,
+    people, power_failure, progress,
 };
 use crate::random::RandomStream;
 
@@ -47,6 +47,7 @@ pub(super) struct SequenceRun<'a> {
     pub lines_played: usize,
     pub old_approval_watch: OldApprovalWatch,
     assessment_watch: AssessmentWatch,
+    part_watch: parts::PartWatch,
 }
 
 /// Plays the sequence up to its first violation.
@@ -67,6 +68,7 @@ pub(super) fn run_sequence(plan: &SequencePlan) -> SequenceFindings {
         lines_played: 0,
         old_approval_watch: OldApprovalWatch::default(),
         assessment_watch: AssessmentWatch::default(),
+        part_watch: parts::PartWatch::default(),
     };
     // The simulated cluster panics when something unsafe is done to it.
     let played = catch_unwind(AssertUnwindSafe(|| runtime.block_on(run.play_all_events())));
@@ -89,6 +91,9 @@ impl SequenceRun<'_> {
             let gap = self.rng.pick_one(&GAPS_SECS);
             // Events also fall between two turns.
             self.teller.ports.advance_secs(1 + self.rng.next_below(3));
+            if self.plan.has_repairs_in_place {
+                parts::break_part(self).await?;
+            }
             events::play_event(self, event.kind).await?;
             match event.gap {
                 EventGap::Random if gap > 0 || self.plan.compares_answers => self.run_for(gap.max(10)).await?,
@@ -190,10 +195,11 @@ impl SequenceRun<'_> {
         let end = self.elapsed_time() + Duration::from_secs(secs);
         loop {
             let until = StoryEnd::At(end.min(self.elapsed_time() + JUDGE_EVERY));
-            let Self { teller, assessment_watch, old_approval_watch, findings, .. } = self;
+            let Self { teller, assessment_watch, old_approval_watch, part_watch, findings, .. } = self;
             let judge_turn = |teller: &StoryRunner| {
                 old_approval_watch.judge_turn(&teller.ports.lock_cluster(), findings);
                 assessment_watch.judge_turn(teller, findings);
+                part_watch.judge_turn(teller, findings);
             };
             teller.run_and_watch_until(&until, Box::new(judge_turn)).await?;
             self.findings.simulated = self.elapsed_time();

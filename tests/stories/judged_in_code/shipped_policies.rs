@@ -6,6 +6,7 @@ use std::time::Duration;
 use pitlane::model::case::Case;
 use pitlane::model::rules::{FaultResponse, MANUAL_POLICY, Policy};
 use pitlane::model::time::Period;
+use pitlane_model::wait::Wait;
 use pitlane_stories::check_in_parallel;
 use pitlane_stories::crash_injection::CrashInjector;
 use pitlane_stories::harness::{StoryRunner, play_story};
@@ -54,7 +55,8 @@ fn check_repair(script: &StoryScript) -> Result<(), String> {
     let mut first_call = None;
     let watch = |runner: &StoryRunner| {
         let turn = runner.reconciler.subscribe_snapshots().borrow().clone();
-        if first_call.is_none() && !turn.state.cases.iter().any(Case::needs_approval) {
+        let has_step = |case: &Case| case.needs_approval() || matches!(case.wait, Some(Wait::DiskStep(_)));
+        if first_call.is_none() && !turn.state.cases.iter().any(has_step) {
             let assessment = turn.assessment_at(runner.now());
             first_call = assessment.operator_concerns().next().map(|concern| format!("{}: {concern:?}", runner.now()));
         }
@@ -66,11 +68,13 @@ fn check_repair(script: &StoryScript) -> Result<(), String> {
 
 /// The technician comes late, so that the health checks end after the time limit.
 fn write_script(policy: &Policy, mode: &str) -> String {
-    let is_drained = policy.respond.action == FaultResponse::Drain;
+    // Without the monitor, a power supply needs a drain.
+    let is_drained = policy.respond.action == FaultResponse::Drain || policy.class == "psu";
     let repaired_at = policy.respond.time_box.0 - Duration::from_secs(30 * 60);
     let minute = repaired_at.as_secs() / 60;
     let (open, close) =
         if is_drained { ("opens pve2", "closes pve2") } else { ("pulls 2 of pve2", "inserts 2 on pve2") };
+    let osd_stops = if is_drained { "" } else { "after handed-over 0s osd 2 fails" };
     // The container's restart needs an approval in both modes.
     let approval = if is_drained || mode == "approve" { "after preparing 3m ask approve" } else { "" };
 
@@ -79,11 +83,13 @@ fn write_script(policy: &Policy, mode: &str) -> String {
         ceph 2
         channels pager ops
         mode {mode}
+        action drain for psu
         vm 101 on pve2 ha
         vm 102 on pve2
         ct 103 on pve2
         {fault}
         {approval}
+        {osd_stops}
         after handed-over {opened}m technician {open}
         after handed-over {minute}m technician {close}
         after handed-over {minute}m ask done repaired

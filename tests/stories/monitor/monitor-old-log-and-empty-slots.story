@@ -3,6 +3,7 @@
 # It would hurt if healthy servers were drained on the day that the monitor is switched on.
 
 nodes 3
+action drain for psu
 ceph 2
 bmc
 monitor proxmox bmc

@@ -3,6 +3,7 @@
 # It would hurt if the node returned on one supply because the other reported no error.
 
 nodes 3
+action drain for psu
 ceph 2
 bmc
 monitor proxmox bmc

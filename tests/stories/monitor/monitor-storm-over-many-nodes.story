@@ -3,6 +3,7 @@
 # It would hurt if guests were moved from one affected node to the next.
 
 nodes 5
+action drain for psu
 bmc
 monitor bmc
 short-waits

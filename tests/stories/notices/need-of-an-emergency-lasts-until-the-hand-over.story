@@ -3,6 +3,7 @@
 # It would hurt if the person who was woken read that nobody is needed.
 
 nodes 3
+action drain for psu
 channels pager ops
 vm 201 on pve2 gib 8
 short-waits

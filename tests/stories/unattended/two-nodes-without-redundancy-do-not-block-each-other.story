@@ -3,6 +3,7 @@
 # Otherwise each node would wait for the repair of the other.
 
 nodes 3
+action drain for psu
 channels oncall ops
 monitor webhook
 short-waits

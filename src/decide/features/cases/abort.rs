@@ -73,6 +73,9 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
             *cancelled = Some(cancellation.clone());
             let CaseCancellation { by, reason, .. } = cancellation;
             let in_place = matches!(handover, Handover::InPlace { .. });
+            // An OSD that the operator has marked out for the swap holds no data, and may stay out.
+            let osds = context.case.in_place.iter().flat_map(|repair| &repair.osds);
+            context.case.parts.osds_out_before_drain.extend(osds);
             context.record_event(if in_place {
                 JournalEvent::Disk(DiskEvent::CalledOffInPlace { by, reason })
             } else if by_helper {

@@ -67,7 +67,7 @@ impl SimCeph {
     }
 
     /// Moves PGs after OSDs were marked out or in, provided that enough OSDs remain.
-    pub(super) fn remap_pgs(&mut self, now: Time) {
+    pub(crate) fn remap_pgs(&mut self, now: Time) {
         let usable: BTreeSet<OsdId> = self.osds.iter().filter(|(_, o)| o.r#in).map(|(id, _)| *id).collect();
         for at in 0..self.pools.len() {
             let pool = &self.pools[at].pool;
@@ -158,10 +158,10 @@ impl SimCeph {
         if alive < min_size {
             return "undersized+degraded+peered";
         }
-        if alive < osds.len() && pg.outdated.is_some() {
+        if alive < pg.acting.len() && pg.outdated.is_some() {
             return "active+recovery_wait+undersized+degraded";
         }
-        if alive < osds.len() {
+        if alive < pg.acting.len() {
             return "active+undersized+degraded";
         }
         // An OSD whose `since` is the Unix epoch has been up from the start, so it does not count as having returned.

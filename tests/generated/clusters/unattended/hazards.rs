@@ -78,8 +78,12 @@ fn pool_of_size_two(site: &HealthySite, rng: &mut RandomStream) -> Option<String
     (site.has_ceph && rng.roll_percent(50)).then(|| "pool rbd size 2 min 1".to_owned())
 }
 
-/// Its own repair waits for a person, as with the shipped policy.
+/// Its own repair is a drain that waits for a person.
 fn dead_power_supply(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
     let others: Vec<&String> = site.nodes.iter().filter(|node| **node != site.subject).collect();
-    Some(format!("mode approve for psu\n{} hardware {} psu PS2 critical", pick_start(rng), rng.pick_one(&others)))
+    Some(format!(
+        "action drain for psu\nmode approve for psu\n{} hardware {} psu PS2 critical",
+        pick_start(rng),
+        rng.pick_one(&others)
+    ))
 }

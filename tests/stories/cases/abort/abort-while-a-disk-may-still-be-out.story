@@ -8,6 +8,7 @@ soak 2m
 vm 101 on pve2 ha
 vm 102 on pve2
 at 1m alarm pve2 disk:sdb
+after handed-over 90s osd 2 fails
 after handed-over 2m technician pulls 2 of pve2
 after handed-over 3m ask drain pve2
 after handed-over 5m ask abort "the firmware is not out yet"

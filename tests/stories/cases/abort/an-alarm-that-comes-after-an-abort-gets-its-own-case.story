@@ -3,6 +3,7 @@
 # It would hurt if a second broken part were written into a case that is closing, and never heard of again.
 
 nodes 3
+action drain for psu
 ceph 2
 soak 2m
 channels pager mail

@@ -3,6 +3,7 @@
 # It would hurt if a broken power supply were never heard of because a firmware was called off.
 
 nodes 3
+action drain for psu
 ceph 2
 soak 2m
 channels pager mail

@@ -3,6 +3,7 @@
 # It would hurt if a brief alert kept the node out of service.
 
 nodes 3
+action drain for psu
 soak 1m
 mode approve
 channels pager ops

@@ -3,6 +3,7 @@
 # It would hurt if the earlier work used up the repair's time.
 
 nodes 3
+action drain for psu
 mode approve
 channels pager ops
 time-box 1h

@@ -9,6 +9,7 @@ vm 101 on pve2 ha
 vm 102 on pve2
 stopped 103 on pve2
 at 1m alarm pve2 disk:sdb
+after handed-over 90s osd 2 fails
 after handed-over 2m technician pulls 2 of pve2
 after handed-over 3m ask abort "wrong disk ordered"
 after handed-over 4m pull-page pve2

@@ -4,6 +4,7 @@
 
 # Tests the check budgets.
 nodes 4
+action drain for psu
 vm 101 on pve1
 vm 102 on pve2
 class psu

@@ -3,6 +3,7 @@
 # pitlane drains the third node, and calls only the other two alarms false.
 
 nodes 4
+action drain for psu
 vm 101 on pve1
 vm 103 on pve3
 class psu

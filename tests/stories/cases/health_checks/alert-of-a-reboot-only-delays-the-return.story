@@ -3,6 +3,7 @@
 # The guest returns then, and the case becomes no repair.
 
 nodes 3
+action drain for psu
 channels oncall ops
 rounds
 vm 101 on pve1

@@ -9,6 +9,7 @@ silences 30m NodeDown CephOSDDown
 soak 2m
 vm 101 on pve2
 at 1m alarm pve2 disk:sdb
+after handed-over 90s osd 2 fails
 after handed-over 2m technician pulls 2 of pve2
 after handed-over 12m technician inserts 2 on pve2
 after handed-over 13m clears pve2 disk:sdb

@@ -6,6 +6,7 @@ nodes 4
 ceph 2
 vm 101 on pve2
 at 1m alarm pve2 disk:sdb
+after handed-over 90s osd 2 fails
 after handed-over 2m technician pulls 2 of pve2
 after handed-over 4m clears pve2 disk:sdb
 after handed-over 5m ask done "changed the disk"

@@ -6,6 +6,7 @@ nodes 4
 ceph 2
 vm 101 on pve1
 at 1m alarm pve2 disk:sdb
+after handed-over 90s osd 2 fails
 after handed-over 2m technician pulls 2 of pve2
 after handed-over 3m alarm pve2 FAN3
 after preparing-2 2m dies pve2

@@ -11,6 +11,7 @@ stopped 103 on pve2
 at 1m alarm pve2 disk:sdb
 at 11m10s restart
 after handed-over 1s restart
+after handed-over 90s osd 2 fails
 after handed-over 2m technician pulls 2 of pve2
 after handed-over 3m pitlane dies for 600
 after handed-over 14m technician inserts 2 on pve2

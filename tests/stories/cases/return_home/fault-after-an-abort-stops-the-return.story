@@ -3,6 +3,7 @@
 # It would hurt if guests returned to a fault that nobody has accepted.
 
 nodes 3
+action drain for psu
 mode approve
 channels pager ops
 vm 101 on pve2 ha

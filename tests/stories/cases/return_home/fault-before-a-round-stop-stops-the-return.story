@@ -3,6 +3,7 @@
 # It would hurt if the guest returned to the faulty node.
 
 nodes 3
+action drain for psu
 mode approve
 rounds
 vm 201 on pve2 gib 24

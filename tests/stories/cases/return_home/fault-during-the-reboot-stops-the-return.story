@@ -3,6 +3,7 @@
 # The guest stays away, and the case becomes the repair.
 
 nodes 3
+action drain for psu
 channels oncall ops
 rounds
 vm 101 on pve1

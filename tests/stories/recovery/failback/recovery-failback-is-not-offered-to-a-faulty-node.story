@@ -3,6 +3,7 @@
 # It would hurt if the plan advised a migration that pitlane itself refuses.
 
 nodes 3
+action drain for psu
 mode approve
 recovery rate pbs 200
 restore-script

@@ -153,12 +153,17 @@ pub(crate) fn ensure_osds_back_and_list_new(
     view: &DecisionView,
 ) -> Result<BTreeSet<OsdId>, Wait> {
     let Some(host) = view.crush_host(&case.node)? else {
+        if host_osds_before.is_empty() {
+            return Ok(BTreeSet::new());
+        }
         return Err(DiskWait::OsdMissing { osds: serviced_osds.iter().copied().collect() }.into());
     };
     let ceph = view.ceph_status()?;
-    // A serviced OSD must be up and in, or removed, even if Ceph had marked it out before the work.
+    // A serviced OSD must be up and in, or removed, even if Ceph had marked it out before the work. After a
+    // cancellation it may stay out.
     let served = ceph.osds_on_host(host).filter(|(id, osd)| serviced_osds.contains(id) && !(osd.up && osd.r#in));
-    let mut down: BTreeSet<OsdId> = served.map(|(id, _)| *id).collect();
+    let mut down: BTreeSet<OsdId> =
+        served.map(|(id, _)| *id).filter(|_| case.pending_cancellation().is_none()).collect();
     down.extend(view.missing_osds(case)?);
     if !down.is_empty() {
         let down = down.into_iter().collect();
