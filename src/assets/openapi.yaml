@@ -580,6 +580,7 @@ components:
         kill_file: {type: boolean}
         kill_files: {type: array, items: {type: string}, description: The paths of the kill files that exist}
         site: {$ref: "#/components/schemas/SiteFeatures"}
+        has_ticket_system: {type: boolean, description: Work orders go to a ticket system or a mailbox}
         lacks_alert_source: {type: boolean, description: Nothing can report a hardware fault}
         round: {type: string, description: The state of the running rolling update}
         outages: {type: object, additionalProperties: {type: string}}
@@ -971,6 +972,7 @@ components:
         stays: {type: object, description: Guest → why it stays, additionalProperties: {type: string}}
         in_place: {type: array, items: {type: integer}}
         disks: {type: array, description: "The disks to replace, with bay and serial number", items: {type: string}}
+        part_in_place: {type: string, description: "A power supply, fan or pool member that is replaced while the node runs"}
         canary: {type: integer}
         warnings: {type: array, description: Planned downtime and warnings, items: {$ref: "#/components/schemas/Wait"}}
         timing_changes: {type: integer, description: "Part of the hash; it changes with the date or the emergency of the work"}
@@ -1457,7 +1459,7 @@ components:
       type: object
       required: [ask]
       properties:
-        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor, cluster]}
+        ask: {enum: [drain, schedule, proceed, approve, approve-in-place, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor, cluster]}
         recovery: {enum: [begin, "off", power-off, power-on, approve, retry, failback, stop, done, failed, choose, skip, close, tried, test]}
         backup: {type: string, description: "The volume ID of the chosen backup, or auto"}
         storages: {type: array, items: {type: string}}
@@ -1501,6 +1503,7 @@ components:
         lasts: {$ref: "#/components/schemas/Span"}
         shut_down: {type: array, items: {type: integer}, description: The guests that a drain shuts down instead of moving them}
         approved_plan: {type: string, minLength: 64, maxLength: 64, description: "With drain, approves the plan that has this hash. It is ignored if there is a list of customers"}
+        no_ticket: {type: boolean, description: "With drain, no work order is sent"}
         leave_containers: {type: boolean, description: "With done, the running containers stay where they are. It needs the right to operate"}
         leave_guests: {type: boolean, description: "With done, the moved guests stay where they are. It needs the right to operate"}
         emergency: {type: boolean}

@@ -204,7 +204,7 @@ pub enum CliCommand {
         #[arg(long, requires = "case")]
         post_mortem: bool,
     },
-    /// Approve the plan of a drain or of a repair in place, so that it starts.
+    /// Approve the plan of a drain or a repair, so that it starts.
     Approve {
         /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]

@@ -213,7 +213,7 @@ fn default_time_box() -> Period {
 pub enum FaultResponse {
     /// Move the guests away and hand the node over.
     Drain,
-    /// Repair the part while the node keeps running; guests stay, and noout is set.
+    /// Replace the part while the node keeps its guests. Only for the disk of an OSD is noout set.
     InPlace,
     /// Page the on-call person and change nothing.
     Page,

@@ -149,8 +149,9 @@ fn to_pool_reading(name: &str, pool: &SimZfsPool, now: Time) -> PartReading {
     };
     let reading = PartReading::new(PartClass::ZfsPool, name, health, format!("{}{detail}", state.as_str()));
     let device = faulty.map(|member| member.path.clone());
+    let serial = faulty.filter(|member| member.path.contains(&member.serial)).map(|member| member.serial.clone());
     let members = pool.members.iter().map(to_pool_member).collect();
-    PartReading { device, members, is_rebuilding: pool.is_resilvering_at(now), ..reading }
+    PartReading { device, serial, members, is_rebuilding: pool.is_resilvering_at(now), ..reading }
 }
 
 fn to_pool_member(member: &SimZfsMember) -> PoolMember {

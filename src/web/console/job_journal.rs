@@ -14,12 +14,16 @@ use crate::WebState;
 
 /// A tick is stored as the text of its step. These are the parts of built-in steps that version 0.1 worded differently,
 /// each with its current wording.
-const REWORDED_STEP_PARTS: [(&str, &str); 5] = [
+const REWORDED_STEP_PARTS: [(&str, &str); 6] = [
     (POWER_OFF_STEP, FAILED_SERVER_POWER_OFF_STEP),
     ("switch the machine off, its guests", "power the server off, its guests"),
     ("aboard", "still running"),
     ("whoever looks after Ceph makes it", "the Ceph administrator creates it"),
     ("that it fails, serving it in", "that it fails, the repair in"),
+    (
+        "The OSD comes back with the same number or a new one; the Ceph administrator creates it",
+        "Keep the old disk until the ticket is closed; the operator sets the new one up",
+    ),
 ];
 
 /// The title of the work order; `None` if the policy sets none or was removed.

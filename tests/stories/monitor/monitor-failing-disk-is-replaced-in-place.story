@@ -9,8 +9,8 @@ short-waits
 soak 1m
 vm 101 on pve2 ha
 at 0s hardware pve2 disk sdb pending 8
+after handed-over 30s osd 2 fails
 after handed-over 1m work-order
-after handed-over 90s osd 2 fails
 after handed-over 2m technician pulls 2 of pve2
 after handed-over 3m ask done "took the disk out"
 after handed-over 4m status

@@ -13,5 +13,5 @@ at 5m hardware pve2 disk sdb vanishes
 after handed-over 1m work-order
 until 60m
 expect cases 1
-expect says "A work order is written: pve2: disk pve2-OSD2 (bay 5) fails"
+expect says "A work order is written: pve2: replace disk pve2-OSD2 (bay 5)"
 expect says "serial pve2-OSD2, last seen as /dev/sdb, bay 5)"

@@ -19,8 +19,8 @@ at 4m reports pve2 disk "Bay 2" bad
 at 5m hardware pve2 disk sdb worries-ceph
 at 5m hardware pve2 disk sdb pending 8
 at 11m faults
+after handed-over 30s osd 2 fails
 after handed-over 1m work-order
-after handed-over 90s osd 2 fails
 after handed-over 2m technician pulls 2 of pve2
 after handed-over 3m technician inserts 2 on pve2
 after handed-over 3m hardware pve2 bay "Bay 2" holds sdz

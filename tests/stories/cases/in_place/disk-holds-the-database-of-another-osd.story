@@ -7,6 +7,8 @@ ceph 2
 vm 101 on pve2
 osd 3 on sdc has its database on sdb
 at 1m alarm pve2 disk:sdb
+after handed-over 30s osd 2 fails
+after handed-over 30s osd 3 fails
 after handed-over 1m pull-page pve2
 after handed-over 1m work-order
 until 14m

@@ -9,10 +9,10 @@ vm 101 on pve2 ha
 vm 102 on pve2
 stopped 103 on pve2
 at 1m alarm pve2 disk:sdb
+after handed-over 30s osd 2 fails
 after handed-over 1m page pve2
 after handed-over 1m pull-page pve2
 after handed-over 1m work-order
-after handed-over 90s osd 2 fails
 after handed-over 2m technician pulls 2 of pve2
 after handed-over 12m technician inserts 2 on pve2
 after handed-over 13m clears pve2 disk:sdb

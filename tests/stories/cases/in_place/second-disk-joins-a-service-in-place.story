@@ -10,11 +10,11 @@ vm 102 on pve2
 stopped 103 on pve2
 at 1m alarm pve2 disk:sdb
 after handed-over 2m alarm pve2 disk:sdc
+after handed-over 14m osd 2 fails
+after handed-over 14m osd 3 fails
 after handed-over 15m pull-page pve2
-after handed-over 930s osd 2 fails
 after handed-over 16m technician pulls 2 of pve2
 after handed-over 20m technician inserts 2 on pve2
-after handed-over 1290s osd 3 fails
 after handed-over 22m technician pulls 3 of pve2
 after handed-over 26m technician inserts 3 on pve2
 after handed-over 27m clears pve2 disk:sdb

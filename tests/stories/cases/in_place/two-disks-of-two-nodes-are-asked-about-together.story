@@ -12,9 +12,9 @@ vm 101 on pve2
 vm 102 on pve3
 at 1m alarm pve2 disk:sdb
 at 1m alarm pve3 disk:sdb
+after case-1:handed-over 30s osd 2 fails
 after case-1:handed-over 2m status
 after case-1:handed-over 2m pull-page pve2
-after case-1:handed-over 150s osd 2 fails
 after case-1:handed-over 3m technician pulls 2 of pve2
 after case-1:handed-over 20m technician inserts 2 on pve2
 after case-1:handed-over 21m clears pve2 disk:sdb

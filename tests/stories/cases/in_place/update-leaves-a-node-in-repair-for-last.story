@@ -10,6 +10,8 @@ channels pager ops
 short-waits
 soak 2m
 mode approve
+rounds
+system all offers kernel 7.0.14-2-pve
 vm 101 on pve2 ha
 vm 102 on pve2
 at 1m hardware pve1 psu PS2 critical

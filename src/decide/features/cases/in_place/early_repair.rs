@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, CaseOrigin, ClaimSource, DoneClaim, Handover, InPlaceKind, InPlaceRepair, Phase};
 use pitlane_model::journal::DiskEvent;
-use pitlane_model::time::time_before;
+use pitlane_model::time::{Time, time_before};
 use pitlane_model::wait::{AlarmWait, Wait};
 
 use crate::features::case_context::CaseContext;
@@ -33,14 +33,22 @@ pub(crate) fn restart_after_unplanned_repair(context: &mut CaseContext) -> Optio
 }
 
 /// Counts the work as done if the case's power supplies or fans have come back since its phase began.
-pub(crate) fn claim_repair_by_sensor(context: &mut CaseContext) -> Option<DoneClaim> {
-    // If unknown, the case waits for a person's report.
-    let Ok(Some(reading)) = describe_recovered_parts(&context.case, context.view) else { return None };
+///
+/// # Errors
+/// Their alerts have ended, and the first reading is on its way.
+pub(crate) fn claim_repair_by_sensor(context: &mut CaseContext) -> Result<Option<DoneClaim>, Wait> {
+    let (reading, at) = match describe_recovered_parts(&context.case, context.view) {
+        Ok(Some(recovery)) => recovery,
+        Err(wait) if wait.is_about_pending_reading() => return Err(wait),
+        // If unknown, the case waits for a person's report.
+        Ok(None) | Err(_) => return Ok(None),
+    };
     context.record_event(DiskEvent::PartReadsGood { reading: reading.clone() });
-    Some(DoneClaim { by: "its sensor".into(), at: context.view.now, note: reading, source: ClaimSource::Sensor })
+    Ok(Some(DoneClaim { by: "its sensor".into(), at, note: reading, source: ClaimSource::Sensor }))
 }
 
-fn describe_recovered_parts(case: &Case, view: &DecisionView) -> Result<Option<String>, Wait> {
+/// The good readings, and the time at which the last alert ended.
+fn describe_recovered_parts(case: &Case, view: &DecisionView) -> Result<Option<(String, Time)>, Wait> {
     // A power feed that comes back has repaired no server.
     if matches!(case.wait, Some(Wait::Alarm(AlarmWait::CorrelatedAlarms { .. }))) {
         return Ok(None);
@@ -68,5 +76,5 @@ fn describe_recovered_parts(case: &Case, view: &DecisionView) -> Result<Option<S
         readings.push(reading.text);
         last_end = last_end.max(fault.last_alert_ended_at());
     }
-    Ok((last_end > Some(case.phase.since())).then(|| readings.join(", ")))
+    Ok(last_end.filter(|end| *end > case.phase.since()).map(|end| (readings.join(", "), end)))
 }

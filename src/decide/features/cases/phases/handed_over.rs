@@ -285,7 +285,8 @@ fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, W
 
     if let Phase::HandedOver { handover: Handover::InPlace { .. }, claim: None, cancelled: None, .. } =
         context.case.phase
-        && let Some(claim) = claim_repair_by_sensor(context)
+        // If unknown, a report by a person still counts.
+        && let Ok(Some(claim)) = claim_repair_by_sensor(context)
     {
         return Ok(claim);
     }

@@ -58,7 +58,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     }
     if matches!(context.case.origin, CaseOrigin::Alarm { .. })
         && context.case.is_untouched_repair()
-        && let Some(claim) = claim_repair_by_sensor(context)
+        && let Some(claim) = claim_repair_by_sensor(context)?
     {
         return Ok(begin_proof_of_unplanned_repair(context, claim));
     }

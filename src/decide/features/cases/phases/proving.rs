@@ -88,6 +88,10 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     if let Ok(Some(step)) = find_disk_step(&context.case, context.view) {
         return Err(step.into());
     }
+    // The checks could not pass before the operator's last step, so their time counts from it.
+    if let (Some(Wait::DiskStep(_)), Phase::Proving { since, .. }) = (&context.case.wait, &mut context.case.phase) {
+        *since = context.view.now;
+    }
 
     ensure_rebooted_since_takeover(&node, context.view)?;
     let policy = context.view.case_policy(&context.case)?;
