@@ -56,6 +56,10 @@ impl DemoActors {
         let is_done =
             |case: &&Case| matches!(case.phase, Phase::HandedOver { claim: Some(_), .. } | Phase::Proving { .. });
         for case in &snapshot.state.cases {
+            let released = case.in_place.as_ref().filter(|repair| repair.osds == repair.destroyed_osds);
+            if is_done(&case) && released.is_some_and(|repair| !repair.osds.is_empty()) {
+                ports.lock_cluster().technician_swaps_part(case);
+            }
             // The simulated node has no shell, so the demo runs the printed commands. It may see a step once more.
             drop(ports.lock_cluster().operator_follows_disk_step(case));
         }

@@ -117,6 +117,32 @@ async fn sensors_are_judged_by_their_states_and_named_as_in_the_parts_list() {
     assert_eq!(present.map(|part| part.name.as_str()).collect::<BTreeSet<_>>(), listed);
 }
 
+/// Reads the recordings whose names begin with `variety`.
+async fn read_variety(variety: &str, before_each_program: &str) -> PartReadings {
+    let bmc = ReplayedBmc::new();
+    for kind in ["definitions", "readings"] {
+        let recording = fs::read_to_string(bmc.dir.path().join(format!("{variety}-{kind}.txt"))).expect("a recording");
+        bmc.edit_file(&format!("sensor-{kind}.txt"), |_| recording);
+    }
+    bmc.edit_file("instead", |_| before_each_program.to_owned());
+    bmc.read_summary().await.expect("readings")
+}
+
+#[tokio::test]
+async fn a_fan_on_another_lun_is_unknown_and_no_empty_slot() {
+    let unread = |name| (name, Unknown, "not read: it is on LUN 1 of controller 20h");
+    assert_eq!(list_parts_not_good(&read_variety("two-luns", "").await), ["FAN3", "FAN4"].map(unread));
+}
+
+#[tokio::test]
+async fn definitions_that_break_off_leave_the_earlier_sensors_watched_and_name_the_later_ones() {
+    let break_off = "case $* in *--verbose*) cat sensor-definitions.txt; exit 1 ;; esac";
+    let readings = read_variety("partial", break_off).await;
+    let states: Vec<_> = readings.parts.iter().map(|part| (part.name.as_str(), part.health)).collect();
+    assert_eq!(states[..4], [("FAN1", Good), ("FAN2", Unknown), ("FAN3", Unknown), ("FAN4", Good)]);
+    assert_eq!(states[5..7], [("PS1 Status", Unknown), ("PS2 Status", Unknown)]);
+}
+
 #[tokio::test]
 async fn sensors_with_one_name_stay_apart_in_readings_and_in_the_log() {
     let bmc = ReplayedBmc::new();

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from helper_member import FAILED, USAGE, Member, check, equal
 
-PORT = {"device/id": "", "speed": "10000", "bonding_slave/ad_aggregator_id": "1"}
+PORT = {"device/id": "", "speed": "10000", "bonding_slave/ad_aggregator_id": "1", "bonding_slave/mii_status": "up"}
 INTERFACES = {
     "nic0": PORT, "nic1": PORT,
     "virtio0": {"device/id": "", "speed": "-1"},
@@ -42,6 +42,18 @@ def links(new: Callable[[], Member]) -> None:
     equal("a slow port, and one in another aggregator", read(),
           healthy | {"speeds_mbit": {"nic0": 1000, "nic1": 10000}, "bonds": {"bond0": ["nic0"]}})
 
+    # Outside LACP, the kernel leaves the bond's aggregator empty, and prints N/A for that of each port.
+    write({"bond0/bonding/ad_aggregator": "", "nic0/speed": "10000"})
+    write({f"{port}/bonding_slave/ad_aggregator_id": "N/A" for port in ("nic0", "nic1")})
+    equal("an active-backup bond", read(), healthy)
+    write({"nic1/bonding_slave/mii_status": "down"})
+    equal("a port that its bond has given up", read(), healthy | {"bonds": {"bond0": ["nic0"]}})
+
     write({"nic0/carrier": "0", "nic1/carrier": "0"})
     equal("a guest gives its bridge no link", read(),
           healthy | {"bridges": [], "ports": ["virtio0"], "speeds_mbit": {}, "bonds": {"bond0": []}})
+
+    (member.root / "run/openvswitch").mkdir(parents=True)
+    (member.root / "run/openvswitch/db.sock").touch()
+    member.tool("ovs-vsctl", "#!/bin/sh\necho 'ovs-vsctl: database connection failed (Connection refused)' >&2\nexit 1\n")
+    check("a silent Open vSwitch is no answer", member, "links", FAILED, says="cannot be read", logs=False)

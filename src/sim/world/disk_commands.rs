@@ -98,12 +98,22 @@ impl SimCluster {
         let mut lines = step.commands();
         for line in &mut lines {
             if line.contains("NEW_DISK") {
-                self.add_disk(&case.node, &format!("SPARE-{}", case.id), "/dev/sdy");
-                *line = line.replace("NEW_DISK-part", "/dev/sdy").replace("NEW_DISK", "/dev/sdy");
+                let path = self.find_or_add_new_disk(&case.node);
+                *line = line.replace("NEW_DISK-part", &path).replace("NEW_DISK", &path);
             }
             self.run_disk_commands(&case.node, line)?;
         }
         Ok(lines)
+    }
+
+    /// Returns the disk's path.
+    fn find_or_add_new_disk(&mut self, node: &NodeName) -> String {
+        let mut disks = self.machines.get(node).into_iter().flat_map(|machine| machine.os_inventory.parts.values());
+        let new = disks.find(|disk| disk.serial.as_ref().is_some_and(|serial| serial.ends_with("-NEW")));
+        new.and_then(|disk| disk.path.clone()).unwrap_or_else(|| {
+            self.add_disk(node, "SPARE-NEW", "/dev/sdy");
+            "/dev/sdy".to_owned()
+        })
     }
 
     /// A technician replaces what the case's job sheet names.
@@ -126,11 +136,15 @@ impl SimCluster {
         }
     }
 
-    /// A technician takes a disk out, if it is still there, and puts an empty one in.
+    /// A technician takes a disk out, if it is still there, and puts an empty one in. A second call does nothing.
     ///
     /// # Panics
     /// An OSD runs on the disk, or a pool uses it.
     fn technician_swaps_disk(&mut self, node: &NodeName, serial: &str) {
+        let new_serial = format!("{serial}-NEW");
+        if self.find_disk(node, &new_serial).is_some() {
+            return;
+        }
         let old = self.find_disk(node, serial).cloned().unwrap_or_default();
         let osds = old.osds.iter().filter_map(|id| self.ceph.as_ref()?.osds.get(id));
         let pools = self.machines.get(node).into_iter().flat_map(|machine| machine.disk_health.zfs_pools.values());
@@ -139,6 +153,6 @@ impl SimCluster {
         self.panic_if_safety_violated(is_in_use, || format!("disk {serial} of {node} is pulled while it is in use"));
 
         self.disk_vanishes(node, serial);
-        self.add_disk(node, &format!("{serial}-NEW"), old.path.as_deref().unwrap_or("/dev/sdz"));
+        self.add_disk(node, &new_serial, old.path.as_deref().unwrap_or("/dev/sdz"));
     }
 }

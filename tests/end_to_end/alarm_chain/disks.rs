@@ -46,6 +46,7 @@ async fn long_an_osds_disk_is_changed_in_place_and_a_mirror_waits_for_a_person()
     assert_eq!(waits["phase"]["phase"], "preparing", "{waits}");
 
     // Pull the disk only when Ceph does not need it; the simulated cluster panics otherwise.
+    chain.site.world.lock().expect("unhurt").set_osd_failed(osd, true);
     let pull =
         async || chain.site.api_get(&format!("/api/v1/cases/{two}")).await.map(|view| view["safe_to_pull"].clone());
     let yes = |pull: &Option<Value>| pull.as_ref().is_some_and(|pull| !pull["Ok"].is_null());

@@ -70,7 +70,9 @@ impl AlarmChain {
         for (name, text) in shipped_policies() {
             let mut text = adapt_policy_for_test(&text);
             // The inventory is read only once a minute, so keep that proof only in the policy whose test is about it.
-            if name != "psu.yaml" {
+            if name == "psu.yaml" {
+                text = text.replace("action: in_place", "action: drain");
+            } else {
                 text = text.replace(", inventory]", "]");
             }
             site.write_file(&format!("policies/{name}"), &text);

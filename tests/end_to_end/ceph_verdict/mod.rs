@@ -5,6 +5,7 @@
 //! because it takes half a minute to start, and each leaves it healthy.
 
 mod dead_osds;
+mod disk_replacement;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -58,9 +59,16 @@ async fn long_the_helper_gives_the_same_verdicts_as_the_client() {
 
 impl CephVerdictFixture {
     async fn start() -> Self {
-        let lab = spawn_blocking(|| LabEnvironment::start("ceph-lab", &["--host-prefix", "pve"])).await;
-        let ceph = lab.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
-        let world = SimCluster::builder(3).with_vm(101, "pve1").with_vm(201, "pve2").with_vm(301, "pve3").with_ceph(2);
+        Self::with_osds_per_host(2).await
+    }
+
+    async fn with_osds_per_host(count: u32) -> Self {
+        let start_lab =
+            move || LabEnvironment::start("ceph-lab", &["--host-prefix", "pve", "--osds-per-host", &count.to_string()]);
+        let ceph =
+            spawn_blocking(start_lab).await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
+        let world =
+            SimCluster::builder(3).with_vm(101, "pve1").with_vm(201, "pve2").with_vm(301, "pve3").with_ceph(count);
         let site = TestSite::new(world.starting_at(pitlane::model::time::Time::now()).build(), 3.0).await;
         site.write_file("policies/manual.yaml", MANUAL_POLICY);
         Self { site, ceph, helpers: None }

@@ -24,27 +24,29 @@ case "$*" in *--sdr-cache-directory*) while [ -e "$PITLANE_HAND_ROOT/slow" ]; do
 read -r address user password <"$PITLANE_HAND_ROOT/dev/ipmi0"
 exec "/usr/sbin/${0##*/}" -D LAN_2_0 -W opensesspriv -l user -h "$address" -u "$user" -p "$password" "$@""#;
 /// A case reads the parts list at most once a minute.
-const CASE_STEP_TIMEOUT: Duration = Duration::from_secs(240);
+pub(super) const CASE_STEP_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// pve1 has a quick BMC, pve2 has none, and that of pve3 lists no sensors until it is released.
-struct InBandSite {
-    monitored: MonitoredSite,
+pub(super) struct InBandSite {
+    pub monitored: MonitoredSite,
     helpers: HelperLabs,
-    quick_bmc: LabEnvironment,
+    pub quick_bmc: LabEnvironment,
     _slow_bmc: LabEnvironment,
 }
 
 impl InBandSite {
     /// pitlane is not started yet.
-    async fn new(poll_every: Duration) -> Self {
+    pub(super) async fn new(poll_every: Duration) -> Self {
         let world = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").build();
         let site = TestSite::new(world, 1.0).await;
         copy_shipped_policies(&site);
-        let mut policy = fs::read_to_string(site.path("policies/fan.yaml")).expect("it was just copied");
-        for key in ["steady_for: ", "within: ", "soak: "] {
-            replace_setting(&mut policy, key, &format!("{key}3s"));
+        for file in ["policies/fan.yaml", "policies/psu.yaml"] {
+            let mut policy = fs::read_to_string(site.path(file)).expect("it was just copied");
+            for key in ["steady_for: ", "within: ", "soak: "] {
+                replace_setting(&mut policy, key, &format!("{key}3s"));
+            }
+            site.write_file(file, &policy);
         }
-        site.write_file("policies/fan.yaml", &policy);
 
         let helpers = HelperLabs::start(&site, &["pve1", "pve2", "pve3"], None);
         for program in ["ipmi-sensors", "ipmi-raw", "ipmi-sel", "ipmi-fru", "bmc-info"] {
@@ -66,13 +68,13 @@ impl InBandSite {
         Self { monitored: MonitoredSite { site, poll_every }, helpers, quick_bmc, _slow_bmc }
     }
 
-    async fn start_service(&mut self) {
+    pub(super) async fn start_service(&mut self) {
         let started = Time::now();
         self.monitored.site.start_service().await;
         self.monitored.wait_for_poll_after(started).await;
     }
 
-    fn release_slow_bmc(&self) {
+    pub(super) fn release_slow_bmc(&self) {
         fs::remove_file(self.monitored.site.path("root-pve3/slow")).expect("our own directory");
     }
 
@@ -119,7 +121,7 @@ async fn a_dead_fan_becomes_a_drain_a_ticket_and_a_verified_repair_without_any_b
     site.wait_until("the ticket is open", CASE_STEP_TIMEOUT, async || site.work_orders(), |all| all.len() == 1).await;
     let query = "SELECT doc FROM work_orders";
     let ticket: String = in_band.monitored.open_store().query_row(query, [], |row| row.get(0)).expect("a query");
-    assert!(ticket.contains("Model: Lab Board\\nSerial number, as its BMC reports it: SER-BOARD-1"), "{ticket}");
+    assert!(ticket.contains("Serial number, as its BMC reports it: SER-BOARD-1\\nModel: Lab Board"), "{ticket}");
 
     in_band.release_slow_bmc();
     in_band.wait_for_hardware("pve3", "the slow BMC is read", |view| view.health == PartHealth::Good).await;

@@ -6,6 +6,7 @@ mod fan_story;
 pub mod in_band;
 mod ipmi;
 mod ipmi_adapter;
+mod power_supply;
 mod redfish;
 
 use std::fs;

@@ -4,6 +4,7 @@ use pitlane::model::ids::GuestId;
 
 use super::homelab::{Equipment, Homelab};
 use super::table::check_rows;
+use crate::end_to_end::site::{EVENT_TIMEOUT, free_port};
 
 const QUESTION: &str = "Drain pve3? [y/N]";
 
@@ -104,4 +105,30 @@ async fn a_no_names_the_case_that_was_open_before() {
     let mut drain = lab.start_at_terminal("drain pve3");
     drain.answer(QUESTION, "n").await;
     drain.wait_for_end().await.assert_ends(3, &["stays open", "pitlane cancel pve3"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run first_week"]
+async fn a_drain_at_a_terminal_sends_a_ticket_only_after_a_yes_and_a_script_always_does() {
+    check_rows([(Some(""), false), (Some("y"), true), (None, true)], async |(reply, is_sent)| {
+        let mut lab = Homelab::new(Equipment::Plain).await;
+        // Nothing listens there, so a ticket stays owed.
+        let smtp =
+            format!("host: 127.0.0.1, port: {}, tls: none, from: a@example.org, to: [b@example.org]", free_port());
+        lab.add_to_config(&format!("tickets: {{kind: mail, smtp: {{{smtp}}}}}\n"));
+        lab.start_service().await;
+
+        if let Some(reply) = reply {
+            let mut drain = lab.start_at_terminal("drain pve3");
+            drain.answer(QUESTION, "y").await;
+            drain.answer("Send the technician a ticket when the node is empty? [y/N]", reply).await;
+            drain.wait_for("Safe to power off").await;
+        } else {
+            lab.run_ok("drain pve3 --yes").await;
+            lab.wait_for_phase("handed-over").await;
+        }
+        let has_ticket = async || !lab.read_json("show pve3").await["case"]["owed"]["work_order"].is_null();
+        lab.site.wait_until("the ticket is as asked", EVENT_TIMEOUT, has_ticket, |has| *has == is_sent).await;
+    })
+    .await;
 }
