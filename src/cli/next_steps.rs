@@ -1,9 +1,10 @@
 //! Says how a case stands and which command comes next. Every command that changes or follows a case ends with this.
 
 use pitlane_model::api::views::CaseView;
-use pitlane_model::case::{Case, CaseEnding, Handover, InPlaceKind, Phase};
+use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
 use pitlane_model::guest_watch::{MoveSummary, MovedGuest};
 use pitlane_model::ids::GuestId;
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::node_state::OperatorNeed;

@@ -283,6 +283,7 @@ mod tests {
         let names = line.expect("the list").trim_end_matches("]}").split(", ");
         let names = names.map(|name| match name {
             "schedule" => "drain",
+            "approve-in-place" => "approve",
             "abort" | "retire" => "cancel",
             "round" => "update",
             same => same,

@@ -55,18 +55,18 @@ impl DemoActors {
     ) -> anyhow::Result<()> {
         let is_done =
             |case: &&Case| matches!(case.phase, Phase::HandedOver { claim: Some(_), .. } | Phase::Proving { .. });
-        for case in &snapshot.state.cases {
-            let released = case.in_place.as_ref().filter(|repair| repair.osds == repair.destroyed_osds);
-            if is_done(&case) && released.is_some_and(|repair| !repair.osds.is_empty()) {
-                ports.lock_cluster().technician_swaps_part(case);
-            }
+        for case in snapshot.state.cases.iter().filter(|case| !is_done(case)) {
             // The simulated node has no shell, so the demo runs the printed commands. It may see a step once more.
             drop(ports.lock_cluster().operator_follows_disk_step(case));
         }
         for case in snapshot.state.cases.iter().filter(is_done) {
             for (fault, starts_at) in firing_faults_with_start_times(snapshot, &case.node) {
                 // A part without a simulated sensor is one whose alert the user sends and resolves.
-                if ports.lock_cluster().sensors.contains_key(&fault) {
+                let sensor = ports.lock_cluster().sensors.get(&fault).copied();
+                if sensor == Some(SimSensorState::Bad) {
+                    ports.lock_cluster().people_finish_disk_replacement(case);
+                }
+                if sensor.is_some() {
                     set_part_broken(&mut ports.lock_cluster(), &fault, false);
                     let now = ports.lock_cluster().now;
                     self.send_alert(&fault, starts_at, Some(now)).await?;

@@ -30,6 +30,7 @@ pub mod harm;
 pub mod helper_job;
 pub mod ids;
 pub mod in_band;
+pub mod in_place_kind;
 pub mod job_note;
 pub mod journal;
 pub mod json;

@@ -141,6 +141,9 @@ async fn definitions_that_break_off_leave_the_earlier_sensors_watched_and_name_t
     let states: Vec<_> = readings.parts.iter().map(|part| (part.name.as_str(), part.health)).collect();
     assert_eq!(states[..4], [("FAN1", Good), ("FAN2", Unknown), ("FAN3", Unknown), ("FAN4", Good)]);
     assert_eq!(states[5..7], [("PS1 Status", Unknown), ("PS2 Status", Unknown)]);
+
+    let without_any = read_variety("partial", "case $* in *--verbose*) exit 1 ;; esac").await;
+    assert_eq!((without_any.parts[0].name.as_str(), without_any.parts[0].health), ("FAN1", Good));
 }
 
 #[tokio::test]

@@ -44,12 +44,13 @@ fn render_requests(code: &str) -> String {
     let (body, _) = function.split_once("\n    }\n").expect("the function ends");
     let arm = compile(r"(?s)(.*?)=> (?:\{\s*)?Self::(\w+)");
     let request = compile(r"RequestKind::(\w+)(?:\(\w+::(\w+)| \{ (\w+): true)?");
+    let word_start = compile(r"\B[A-Z]");
     let mut rows = BTreeSet::new();
     for groups in arm.captures_iter(body) {
         let role = lowest_role(&groups[2]);
         for names in request.captures_iter(&groups[1]) {
             let verb = names.get(2).map(|verb| format!(" {}", verb.as_str())).unwrap_or_default();
-            let ask = format!("{}{verb}", &names[1]).to_lowercase();
+            let ask = format!("{}{verb}", word_start.replace_all(&names[1], "-$0")).to_lowercase();
             let option = names.get(3).map(|field| format!(" with `{}`", field.as_str())).unwrap_or_default();
             rows.insert(format!("| `{ask}`{option} | {role} |\n"));
         }

@@ -12,7 +12,7 @@ const PLAIN_TEXTS: [&str; 11] = [
     "src/cli/files.rs",
     "notices",
     "src/decide/features/cases/effects/holds/work_order",
-    "src/decide/features/cases/in_place.rs",
+    "src/decide/features/cases/in_place/mod.rs",
     "src/decide/features/recovery/printed/disk_report.rs",
     "src/decide/features/recovery/failback/events.rs",
     "src/decide/features/recovery/readiness/red_cards.rs",

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, Handover, InPlaceKind, InPlaceRepair, Phase};
+use pitlane_model::case::{Case, Handover, InPlaceRepair, Phase};
 use pitlane_model::fault::FaultKey;
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::part_place::PartPlace;
 use pitlane_model::rules::FaultResponse;
 use pitlane_model::wait::{DiskWait, Wait};

@@ -1,8 +1,9 @@
 //! Which member of a ZFS mirror or raidz a fault is about, and whether its pool can do without it.
 
-use pitlane_model::case::{Case, ChangedPart, InPlaceKind};
+use pitlane_model::case::{Case, ChangedPart};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::monitor::pool::{MemberState, PoolMember};
 use pitlane_model::monitor::reading::{MonitorSource, PartReading};
 use pitlane_model::part_place::PartPlace;
@@ -25,9 +26,10 @@ pub(crate) fn find_faulty_member(fault: &FaultKey, case: &Case, view: &DecisionV
     let members = pools.iter().flat_map(|pool| pool.members.iter().map(move |member| (pool, member)));
     let (pool, member) = only_item(members.filter(|(_, member)| member.serial.as_deref() == Some(serial)))?;
     let recorded = case.parts.place_of(fault);
-    let place = match recorded.serial.as_deref() == Some(serial) {
-        true => recorded,
-        false => PartPlace { serial: Some(serial.to_owned()), ..PartPlace::default() },
+    let place = if recorded.serial.as_deref() == Some(serial) {
+        recorded
+    } else {
+        PartPlace { serial: Some(serial.to_owned()), ..PartPlace::default() }
     };
     Some(ChangedPart {
         name: member.path.clone(),

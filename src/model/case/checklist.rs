@@ -1,7 +1,8 @@
 //! The steps of a technician's work. The job sheet and the ticket show the same ones.
 
-use super::{Case, Handover, InPlaceKind, Phase, fill_work_order_text};
+use super::{Case, Handover, Phase, fill_work_order_text};
 use crate::fault::recurring::RecurringFault;
+use crate::in_place_kind::InPlaceKind;
 use crate::machines::MachineDetails;
 use crate::rules::{Policy, is_serial_number_step};
 use crate::text::words::to_sentence;

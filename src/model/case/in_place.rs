@@ -1,12 +1,12 @@
 //! A repair in place: a part is replaced while its node runs its guests.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use super::{Case, Handover, Phase};
 use crate::ids::OsdId;
+use crate::in_place_kind::InPlaceKind;
 use crate::text::words::{format_list, format_osd_ids};
 use crate::time::Time;
 
@@ -37,17 +37,6 @@ pub struct InPlaceRepair {
     pub is_unplanned: bool,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum InPlaceKind {
-    #[default]
-    Disk,
-    PowerSupply,
-    Fan,
-    /// Only in a repair that is unplanned.
-    Other,
-}
-
 /// A power supply, a fan, or a member of a ZFS pool.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangedPart {
@@ -60,41 +49,6 @@ pub struct ChangedPart {
     /// The pool of a member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<String>,
-}
-
-impl InPlaceKind {
-    /// The kind of a fault's part, if a server has several that stand in for each other: power supplies and fans.
-    pub fn of_redundant_part(fault_class: &str) -> Option<Self> {
-        match fault_class {
-            "psu" | "power" => Some(Self::PowerSupply),
-            "fan" => Some(Self::Fan),
-            _ => None,
-        }
-    }
-
-    /// What a policy with `action: in_place` replaces. A class that a site has named itself is taken for disks.
-    pub fn of_class(fault_class: &str) -> Self {
-        Self::of_redundant_part(fault_class).unwrap_or_default()
-    }
-
-    pub fn is_disk(&self) -> bool {
-        *self == Self::Disk
-    }
-
-    pub fn is_redundant_part(self) -> bool {
-        matches!(self, Self::PowerSupply | Self::Fan)
-    }
-}
-
-impl fmt::Display for InPlaceKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(match self {
-            Self::Disk => "disk",
-            Self::PowerSupply => "power supply",
-            Self::Fan => "fan",
-            Self::Other => "part",
-        })
-    }
 }
 
 impl InPlaceRepair {

@@ -23,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use conversation::{ConversationState, OpenMessage, SheetLink};
 pub use ending::CaseEnding;
 pub use guest_choices::{GuestChoices, MovedContainer, MovedContainerState};
-pub use in_place::{ChangedPart, InPlaceKind, InPlaceRepair};
+pub use in_place::{ChangedPart, InPlaceRepair};
 use parts::CaseHardware;
 pub use phase_name::PhaseName;
 use rounds::{NodeWork, WorkStage};

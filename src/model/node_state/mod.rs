@@ -14,8 +14,9 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::assessment::NextActor;
 use crate::case::schedule::acting_cases_by_node;
-use crate::case::{Case, InPlaceKind, Phase};
+use crate::case::{Case, Phase};
 use crate::ids::{CaseId, GuestId, NodeName};
+use crate::in_place_kind::InPlaceKind;
 use crate::need::PagedNeed;
 use crate::turn_snapshot::TurnSnapshot;
 use crate::wait::NodeOutCause;

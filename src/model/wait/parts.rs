@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::reason::{CaseArgument, Reason};
-use crate::case::InPlaceKind;
 use crate::ids::NodeName;
+use crate::in_place_kind::InPlaceKind;
 use crate::message::{Message, message};
 
 /// A reason to wait that concerns a part which others must stand in for.

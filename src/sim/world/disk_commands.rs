@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, InPlaceKind};
+use pitlane_model::case::Case;
 use pitlane_model::ids::{NodeName, OsdId};
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::monitor::pool::split_partition;
 use pitlane_model::monitor::reading::PartHealth;
 use pitlane_model::observed::{PartKey, PartKind};
@@ -106,6 +107,19 @@ impl SimCluster {
         Ok(lines)
     }
 
+    /// Does at once whatever is left of the replacement of an OSD's disk.
+    pub fn people_finish_disk_replacement(&mut self, case: &Case) {
+        let Some(repair) = case.in_place.as_ref().filter(|repair| !repair.osds.is_empty()) else { return };
+        for id in &repair.osds {
+            self.human_marks_osd_out(*id);
+            self.set_osd_failed(*id, true);
+            self.destroy_osd(&case.node, *id);
+        }
+        self.technician_swaps_part(case);
+        let path = self.find_or_add_new_disk(&case.node);
+        self.create_osd(&case.node, &path);
+    }
+
     /// Returns the disk's path.
     fn find_or_add_new_disk(&mut self, node: &NodeName) -> String {
         let mut disks = self.machines.get(node).into_iter().flat_map(|machine| machine.os_inventory.parts.values());
@@ -136,15 +150,11 @@ impl SimCluster {
         }
     }
 
-    /// A technician takes a disk out, if it is still there, and puts an empty one in. A second call does nothing.
+    /// A technician takes a disk out, if it is still there, and puts an empty one in.
     ///
     /// # Panics
     /// An OSD runs on the disk, or a pool uses it.
     fn technician_swaps_disk(&mut self, node: &NodeName, serial: &str) {
-        let new_serial = format!("{serial}-NEW");
-        if self.find_disk(node, &new_serial).is_some() {
-            return;
-        }
         let old = self.find_disk(node, serial).cloned().unwrap_or_default();
         let osds = old.osds.iter().filter_map(|id| self.ceph.as_ref()?.osds.get(id));
         let pools = self.machines.get(node).into_iter().flat_map(|machine| machine.disk_health.zfs_pools.values());
@@ -153,6 +163,6 @@ impl SimCluster {
         self.panic_if_safety_violated(is_in_use, || format!("disk {serial} of {node} is pulled while it is in use"));
 
         self.disk_vanishes(node, serial);
-        self.add_disk(node, &new_serial, old.path.as_deref().unwrap_or("/dev/sdz"));
+        self.add_disk(node, &format!("{serial}-NEW"), old.path.as_deref().unwrap_or("/dev/sdz"));
     }
 }

@@ -4,7 +4,8 @@
 use maud::{Html, html};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::time_box::TimeBox;
-use pitlane_model::case::{Case, ClaimSource, DoneClaim, InPlaceKind, Phase, Worker};
+use pitlane_model::case::{Case, ClaimSource, DoneClaim, Phase, Worker};
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::message::Message;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::roles::AccessRight;

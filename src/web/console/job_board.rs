@@ -2,8 +2,9 @@
 
 use maud::{Html, html};
 use pitlane_model::api::views::{CaseView, JournalLine};
-use pitlane_model::case::{Case, CaseEnding, Handover, InPlaceKind, Phase};
+use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
 use pitlane_model::ids::NodeName;
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::journal::{JournalEvent, RepairEvent};
 use pitlane_model::message::Message;
 use pitlane_model::observed::ClusterSnapshot;

@@ -54,6 +54,7 @@ impl CephVerdictFixture {
 
     fn write_stand_ins(&self) {
         let lab = format!("{}/tests/lab/ceph-lab --dir {}", env!("CARGO_MANIFEST_DIR"), self.ceph.work_dir().display());
+        fs::create_dir_all(self.site.path("bin")).expect("our own directory");
         write_script(&self.site.path("bin/systemctl"), &format!("exec {lab} $1-daemon osd.${{2#ceph-osd@}}"));
         let pveceph = format!(
             "case $* in\n'osd create /dev/sdb') exec {lab} create-osd osd.0 ;;\n*) exec {lab} $2-$1 osd.$3 ;;\nesac"
@@ -99,7 +100,8 @@ impl CephVerdictFixture {
     }
 
     async fn swap_disk_and_finish(&self) {
-        let (site, node) = (&self.site, NodeName::from("pve1"));
+        let site = &self.site;
+        let node = NodeName::from("pve1");
         let is_free = |case: &Value| case["safe_to_pull"]["Ok"].is_string() && site.work_orders().len() == 1;
         site.wait_until("the technician is called", LONG_TIMEOUT, async || self.read_case().await, is_free).await;
         assert_eq!(self.host_flags(), json!({"pve1": ["noout"]}));

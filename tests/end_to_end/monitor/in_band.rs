@@ -121,7 +121,10 @@ async fn a_dead_fan_becomes_a_drain_a_ticket_and_a_verified_repair_without_any_b
     site.wait_until("the ticket is open", CASE_STEP_TIMEOUT, async || site.work_orders(), |all| all.len() == 1).await;
     let query = "SELECT doc FROM work_orders";
     let ticket: String = in_band.monitored.open_store().query_row(query, [], |row| row.get(0)).expect("a query");
-    assert!(ticket.contains("Serial number, as its BMC reports it: SER-BOARD-1\\nModel: Lab Board"), "{ticket}");
+    assert!(
+        ticket.contains("Serial number, as its BMC reports it: SER-BOARD-1\\nServer: pve1\\nModel: Lab Board"),
+        "{ticket}"
+    );
 
     in_band.release_slow_bmc();
     in_band.wait_for_hardware("pve3", "the slow BMC is read", |view| view.health == PartHealth::Good).await;

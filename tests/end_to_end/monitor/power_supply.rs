@@ -94,7 +94,7 @@ fn add_mail_to_config(site: &TestSite, relay: &LabEnvironment) {
     site.write_file(
         "pitlane.yaml",
         &format!(
-            "{config}tickets: {{kind: mail, smtp: {{{smtp}, to: [hands@lab.example]}}}}\n\
+            "{config}name: lab\ntickets: {{kind: mail, smtp: {{{smtp}, to: [hands@lab.example]}}}}\n\
              notify: {{channels: {{mail: {{smtp: {{{smtp}, to: [ops@lab.example]}}}}}}, page: [mail], tell: [mail]}}\n"
         ),
     );

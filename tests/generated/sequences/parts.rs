@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use pitlane_model::case::{Case, InPlaceKind};
+use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::observed::PartKind;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::Wait;

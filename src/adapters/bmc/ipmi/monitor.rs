@@ -9,6 +9,7 @@ use pitlane_model::monitor::event_log::{LogEvent, LogPage, LogPosition};
 use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading, PartReadings};
 use pitlane_model::on_off::OnOff;
 
+use super::parse::no_sensors_error;
 use super::sel_cursor::SelCursor;
 use super::sel_records::{self, SelOverview, SelRecord};
 use super::sensors::SensorDirectory;
@@ -65,7 +66,10 @@ impl IpmiClient {
         let mut parts = match self.cached_sensors().map(|sensors| sensors.parse_readings(&output)) {
             Some(Ok(parts)) => parts,
             // The sensors may have changed with the hardware or the firmware.
-            _ => self.read_sensor_directory().await?.parse_readings(&output)?,
+            _ => match self.read_sensor_directory().await? {
+                Some(sensors) => sensors.parse_readings(&output)?,
+                None => SensorDirectory::without_definitions().parse_readings(&output)?,
+            },
         };
         if self.is_off_or_starting(&parts).await {
             for part in parts.iter_mut().filter(|part| is_suspect_while_off(part)) {
@@ -99,7 +103,7 @@ impl IpmiClient {
         let records = cursor.select_new_records(self.read_records_from_cursor(&cursor, &log).await?);
         let sensors = match self.cached_sensors() {
             Some(sensors) => sensors,
-            None => self.read_sensor_directory().await?,
+            None => self.read_sensor_directory().await?.ok_or_else(no_sensors_error)?,
         };
         let mut page = cursor.read_page(&log, &records, &sensors);
         if page.events.iter().any(is_fan_fault) && self.is_server_off().await {
@@ -132,17 +136,22 @@ impl IpmiClient {
         self.monitor_cache.lock_ignoring_poison().sensors.clone()
     }
 
-    async fn read_sensor_directory(&self) -> Result<Arc<SensorDirectory>, BmcError> {
+    /// `None` if FreeIPMI gives up before it has printed a definition.
+    async fn read_sensor_directory(&self) -> Result<Option<Arc<SensorDirectory>>, BmcError> {
         let output = self.run_with_sdr_cache(SENSOR_DEFINITIONS).await?;
         // A failure with a message, such as a timeout, may pass. FreeIPMI ends in silence at a sensor that it never gets past.
-        let has_given_up = output.rc != 0 && output.stderr.trim().is_empty() && !output.stdout.is_empty();
+        let has_given_up = output.rc != 0 && output.stderr.trim().is_empty();
+        if has_given_up && output.stdout.is_empty() {
+            return Ok(None);
+        }
+
         let sensors = Arc::new(if has_given_up {
             SensorDirectory::from_partial_verbose_output(&output.stdout)?
         } else {
             SensorDirectory::from_verbose_output(&stdout_if_successful("ipmi-sensors --verbose", output)?)?
         });
         self.monitor_cache.lock_ignoring_poison().sensors = Some(sensors.clone());
-        Ok(sensors)
+        Ok(Some(sensors))
     }
 
     async fn read_log_overview(&self, known: Option<&SelRecord>) -> Result<SelOverview, BmcError> {

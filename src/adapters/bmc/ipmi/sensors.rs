@@ -88,6 +88,10 @@ impl SensorDirectory {
         Ok(Self { is_partial: true, ..Self::from_verbose_output(text)? })
     }
 
+    pub(super) fn without_definitions() -> Self {
+        Self { sensors: BTreeMap::new(), is_partial: true }
+    }
+
     pub(super) fn find_part_name(&self, address: SensorAddress, class: PartClass) -> Option<&str> {
         let matches = |sensor: &&SensorDefinition| {
             sensor.address == Some(address) && sensor.kind.is_some_and(|kind| kind.class == class)

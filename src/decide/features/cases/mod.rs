@@ -10,6 +10,7 @@ mod inventory;
 mod node_comparison;
 mod notices;
 mod phases;
+mod plan_journal;
 mod queue;
 mod schedule;
 mod stalled_waits;

@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-use pitlane_model::case::{Case, Handover, InPlaceKind, Phase, PhaseName, Worker};
+use pitlane_model::case::{Case, Handover, Phase, PhaseName, Worker};
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
 use pitlane_model::monitor::record::{NodeCondition, PartId, TrackedPart};
 use pitlane_model::observed::PartSource;

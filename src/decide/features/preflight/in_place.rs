@@ -4,9 +4,10 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, ChangedPart, InPlaceKind, InPlaceRepair};
+use pitlane_model::case::{Case, ChangedPart, InPlaceRepair};
 use pitlane_model::ceph_codes::FAILING_DISK_CODES;
 use pitlane_model::ids::OsdId;
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::observed::ShutdownState;
 use pitlane_model::plan::Plan;
 use pitlane_model::seen::{Seen, UnseenReason};

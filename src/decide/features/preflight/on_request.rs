@@ -6,9 +6,10 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::case::{Case, CaseOrigin, GuestChoices, InPlaceKind, Phase};
+use pitlane_model::case::{Case, CaseOrigin, GuestChoices, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{GuestId, NodeName, PolicyName};
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::observation::Observed;
 use pitlane_model::rules::{MANUAL_POLICY, Policy, Rules};
 use pitlane_model::state::StoredState;

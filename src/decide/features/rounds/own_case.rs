@@ -2,7 +2,8 @@
 //! abort it, or turn it into a repair if an alarm fires.
 
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::case::{CaseCancellation, CaseEnding, CaseOrigin, InPlaceKind, Phase};
+use pitlane_model::case::{CaseCancellation, CaseEnding, CaseOrigin, Phase};
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::journal::RepairEvent;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rules::{AutomationMode, FaultResponse};

@@ -4,8 +4,9 @@
 #[cfg(test)]
 mod tests;
 
-use pitlane_model::case::{Case, ChangedPart, InPlaceKind};
+use pitlane_model::case::{Case, ChangedPart};
 use pitlane_model::ids::NodeName;
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
 use pitlane_model::part_place::PartPlace;
 use pitlane_model::seen::{PortError, UnseenReason};
@@ -86,9 +87,8 @@ fn ensure_others_carry_server(
     // That the server runs proves that it does without a dead supply. One that still works may carry half of the load.
     let may_carry_load = kind == InPlaceKind::PowerSupply
         && own.iter().any(|one| is_part(one, kind) && one.health != PartHealth::Critical);
-    let speaks_against = |signal: &&&PartReading| match has_number(&signal.name) {
-        true => is_faulty(signal),
-        false => may_carry_load && signal.health != PartHealth::Good,
+    let speaks_against = |signal: &&&PartReading| {
+        if has_number(&signal.name) { is_faulty(signal) } else { may_carry_load && signal.health != PartHealth::Good }
     };
     if let Some(signal) = signals.iter().find(speaks_against) {
         return Err(needed(describe(signal)));
@@ -129,6 +129,7 @@ fn read_parts<'a>(node: &NodeName, kind: InPlaceKind, view: &DecisionView<'a>) -
     match (ensure_fresh(status, view.now), &status.failure) {
         // One missed answer withdraws the clearance, and calls nobody.
         (Ok(_), Some(why)) => Err(cannot_see_monitor(UnseenReason::Unknown(why.clone()))),
+        // If unknown, the failed read says more than its age.
         (Err(_), Some(why)) => Err(unread_wait(node, kind, why.to_string())),
         (Err(wait), None) => Err(wait),
         (Ok(_), None) => match status.readings.unread.get(&class_of(kind)) {

@@ -14,7 +14,8 @@ fn judge(kind: InPlaceKind, parts: &[(&str, PartHealth)], age_secs: u64) -> &'st
     let mut seen = observed_cluster();
     set_monitor_readings(&mut seen, MonitorSource::BmcSummary, age_secs, parts.iter().map(to_reading).collect());
 
-    let (state, rules) = (StoredState::default(), test_rules());
+    let state = StoredState::default();
+    let rules = test_rules();
     let view = DecisionView::new(&state, &seen, &rules);
     ensure_others_carry_server(&"pve2".into(), kind, parts[0].0, &view).map_or_else(|wait| wait.name(), |_| "free")
 }

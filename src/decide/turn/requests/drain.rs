@@ -1,7 +1,8 @@
 //! A request for a drain opens a case, or takes over the one that the node has.
 
-use pitlane_model::case::{Case, CaseOrigin, InPlaceKind, Phase};
+use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, NodeName, PolicyName};
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::journal::{CaseEvent, DiskEvent, JournalEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::request::{OperatorRequest, RequestKind};

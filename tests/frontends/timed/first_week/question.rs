@@ -115,7 +115,7 @@ async fn a_drain_at_a_terminal_sends_a_ticket_only_after_a_yes_and_a_script_alwa
         // Nothing listens there, so a ticket stays owed.
         let smtp =
             format!("host: 127.0.0.1, port: {}, tls: none, from: a@example.org, to: [b@example.org]", free_port());
-        lab.add_to_config(&format!("tickets: {{kind: mail, smtp: {{{smtp}}}}}\n"));
+        lab.add_to_config(&format!("name: lab\ntickets: {{kind: mail, smtp: {{{smtp}}}}}\n"));
         lab.start_service().await;
 
         if let Some(reply) = reply {

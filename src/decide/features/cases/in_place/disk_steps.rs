@@ -38,8 +38,10 @@ pub(crate) fn track_disk_steps(context: &mut CaseContext) {
 
     // There is no time limit while data moves, so it counts from the end of that.
     let is_emptying = |wait: &Option<Wait>| matches!(wait, Some(Wait::DiskStep(DiskStep::OsdsEmptying { .. })));
-    // If unknown, the step is another wait, and the limit begins.
-    let step = find_disk_step(&context.case, view).map_or_else(Some, |step| step.map(Wait::from));
+    let step = match find_disk_step(&context.case, view) {
+        Ok(step) => step.map(Wait::from),
+        Err(wait) => Some(wait),
+    };
     // If unknown, there is no time limit.
     if let Ok(policy) = view.case_policy(&context.case)
         && is_emptying(&context.case.wait)
@@ -82,7 +84,9 @@ fn find_pool_step(
 ) -> Result<Option<DiskStep>, Wait> {
     let reading = read_pool(&case.node, member, view)?;
     let Some(old) = find_old_member(reading, member) else { return Ok(None) };
-    let (node, pool, member) = (case.node.clone(), reading.name.clone(), old.name.clone());
+    let node = case.node.clone();
+    let pool = reading.name.clone();
+    let member = old.name.clone();
     if old.state != MemberState::Unused {
         // After the report, the health checks say whether the disk may stay.
         return Ok((!is_reported_done).then_some(DiskStep::TakeMemberOffline { node, pool, member }));

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, CaseOrigin, ClaimSource, DoneClaim, Handover, InPlaceKind, InPlaceRepair, Phase};
+use pitlane_model::case::{Case, CaseOrigin, ClaimSource, DoneClaim, Handover, InPlaceRepair, Phase};
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::journal::DiskEvent;
 use pitlane_model::time::{Time, time_before};
 use pitlane_model::wait::{AlarmWait, Wait};

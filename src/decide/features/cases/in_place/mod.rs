@@ -14,9 +14,10 @@ pub(super) mod offer;
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, Handover, InPlaceKind, InPlaceRepair, Phase};
+use pitlane_model::case::{Case, Handover, InPlaceRepair, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::journal::{DiskEvent, JournalEvent};
 use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::wait::{CephWait, DiskWait, Wait};

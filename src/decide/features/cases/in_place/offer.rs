@@ -1,7 +1,8 @@
 //! A power supply or a fan whose policy drains can be replaced in place instead, if the person who approves chooses that.
 
-use pitlane_model::case::{Case, InPlaceKind, InPlaceRepair, Phase};
+use pitlane_model::case::{Case, InPlaceRepair, Phase};
 use pitlane_model::ids::Person;
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::message::{Message, message};
 use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::time::Time;
@@ -10,7 +11,7 @@ use pitlane_model::wait::{CheckWait, Wait};
 use super::find_fault_that_needs_drain;
 use crate::features::case_context::CaseContext;
 use crate::features::cases::approval::approve_plan;
-use crate::features::cases::phases::journal_new_plan;
+use crate::features::cases::plan_journal::journal_new_plan;
 use crate::features::preflight::{is_only_window_closed, verdict_for_repair_in_place};
 use crate::view::DecisionView;
 
@@ -20,7 +21,7 @@ pub(crate) fn update_offer_of_repair_in_place(context: &mut CaseContext) {
         Ok((plan, _)) => plan.part_in_place,
         // If unknown, the offer stays, and is checked when it is taken.
         Err(Some(wait)) if wait.is_gap_in_readings() => return,
-        Err(_) => None,
+        Err(None | Some(_)) => None,
     };
 }
 
@@ -41,7 +42,8 @@ pub(crate) fn approve_repair_in_place(context: &mut CaseContext, by: Person, at:
         ),
     })?;
 
-    let (case_before, journal_length) = (context.case.clone(), context.journal.len());
+    let case_before = context.case.clone();
+    let journal_length = context.journal.len();
     context.case.in_place = Some(repair);
     context.case.schedule.emergency = false;
     context.case.phase = Phase::new_preparing(context.case.phase.since());

@@ -283,11 +283,12 @@ fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, W
     let now = context.view.now;
     let ticket_status = work_order_status(context);
 
-    if let Phase::HandedOver { handover: Handover::InPlace { .. }, claim: None, cancelled: None, .. } =
-        context.case.phase
-        // If unknown, a report by a person still counts.
-        && let Ok(Some(claim)) = claim_repair_by_sensor(context)
-    {
+    let is_part_handed_over = matches!(
+        context.case.phase,
+        Phase::HandedOver { handover: Handover::InPlace { .. }, claim: None, cancelled: None, .. }
+    );
+    // If unknown, a report by a person still counts.
+    if is_part_handed_over && let Ok(Some(claim)) = claim_repair_by_sensor(context) {
         return Ok(claim);
     }
 

@@ -20,7 +20,7 @@ pub(crate) use giving_back::prepare_new_drain;
 pub(crate) use health_checks::{describe_wrong_clock, failing_health_checks, proof_check_results};
 use pitlane_model::case::Phase;
 use pitlane_model::wait::Wait;
-pub(crate) use preparing::{journal_new_plan, record_health_baseline};
+pub(crate) use preparing::record_health_baseline;
 pub(crate) use proving::{note_turn_without_checks, return_to_technician, run_proving_phase};
 
 use super::effects::{restart_evacuated_guests, shut_down_guests_started_by_boot};

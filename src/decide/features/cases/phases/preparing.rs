@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::fault::Fault;
-use pitlane_model::fault::recurring::RecurringFault;
-use pitlane_model::journal::{CaseEvent, DiskEvent, DrainEvent, JournalEvent, PlanEvent};
+use pitlane_model::journal::{DiskEvent, DrainEvent, JournalEvent, PlanEvent};
 use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::proof::DrainClearance;
 use pitlane_model::rules::{AutomationMode, Policy};
@@ -29,6 +28,7 @@ use crate::features::cases::in_place::early_repair::{begin_proof_of_unplanned_re
 use crate::features::cases::in_place::offer::update_offer_of_repair_in_place;
 use crate::features::cases::inventory::{journal_parts_baseline, record_parts_baseline, wait_for_first_parts_reading};
 use crate::features::cases::node_comparison::{record_active_storages, record_description, record_guest_bridges};
+use crate::features::cases::plan_journal::journal_new_plan;
 use crate::features::cases::queue::ensure_not_held_in_queue;
 use crate::features::cases::schedule::{
     carry_over_approval, ensure_date_reached, escalate_faults_and_ensure_date_holds, record_drain_start,
@@ -40,7 +40,6 @@ use crate::features::preflight::{
     verdict_for_repair_in_place,
 };
 use crate::rules::approval::approval_from_round;
-use crate::rules::case_history::recurring_faults;
 use crate::rules::cluster_needs::find_excused_daemons;
 use crate::rules::consent::{is_reviewed_by_person, needs_consent};
 use crate::rules::drain_plan::PlanWithProblems;
@@ -240,58 +239,6 @@ fn prepare_repair_in_place(context: &mut CaseContext) -> Result<(Verdict, Plan),
         return Err(CheckWait::NotInPlaceNow { reasons: verdict.blocking_reasons() }.into());
     }
     Ok((verdict, planned?.0))
-}
-
-/// Journals the plan if it differs from the last one journaled.
-pub(crate) fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
-    let hash = plan.approval_hash();
-    let Phase::Preparing { shown, .. } = &mut context.case.phase else { return };
-    if shown.as_ref() == Some(&hash) {
-        return;
-    }
-
-    let first = shown.replace(hash.clone()).is_none();
-    if first {
-        journal_recurring_faults(context);
-    }
-
-    let moves = plan.moves.len();
-    let ha = plan.ha.len();
-    let osds: Vec<_> = plan.in_place.iter().copied().collect();
-    context.record_event(if let Some(part) = plan.part_in_place.clone() {
-        JournalEvent::Disk(DiskEvent::PartPlanned { part, hash })
-    } else if osds.is_empty() {
-        let stays = plan.stays.len();
-        let stops = Some(plan.stops.len());
-        JournalEvent::Plan(PlanEvent::Planned { moves, ha, stays, stops, hash })
-    } else {
-        JournalEvent::Disk(DiskEvent::PlannedInPlace { node: plan.node.clone(), osds: osds.clone(), hash })
-    });
-    for wait in &plan.warnings {
-        context.record_event(PlanEvent::Warned { wait: wait.clone() });
-    }
-
-    let observe = context.view.case_policy(&context.case).is_known_and("only a journal entry is missing", |policy| {
-        context.view.rules.effective_mode(policy) == AutomationMode::Observe
-    });
-    if observe {
-        context.record_event(if let Some(part) = plan.part_in_place.clone() {
-            JournalEvent::Disk(DiskEvent::WouldReplacePart { part })
-        } else if osds.is_empty() {
-            JournalEvent::Plan(PlanEvent::WouldDrain { moves, ha })
-        } else {
-            JournalEvent::Disk(DiskEvent::WouldServe { osds })
-        });
-    }
-}
-
-/// Journals the history of each part that was repaired before.
-fn journal_recurring_faults(context: &mut CaseContext) {
-    for RecurringFault { fault, times, within, cases, needs_replacement } in
-        recurring_faults(&context.case, context.view)
-    {
-        context.record_event(CaseEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement });
-    }
 }
 
 /// The approval for exactly this plan. An approval of another plan is discarded, and that is journaled.
