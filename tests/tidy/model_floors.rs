@@ -8,8 +8,8 @@ const FLOORS: [(&str, &str); 4] = [
     (
         "values",
         "as_text calendar clock console_page debian_version disk_identity flat_enum harm helper_job ids \
-         in_band json local_time locks message on_off part_identity part_place record revision roles seen serial_number \
-         text time timeline typed_time",
+         in_band in_place_kind json local_time locks message on_off part_identity part_place record revision roles \
+         seen serial_number text time timeline typed_time",
     ),
     (
         "readings and rules",

@@ -65,7 +65,7 @@ impl CephVerdictFixture {
     /// The simulated clocks run fast, so the policy does not check them.
     fn watch_disks(&self) {
         let mut policy = include_str!("../../../policies/disk.yaml").replace("time_sync, ", "");
-        for key in ["steady_for: ", "soak: "] {
+        for key in ["steady_for: ", "within: ", "soak: "] {
             replace_setting(&mut policy, key, &format!("{key}3s"));
         }
         self.site.write_file("policies/disk.yaml", &policy);

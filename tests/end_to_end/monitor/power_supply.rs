@@ -105,7 +105,7 @@ fn add_mail_to_config(site: &TestSite, relay: &LabEnvironment) {
 async fn a_supply_without_input_is_replaced_after_one_approval_and_no_guest_moves() {
     let repair = SupplyRepair::begin().await;
     let sheet = repair.wait_for_green_sheet().await;
-    assert!(sheet.contains("Only power supply PS2"), "{sheet}");
+    assert!(sheet.contains("Only PS2"), "{sheet}");
 
     repair.set_supply("2", "absent");
     repair.in_band.monitored.wait_for_poll_after(Time::now()).await;
