@@ -5,14 +5,13 @@ use regex::Regex;
 use super::{find_files, read_file, relative_path, repo_root};
 
 /// Help texts, examples, printed files, and the bodies of notices and work orders.
-const PLAIN_TEXTS: [&str; 11] = [
+const PLAIN_TEXTS: [&str; 10] = [
     "src/cli/args",
     "src/cli/complete.rs",
     "src/cli/discover.rs",
     "src/cli/files.rs",
     "notices",
     "src/decide/features/cases/effects/holds/work_order",
-    "src/decide/features/cases/in_place/mod.rs",
     "src/decide/features/recovery/printed/disk_report.rs",
     "src/decide/features/recovery/failback/events.rs",
     "src/decide/features/recovery/readiness/red_cards.rs",

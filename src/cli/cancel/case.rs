@@ -251,6 +251,7 @@ fn describe_undoing(case: &Case) -> Message {
     if !going_down.is_empty() {
         text.push(format!(" The shutdown of {} has begun, and cannot be called off.", format_guest_ids(&going_down)));
     }
+    text.extend(case.in_place.as_ref().and_then(|repair| repair.describe_steps_to_undo()).map(|it| message!(" {it}")));
     if case.active_helper_work().is_some() {
         text.push(" An installation or reboot that has begun is finished first.");
     }

@@ -79,7 +79,7 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
         abort_by: time_before(ends, back),
         done_by: with_technician.then_some(done_by),
         home: match &case.phase {
-            _ if stuck || is_proof_delayed => None,
+            _ if stuck || is_proof_delayed || case.in_place.is_some() => None,
             Phase::GivingBack { .. } => Some(time_after(now, home)),
             Phase::Proving { soaking_since, cancelled, .. } => {
                 let soak = if cancelled.is_some() { soak.min(MAX_SOAK_AFTER_ABORT) } else { soak };

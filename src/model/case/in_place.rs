@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::{Case, Handover, Phase};
 use crate::ids::OsdId;
 use crate::in_place_kind::InPlaceKind;
+use crate::message::{Message, message};
+use crate::monitor::pool::name_for_zpool;
+use crate::text::sanitize::quote_for_shell;
 use crate::text::words::{format_list, format_osd_ids};
 use crate::time::Time;
 
@@ -29,6 +32,9 @@ pub struct InPlaceRepair {
     /// Since when `osds` are out and no data moves.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data_at_rest_since: Option<Time>,
+    /// The operator may have taken steps in Ceph or ZFS.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub have_steps_begun: bool,
     /// The old disk has left the node, and a new one is listed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_swapped: bool,
@@ -59,6 +65,21 @@ impl InPlaceRepair {
     /// Whether the repair takes nothing away from the cluster. Only an OSD's disk does.
     pub fn needs_no_flag(&self) -> bool {
         !self.kind.is_disk() || self.part.is_some() || self.is_unplanned
+    }
+
+    /// What an operator who cancels may have to take back, as a sentence.
+    pub fn describe_steps_to_undo(&self) -> Option<Message> {
+        if !self.have_steps_begun || self.is_swapped {
+            return None;
+        }
+        if let Some(ChangedPart { name, pool: Some(pool), .. }) = &self.part {
+            let command = format!("zpool online {} {}", quote_for_shell(pool), quote_for_shell(name_for_zpool(name)));
+            return Some(message!("If you have taken the disk offline and want to keep it, run [$ {command}]."));
+        }
+
+        let kept: Vec<String> = self.osds.difference(&self.destroyed_osds).map(ToString::to_string).collect();
+        let command = format!("ceph osd in {}", kept.join(" "));
+        (!kept.is_empty()).then(|| message!("If you have marked the disk out and want to keep it, run [$ {command}]."))
     }
 
     /// What the technician takes out.

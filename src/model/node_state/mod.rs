@@ -19,7 +19,7 @@ use crate::ids::{CaseId, GuestId, NodeName};
 use crate::in_place_kind::InPlaceKind;
 use crate::need::PagedNeed;
 use crate::turn_snapshot::TurnSnapshot;
-use crate::wait::NodeOutCause;
+use crate::wait::{DiskStep, NodeOutCause, Wait};
 
 /// The state of one node, and who has to act on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -183,7 +183,10 @@ impl TurnSnapshot {
 }
 
 fn is_with_technician(case: &Case) -> bool {
-    matches!(case.phase, Phase::HandedOver { claim: None, .. }) && case.active_helper_work().is_none()
+    let is_data_moving = matches!(case.wait, Some(Wait::DiskStep(DiskStep::OsdsEmptying { .. })));
+    matches!(case.phase, Phase::HandedOver { claim: None, .. })
+        && case.active_helper_work().is_none()
+        && !is_data_moving
 }
 
 impl NodeCondition {

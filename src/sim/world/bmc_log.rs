@@ -32,7 +32,7 @@ impl SimCluster {
         self.add_bmc_log_entry(node, part, health, self.now)?;
         let bmc = self.find_bmc_mut(node)?;
         bmc.degraded.remove(part);
-        bmc.empty_slots.remove(part);
+        let is_new = bmc.empty_slots.remove(part);
         let (good, text) = match (health, part.kind) {
             (PartHealth::Absent, _) => {
                 bmc.parts.parts.remove(part);
@@ -50,6 +50,9 @@ impl SimCluster {
             (PartHealth::Unknown, _) => (None, "no reading"),
         };
         let listed: &mut HardwarePart = bmc.parts.parts.entry(part.clone()).or_default();
+        if is_new && part.kind == PartKind::PowerSupply {
+            listed.serial = Some(format!("{}-NEW", part.slot));
+        }
         listed.good = good;
         listed.text = text.to_owned();
         Some(())

@@ -21,7 +21,10 @@ pub(crate) fn render_print_warning(web_state: &WebState, case: &Case) -> Html {
                     (None, Some(phone)) => { "Call " b { (phone) } "." }
                     (None, None) => "Ask the operator.",
                 } }
-                p { "Safe to power off, says ______________________ at ____ : ____" }
+                p {
+                    @if case.keeps_server_running() { "Safe to take the part out" } @else { "Safe to power off" }
+                    ", says ______________________ at ____ : ____"
+                }
             }
         } }
     }

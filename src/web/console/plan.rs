@@ -47,6 +47,9 @@ fn fate_label_for_count(fate: GuestFate, count: usize) -> &'static str {
 /// Renders where each guest of the plan goes. `cluster` is the latest snapshot, which provides guest names and memory
 /// sizes.
 pub(crate) fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Html {
+    if plan.is_in_place() {
+        return html! { div.head { h2 { "The plan" } } (render_moves(plan, cluster)) };
+    }
     html! { div.head { h2 { "Where the guests go" } small { (BAR_LEGEND) } } (render_moves(plan, cluster)) }
 }
 

@@ -28,7 +28,7 @@ pub(super) async fn check_advice(
     let mut accepted = Vec::new();
     for (text, node) in current_advice(run, judged) {
         for line in list_suggested_commands(run, &text, node) {
-            if is_blocked_alternative_to_disk_change(&line, judged) {
+            if is_blocked_alternative_to_repair_in_place(run, &line, judged) {
                 continue;
             }
             let answer = match run.teller.request_for(parse_command_line(&line)?).await {
@@ -45,10 +45,15 @@ pub(super) async fn check_advice(
     Ok(accepted)
 }
 
-/// A disk's case offers a drain as a second way. That drain has a verdict of its own, whose remedies are checked too.
-fn is_blocked_alternative_to_disk_change(line: &str, judged: &BTreeMap<NodeName, VerdictWithPlan>) -> bool {
-    let drained = line.strip_prefix("pitlane drain ").and_then(|node| judged.get(&NodeName::from(node)));
-    drained.is_some_and(|judged| judged.in_place.is_some() && !judged.verdict.is_clear())
+/// A repair in place offers a drain as a second way. That drain has a verdict of its own, whose remedies are checked too.
+fn is_blocked_alternative_to_repair_in_place(
+    run: &SequenceRun,
+    line: &str,
+    judged: &BTreeMap<NodeName, VerdictWithPlan>,
+) -> bool {
+    let Some(node) = line.strip_prefix("pitlane drain ").map(NodeName::from) else { return false };
+    let is_in_place = run.turn_snapshot().state.cases.iter().any(|case| case.node == node && case.in_place.is_some());
+    is_in_place && judged.get(&node).is_some_and(|judged| !judged.verdict.is_clear())
 }
 
 /// The remedies that `show`, `check` and `update show` print, each with the node that it is about.

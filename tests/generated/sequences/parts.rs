@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, Handover, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::observed::PartKind;
@@ -103,6 +103,29 @@ pub(super) async fn follow_repairs(run: &mut SequenceRun<'_>) -> Result<(), Stri
         if case.owed.work_order.is_some() && is_free.is_some_and(|answer| answer.is_ok()) {
             run.play_line(&format!("technician swaps {} if-green", case.node)).await?;
         }
+        if matches!(case.phase, Phase::HandedOver { handover: Handover::Drained { .. } | Handover::Died { .. }, .. }) {
+            replace_bad_boot_disks(run, &case.node).await?;
+        }
+    }
+    Ok(())
+}
+
+/// In a server without guests, the technician needs no steps.
+async fn replace_bad_boot_disks(run: &mut SequenceRun<'_>, node: &NodeName) -> Result<(), String> {
+    let Some(pool) = run.world().machines[node].disk_health.zfs_pools.get("rpool").cloned() else { return Ok(()) };
+    for member in pool.members {
+        let old = run.world().find_disk(node, &member.serial).cloned().unwrap_or_default();
+        if member.state.is_in_use() && old.good != Some(false) {
+            continue;
+        }
+
+        if old.serial.is_some() {
+            run.queue_line(&format!("hardware {node} disk {} vanishes", member.serial))?;
+        }
+        let new = format!("{}X", member.serial);
+        let path = old.path.as_deref().unwrap_or("/dev/sdu");
+        run.queue_line(&format!("hardware {node} disk {new} arrives as {path}"))?;
+        run.play_line(&format!("hardware {node} zfs replaces {} by {new} in 30", member.serial)).await?;
     }
     Ok(())
 }

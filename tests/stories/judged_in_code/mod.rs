@@ -10,6 +10,7 @@ mod crash;
 mod expired_steps;
 mod first_turn;
 mod giving_back;
+mod in_place_messages;
 mod learning;
 mod makespan;
 mod pace;

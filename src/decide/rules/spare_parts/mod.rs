@@ -129,9 +129,9 @@ fn read_parts<'a>(node: &NodeName, kind: InPlaceKind, view: &DecisionView<'a>) -
     match (ensure_fresh(status, view.now), &status.failure) {
         // One missed answer withdraws the clearance, and calls nobody.
         (Ok(_), Some(why)) => Err(cannot_see_monitor(UnseenReason::Unknown(why.clone()))),
+        (Err(wait), None | Some(PortError::NotYet(_))) => Err(wait),
         // If unknown, the failed read says more than its age.
         (Err(_), Some(why)) => Err(unread_wait(node, kind, why.to_string())),
-        (Err(wait), None) => Err(wait),
         (Ok(_), None) => match status.readings.unread.get(&class_of(kind)) {
             Some(why) => Err(unread_wait(node, kind, why.clone())),
             None => Ok(&status.readings),

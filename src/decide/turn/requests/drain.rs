@@ -88,7 +88,7 @@ pub(super) fn request_drain<'a>(
                 context.case.policy = policy_of_manual_drain(&context.case, view);
                 context.record_event(CaseEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 context.record_event(DiskEvent::PersonRequiresDrain { by: request.by.clone() });
-                escalate_to_drain(context, &format!("{} needs the whole node", request.by));
+                escalate_to_drain(context);
                 Ok(Some(id))
             }
             // The running drain gets a new plan. Its flags stay set meanwhile.

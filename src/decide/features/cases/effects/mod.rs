@@ -36,6 +36,7 @@ pub(super) use holds::locate_led::{light_locate_leds, switch_off_locate_leds};
 pub(crate) use holds::silence::{
     hold_silence, leaked_silences, newest_owed_silence_step_time, observe_silence, release_silence,
 };
+pub(crate) use holds::work_order::reopen_work_order_for_whole_server;
 pub(super) use holds::work_order::{
     close_work_order, is_ticket_open_again, note_cancellation_on_work_order, open_work_order, work_order_status,
 };

@@ -22,6 +22,7 @@ use crate::view::DecisionView;
 pub(crate) fn track_disk_steps(context: &mut CaseContext) {
     let view = context.view;
     let Some(mut repair) = context.case.in_place.clone().filter(|repair| repair.kind.is_disk()) else { return };
+    repair.have_steps_begun = !repair.is_unplanned;
 
     // If unknown, a later turn records it.
     if let Ok(changes) = DiskChanges::find(&context.case, &repair, view) {

@@ -23,6 +23,7 @@ use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::wait::{CephWait, DiskWait, Wait};
 
 use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::reopen_work_order_for_whole_server;
 use crate::rules::disk_service::{find_disks_to_service, is_in_place_repair_under_way};
 use crate::rules::disks::find_faulty_disk;
 use crate::rules::spare_parts::is_another_part;
@@ -95,24 +96,21 @@ pub(crate) fn escalate_to_drain_if_required(context: &mut CaseContext) {
     };
 
     context.record_event(entry);
-    context.record_event(DiskEvent::FaultRequiresDrain { fault: fault.clone() });
+    context.record_event(DiskEvent::FaultRequiresDrain { fault });
     // A disk's policy is written for a server that stays on.
     if initial_in_place_state(policy).is_none_or(|repair| !repair.kind.is_disk()) {
         context.case.policy = policy.name.clone();
     }
-    escalate_to_drain(context, &format!("{fault} wants the whole node"));
+    escalate_to_drain(context);
 }
 
-/// Turns a repair in place into a drain, because of a request or a fault. An existing work order mentions only the
-/// part, so it is reopened.
-pub(crate) fn escalate_to_drain(context: &mut CaseContext, why: &str) {
+/// Turns a repair in place into a drain, because of a request or a fault.
+pub(crate) fn escalate_to_drain(context: &mut CaseContext) {
     context.case.in_place = None;
     // A request to let Ceph heal applied only to the disk. The drain takes the whole host down, so it needs noout.
     context.case.may_ceph_heal = false;
     context.case.phase = Phase::new_preparing(context.view.now);
-    if let Some(order) = &mut context.case.owed.work_order {
-        order.record_reopening(&format!("{why}; before you switch it off, ask: pitlane show {}", context.case.id));
-    }
+    reopen_work_order_for_whole_server(context);
 }
 
 /// Adds the node's newly failed disks to the service in progress, since the technician is already there. Ceph is then

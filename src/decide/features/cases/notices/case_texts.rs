@@ -169,7 +169,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             format!("{node}: closed, {ending}"),
             describe_closing(ending),
             match stay {
-                0 => "nothing".to_owned(),
+                0 => describe_steps_to_undo(ending, case).unwrap_or_else(|| "nothing".to_owned()),
                 1 => format!("nothing, unless you want the guest back that stays on another node; {show} names it"),
                 n => {
                     format!("nothing, unless you want the {n} guests back that stay on other nodes; {show} names them")
@@ -180,6 +180,11 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         _ => return None,
     };
     Some(text)
+}
+
+fn describe_steps_to_undo(ending: &CaseEnding, case: &Case) -> Option<String> {
+    let repair = case.in_place.as_ref().filter(|_| matches!(ending, CaseEnding::Aborted { .. }))?;
+    Some(repair.describe_steps_to_undo()?.to_string().trim_end_matches('.').to_owned())
 }
 
 /// Empty unless the technician was called back for a difference, such as a missing link.

@@ -1,6 +1,7 @@
 //! Which waits of a case become notices, how urgent they are, and what advice they give.
 
 use pitlane_model::case::{Case, Phase};
+use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::wait::{
@@ -185,6 +186,12 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
         {
             tell("waits-for-its-window", format!("{node} waits for its window"), &format!("waits: {wait}."))
         }
+        // The part's sensor is about to end the case as repaired.
+        Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons })
+            if reasons.iter().any(has_redundant_part_recovered) =>
+        {
+            return None;
+        }
         Wait::Check(CheckWait::NotInPlaceNow { .. }) => {
             let title = format!("{node}: {} fails, and cannot be replaced in place now", case.name_part_in_place()?);
             tell("may-not-leave", title, &format!("waits: {wait}."))
@@ -198,6 +205,11 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
         }
         _ => return None,
     })
+}
+
+fn has_redundant_part_recovered(reason: &Wait) -> bool {
+    let Wait::Alarm(AlarmWait::FaultNotReported { fault }) = reason else { return false };
+    InPlaceKind::of_redundant_part(&fault.class).is_some()
 }
 
 fn describe_needed_work(case: &Case) -> String {

@@ -78,6 +78,14 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
     note_new_faults_on_work_order(context)
 }
 
+/// A work order for a repair in place mentions only the part, so it is reopened at the hand-over after the drain.
+pub(crate) fn reopen_work_order_for_whole_server(context: &mut CaseContext) {
+    let check = describe_safety_check(context);
+    if let Some(order) = &mut context.case.owed.work_order {
+        order.record_reopening(&format!("the job now covers the whole server. Before you switch it off, {check}"));
+    }
+}
+
 /// Corrects the bay on the ticket. The comments are sent one by one, so that the last has the current bay.
 fn note_moved_parts_on_work_order(context: &mut CaseContext) {
     let keys = (1..).map(|number| StepKey::WorkOrder(WorkOrderStep::PartMoved(number)));
@@ -123,7 +131,7 @@ fn note_new_faults_on_work_order(context: &mut CaseContext) -> Result<(), Wait> 
     Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
 }
 
-/// Comments on the ticket that the work was cancelled, and how to confirm that nobody works on the machine. Some
+/// Comments on the ticket that the work was cancelled, and how to say that it has stopped. Some
 /// technicians read nothing but the ticket.
 pub(crate) fn note_cancellation_on_work_order(context: &mut CaseContext) -> Result<(), Wait> {
     let key = StepKey::WorkOrder(WorkOrderStep::Cancelled);
@@ -131,12 +139,14 @@ pub(crate) fn note_cancellation_on_work_order(context: &mut CaseContext) -> Resu
     if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() || context.completed_outcome(&key).is_some() {
         return Ok(());
     }
-    let text = format!(
-        "Aborted by {}: {}. When nobody works on the server any more: pitlane cancel {} --hands-off",
-        cancelled.by,
-        join_into_one_line(&cancelled.reason),
-        context.case.id
-    );
+    let reason = join_into_one_line(&cancelled.reason);
+    let reason = if reason.is_empty() { reason } else { format!(" ({reason})") };
+    let report = if context.view.rules.work_orders.has_sheet_link {
+        "say so on the job sheet".to_owned()
+    } else {
+        format!("tell the operator (the operator runs pitlane cancel {} --hands-off)", context.case.id)
+    };
+    let text = format!("STOP: the work is cancelled{reason}. Leave the server as it is, and {report}.");
     context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
     Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
 }

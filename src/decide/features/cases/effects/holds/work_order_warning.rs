@@ -58,7 +58,7 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
     let over = StepKey::WorkOrder(WorkOrderStep::WarningOver(number));
     if context.completed_outcome(&over).is_none() {
         let next = if context.case.keeps_server_running() { "go on".to_owned() } else { format!("switch {node} off") };
-        let text = format!("Over: {what}. Before you {next}, {}.", describe_safety_check(context));
+        let text = format!("This danger is over: {what}. Before you {next}, {}.", describe_safety_check(context));
         context.plan_step_if_due(&over, StepAction::Comment { text }, NEVER_AGAIN);
         return;
     }

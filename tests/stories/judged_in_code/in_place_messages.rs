@@ -1,0 +1,71 @@
+//! What the operator and the technician are sent during a repair: each gets only what they can act on.
+
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::parse_story_script;
+use pitlane_stories::story_store::story_runtime;
+
+const SCENE: &str = "nodes 3\nceph 2\nbmc\nmonitor proxmox bmc\nchannels pager ops\nshort-waits\nsoak 1m\n\
+                     vm 101 on pve2\n";
+
+struct Messages {
+    /// Each with its title and body.
+    notices: Vec<String>,
+    /// The work orders with their comments.
+    tickets: String,
+}
+
+fn play(events: &str) -> Messages {
+    let script = parse_story_script(&format!("{SCENE}{events}")).expect("a valid script");
+    story_runtime().block_on(async {
+        let mut runner = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("a scene");
+        runner.run_until(&script.until).await.expect("it is played");
+
+        let notices = runner.store.recorded_notices().into_iter();
+        let world = runner.ports.lock_cluster();
+        let orders = world.board.orders.values();
+        Messages {
+            notices: notices.map(|notice| format!("{}\n{}", notice.title, notice.body)).collect(),
+            tickets: orders.map(|order| order.asked.to_text(None) + &order.comments.join("\n")).collect(),
+        }
+    })
+}
+
+#[test]
+fn the_commands_that_undo_a_drain_go_to_the_operator_and_not_into_the_ticket() {
+    let Messages { notices, tickets } = play("at 1m ask drain pve2 yes\nuntil 10m\n");
+    assert!(notices.iter().any(|notice| notice.contains("ceph osd unset-group noout pve2")), "{notices:#?}");
+    assert!(tickets.contains("pve2") && !tickets.contains("noout") && !tickets.contains("101"), "{tickets}");
+}
+
+#[test]
+fn a_cancellation_after_a_step_in_ceph_says_how_to_take_it_back() {
+    let Messages { notices, .. } = play(
+        "at 1m hardware pve2 disk sdb fails\nafter handed-over 30s operator takes-a-step\n\
+         after handed-over 2m ask abort \"it stays\"\nafter handed-over 3m ask hands-off\nuntil 20m\n",
+    );
+    let closing = notices.iter().find(|notice| notice.starts_with("pve2: closed"));
+    assert!(closing.is_some_and(|notice| notice.contains("ceph osd in 2")), "{notices:#?}");
+}
+
+#[test]
+fn a_cancellation_tells_the_technician_to_stop() {
+    let Messages { tickets, .. } =
+        play("at 1m hardware pve2 psu PS2 critical\nafter handed-over 2m ask abort \"no spare\"\nuntil 15m\n");
+    assert!(tickets.contains("STOP: the work is cancelled (no spare)."), "{tickets}");
+}
+
+#[test]
+fn a_supply_that_is_swapped_before_the_approval_sends_no_refusal() {
+    let Messages { notices, .. } =
+        play("mode approve\nat 1m hardware pve2 psu PS2 critical\nat 10m hardware pve2 psu PS2 good\nuntil 20m\n");
+    let [request, closing] = &notices[..] else { panic!("{notices:#?}") };
+    assert!(request.contains("approve plan") && closing.contains("repaired"), "{notices:#?}");
+}
+
+#[test]
+fn a_restart_during_the_repair_sends_nothing() {
+    let count_notices =
+        |restart| play(&format!("at 1m hardware pve2 psu PS2 critical\n{restart}until 15m\n")).notices.len();
+    assert_eq!(count_notices("after handed-over 2m restart\n"), count_notices(""));
+}
