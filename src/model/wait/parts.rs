@@ -2,27 +2,22 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::reason::{CaseArgument, Reason};
+use super::reason::Reason;
 use crate::ids::NodeName;
 use crate::in_place_kind::InPlaceKind;
-use crate::message::{Message, message};
 
 /// A reason to wait that concerns a part which others must stand in for.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Reason)]
 #[serde(rename_all = "kebab-case")]
 pub enum PartWait {
     #[says("pitlane cannot read whether {node} runs without that {kind}: {why}")]
-    #[remedy(offer_drain(node, case))]
+    #[remedy("[pitlane drain {node}] empties the node first; if the part is already replaced: [pitlane done {case}]")]
     #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst)]
     SparesUnread { node: NodeName, kind: InPlaceKind, why: String },
 
     #[says("{node} may still need {part}: {why}")]
-    #[remedy(offer_drain(node, case))]
+    #[remedy("[pitlane drain {node}] empties the node first")]
     #[prevents("the server could lose its power, its cooling or its data")]
     #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{part}")]
     PartNeeded { node: NodeName, part: String, why: String },
-}
-
-fn offer_drain(node: &NodeName, case: CaseArgument) -> Message {
-    message!("[pitlane drain {node}] empties the node first; if the part is already replaced: [pitlane done {case}]")
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use pitlane_model::case::{Case, Handover, Phase};
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::observed::PartKind;
@@ -103,14 +103,15 @@ pub(super) async fn follow_repairs(run: &mut SequenceRun<'_>) -> Result<(), Stri
         if case.owed.work_order.is_some() && is_free.is_some_and(|answer| answer.is_ok()) {
             run.play_line(&format!("technician swaps {} if-green", case.node)).await?;
         }
-        if matches!(case.phase, Phase::HandedOver { handover: Handover::Drained { .. } | Handover::Died { .. }, .. }) {
+        let has_failed_once = case.owed.work_order.as_ref().is_some_and(|order| order.round > 1);
+        if has_failed_once || (matches!(case.phase, Phase::HandedOver { .. }) && !case.keeps_server_running()) {
             replace_bad_boot_disks(run, &case.node).await?;
         }
     }
     Ok(())
 }
 
-/// In a server without guests, the technician needs no steps.
+/// In a server without guests, or after a repair that did not help, people do without printed steps.
 async fn replace_bad_boot_disks(run: &mut SequenceRun<'_>, node: &NodeName) -> Result<(), String> {
     let Some(pool) = run.world().machines[node].disk_health.zfs_pools.get("rpool").cloned() else { return Ok(()) };
     for member in pool.members {

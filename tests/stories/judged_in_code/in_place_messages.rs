@@ -69,3 +69,21 @@ fn a_restart_during_the_repair_sends_nothing() {
         |restart| play(&format!("at 1m hardware pve2 psu PS2 critical\n{restart}until 15m\n")).notices.len();
     assert_eq!(count_notices("after handed-over 2m restart\n"), count_notices(""));
 }
+
+const BOOT_MIRROR: &str = "at 1s hardware pve2 disk B1 arrives as /dev/sdv\nat 1s hardware pve2 disk B2 arrives as /dev/sdw\n\
+                           at 1s hardware pve2 boots-from sdv sdw\nat 3m hardware pve2 zfs faults B1\n";
+
+#[test]
+fn a_restart_before_the_approval_sends_no_refusal() {
+    let Messages { notices, .. } = play(&format!("mode approve\n{BOOT_MIRROR}at 10m restart\nuntil 15m\n"));
+    assert!(matches!(&notices[..], [request] if request.contains("approve plan")), "{notices:#?}");
+}
+
+#[test]
+fn a_new_boot_disk_gets_its_partitions_even_if_the_other_disk_fails_too() {
+    let Messages { notices, .. } = play(&format!(
+        "{BOOT_MIRROR}after handed-over 1m technician swaps pve2\nafter handed-over 1m hardware pve2 zfs faults B2\nuntil 20m\n"
+    ));
+    let steps: Vec<_> = notices.iter().filter(|notice| notice.contains("zpool replace")).collect();
+    assert!(!steps.is_empty() && steps.iter().all(|step| step.contains("sgdisk")), "{notices:#?}");
+}

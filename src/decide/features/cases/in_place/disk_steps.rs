@@ -97,8 +97,10 @@ fn find_pool_step(
     if !changes.has_unused_disk() && !is_reported_done {
         return Ok(None);
     }
-    let mut sound = list_partners(reading, old).filter(|other| other.state == MemberState::Sound);
-    let sound_boot_disk = sound.find_map(|other| DiskStep::find_boot_disk(&pool, &other.path)).map(str::to_owned);
+    // The partitions of a disk with errors are better than none: without them, the new disk would not boot.
+    let model = list_partners(reading, old).filter(|other| DiskStep::find_boot_disk(&pool, &other.path).is_some());
+    let model = model.min_by_key(|other| (other.state != MemberState::Sound, other.state == MemberState::Unused));
+    let sound_boot_disk = model.and_then(|other| DiskStep::find_boot_disk(&pool, &other.path)).map(str::to_owned);
     Ok(Some(DiskStep::ReplaceMember { node, pool, member, disk: changes.only_unused_disk(), sound_boot_disk }))
 }
 

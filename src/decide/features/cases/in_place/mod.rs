@@ -19,13 +19,16 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
 use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::journal::{DiskEvent, JournalEvent};
+use pitlane_model::monitor::reading::MonitorSource;
 use pitlane_model::rules::{FaultResponse, Policy};
+use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{CephWait, DiskWait, Wait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::cases::effects::reopen_work_order_for_whole_server;
 use crate::rules::disk_service::{find_disks_to_service, is_in_place_repair_under_way};
 use crate::rules::disks::find_faulty_disk;
+use crate::rules::part_health::monitor::cannot_see_monitor;
 use crate::rules::spare_parts::is_another_part;
 use crate::view::{DecisionView, fault_confirmation};
 
@@ -61,6 +64,20 @@ fn list_confirmed_faults<'a>(case: &Case, view: &DecisionView<'a>) -> Result<Vec
 pub(crate) fn initial_in_place_state(policy: &Policy) -> Option<InPlaceRepair> {
     let is_in_place = policy.respond.action == FaultResponse::InPlace;
     is_in_place.then(|| InPlaceRepair::of_kind(InPlaceKind::of_class(&policy.class)))
+}
+
+/// A service that has just started knows no part, which is no reason to refuse the repair.
+///
+/// # Errors
+/// The monitor's first read of the node's pools, or of its BMC, is under way.
+pub(crate) fn wait_for_first_reading_of_part(case: &Case, view: &DecisionView) -> Result<(), Wait> {
+    let is_disk = case.in_place_kind().is_some_and(|kind| kind.is_disk());
+    let source = if is_disk { MonitorSource::ZfsPools } else { MonitorSource::BmcSummary };
+    let status = view.seen.hardware.get(&case.node).and_then(|hardware| hardware.sources.get(&source));
+    match status.and_then(|status| status.failure.as_ref()) {
+        Some(why @ PortError::NotYet(_)) => Err(cannot_see_monitor(UnseenReason::Unknown(why.clone()))),
+        _ => Ok(()),
+    }
 }
 
 /// A confirmed fault that `repair` does not cover, such as heat or a second power supply.

@@ -26,6 +26,7 @@ use crate::features::cases::deadlines::ensure_time_box_fits;
 use crate::features::cases::effects::{record_stopped_guests, restart_guests_on_home_node};
 use crate::features::cases::in_place::early_repair::{begin_proof_of_unplanned_repair, claim_repair_by_sensor};
 use crate::features::cases::in_place::offer::update_offer_of_repair_in_place;
+use crate::features::cases::in_place::wait_for_first_reading_of_part;
 use crate::features::cases::inventory::{journal_parts_baseline, record_parts_baseline, wait_for_first_parts_reading};
 use crate::features::cases::node_comparison::{record_active_storages, record_description, record_guest_bridges};
 use crate::features::cases::plan_journal::journal_new_plan;
@@ -236,6 +237,7 @@ fn prepare_repair_in_place(context: &mut CaseContext) -> Result<(Verdict, Plan),
         context.case.in_place = Some(disks.clone());
     }
     if !verdict.is_clear() && !may_approve_early(context, context.view.case_policy(&context.case)?, &verdict) {
+        wait_for_first_reading_of_part(&context.case, context.view)?;
         return Err(CheckWait::NotInPlaceNow { reasons: verdict.blocking_reasons() }.into());
     }
     Ok((verdict, planned?.0))

@@ -68,6 +68,7 @@ impl<'a> ClusterActivity<'a> {
 fn reason_to_give_way_to_case(case: &Case, duration: Duration, now: Time) -> Option<String> {
     let node = &case.node;
     match (&case.phase, case.schedule.pending_date()) {
+        _ if case.in_place.as_ref().is_some_and(|repair| repair.needs_no_flag()) => None,
         (Phase::Preparing { .. }, Some(date)) => {
             let is_near = date.begins <= time_after(now, duration.saturating_add(MAINTENANCE_LEAD));
             (is_near && !date.is_missed(now))
