@@ -75,6 +75,7 @@ async fn render_case_page(
             div {
                 (conversation.render_card())
                 @if approval { div.cards data-live="plan" { (render_plan_for_approval(case, plan, &last, now)) } }
+                (case_actions::render_alternatives_to_plan(&base, caller, case))
                 section.card data-live="run" { (render_case_timeline(&case_view, now)) }
                 @if !case_view.moved_guests.is_empty() { section.card data-live="measured" { h2 { "What the guests noticed" } (super::moves::render_measured_moves(&case_view.moved_guests)) } }
                 @if let Some(time_box) = &case_view.time_box { section.card data-live="box" { (case_work::render_time_left(case, time_box, now)) } }
@@ -84,7 +85,6 @@ async fn render_case_page(
                 @if undecided { (evidence) }
                 (date::render_date_card(web_state, caller, case, now))
                 (customers::pages::render_customers_card(web_state, caller, id).await)
-                (case_actions::render_other_way_card(&base, caller, case))
                 @if approval { (case_actions::render_decline_card(&base, caller, case)) }
                 (case_work::render_technician_card(web_state, caller, &case_view, now))
                 (crate::recovery::vendor::render_vendor_deadlines(web_state, id))

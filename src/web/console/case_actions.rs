@@ -93,8 +93,8 @@ pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &
     )
 }
 
-/// Offers a repair in place instead of a drain that has not begun, or the reverse.
-pub(crate) fn render_other_way_card(base_path: &str, caller: &Caller, case: &Case) -> Html {
+/// Offers a repair in place instead of a drain that has not begun, or the reverse, or neither if the part is replaced.
+pub(crate) fn render_alternatives_to_plan(base_path: &str, caller: &Caller, case: &Case) -> Html {
     let node = &case.node;
     let is_stuck = matches!(case.wait, Some(Wait::Part(_)));
     let may_drain = case.in_place.is_some() && (matches!(case.phase, Phase::Preparing { .. }) || is_stuck);
@@ -111,6 +111,14 @@ pub(crate) fn render_other_way_card(base_path: &str, caller: &Caller, case: &Cas
                 button.btn.wide { "Ask for a plan to drain " (node) }
             })) }
         }
+        @if case.is_untouched_repair() && caller.role.has_right(AccessRight::Report) { section.card {
+            details.fold { summary { "The part is already replaced?" }
+                (render_case_decision_form(base_path, case, "done", "", html! {
+                    label { "What was done" input name="text" maxlength="400"; }
+                    button.btn.wide { "Verify the repair" }
+                }))
+            }
+        } }
     }
 }
 

@@ -39,14 +39,6 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
             p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
             (crate::rounds::cards::render_job_output(&work.result.lines))
         } }
-        @if case.is_untouched_repair() && reports { section.card {
-            details.fold { summary { "The part is already replaced?" }
-                (render_case_decision_form(&web_state.base_path(), case, "done", "", html! {
-                    label { "What was done" input name="text" maxlength="400"; }
-                    button.btn.wide { "Verify the repair" }
-                }))
-            }
-        } }
         @if (with_technician && case.worker() == Worker::Technician) || ordered { section.card {
             h2 { (title.as_deref().unwrap_or("The work")) }
             @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (render_power_off_status(case_view, now)) } }
