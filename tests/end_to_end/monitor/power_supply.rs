@@ -129,8 +129,6 @@ async fn the_sheet_turns_red_at_the_first_reading_after_the_other_supply_fails()
     repair.wait_for_green_sheet().await;
 
     repair.set_supply("1", "failed");
-    // The simulator looks at a sensor five times a second.
-    tokio::time::sleep(Duration::from_millis(500)).await;
     repair.in_band.monitored.wait_for_poll_after(Time::now()).await;
     let sheet = repair.read_sheet().await;
     assert!(sheet.contains("DO NOT TOUCH") && !sheet.contains(MAY_PULL), "{sheet}");
