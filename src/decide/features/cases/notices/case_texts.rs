@@ -58,6 +58,10 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             "goes on, because the move cannot wait.",
             "read the job's log, and repeat the backups that have failed".to_owned(),
         ),
+        // After a repair in place, an alert that asks for a drain is confirmed like a new one.
+        JournalEvent::Return(ReturnEvent::ReturnStopped { .. }) if matches!(case.phase, Phase::Confirming { .. }) => {
+            return None;
+        }
         JournalEvent::Return(ReturnEvent::ReturnStopped { fault }) => notice_text(
             Page(PageCause::RepairFailed),
             "return-stopped",

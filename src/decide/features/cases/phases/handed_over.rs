@@ -172,7 +172,10 @@ fn needs_flags(context: &CaseContext) -> bool {
 /// What makes the technician's work dangerous at the moment. `keeps_guests` means that the node was not emptied.
 fn find_danger(context: &CaseContext, keeps_guests: bool, is_undone: bool) -> Result<Option<Wait>, Wait> {
     if context.case.is_changing_part_without_flags() {
-        return find_danger_of_pulling(&context.case, context.view);
+        // After a cancellation nothing is to be pulled, so nobody has to provide a missing reading.
+        let is_cancelled = context.case.pending_cancellation().is_some();
+        return find_danger_of_pulling(&context.case, context.view)
+            .map_err(|unknown| if is_cancelled { RepairWait::HandsOffPending.into() } else { unknown });
     }
     if let Some(failure) = find_second_failure(&context.case, context.view)? {
         return Ok(Some(failure));

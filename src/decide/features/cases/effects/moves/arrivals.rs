@@ -2,7 +2,7 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::{DrainEvent, JournalEvent};
+use pitlane_model::journal::{DrainEvent, JournalEvent, ReturnEvent};
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::time::age_at;
@@ -36,23 +36,9 @@ pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
         reset_missing_count(context, id);
         record_return_conditions(context, id);
 
+        record_end_of_return(context, id, guest, &debt);
         if guest.node == debt.home {
-            if matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. }) {
-                // If pitlane itself brought the guest back, that is already in the journal.
-                if !failed_moves(context, id).is_some_and(|tries| tries.given_up) {
-                    context.record_event(DrainEvent::GuestBackOnNode { guest: id, name: debt.name });
-                }
-                set_guest_location(context, id, GuestLocation::OnNode);
-            }
             continue;
-        }
-
-        // The guest was on its way home when the case stopped returning guests, and it did not reach its home node.
-        if let GuestLocation::Returning { since, .. } = &debt.at
-            && age_at(context.view.now, *since) >= MOVE_SETTLE_TIME
-            && has_arrived(context, id, guest)
-        {
-            set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
         }
         record_arrival(context, id, guest, &debt);
 
@@ -63,7 +49,34 @@ pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
     Ok(())
 }
 
-/// Journals arrivals while pitlane is paused, the drain is cancelled or awaits a new approval, or the return is held,
+/// Records where a guest is that was away, or on its way home when the case stopped returning guests.
+fn record_end_of_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+    let returning_for = match &debt.at {
+        GuestLocation::Returning { since, .. } => Some(age_at(context.view.now, *since)),
+        GuestLocation::Away { .. } => None,
+        _ => return,
+    };
+    if guest.node != debt.home {
+        if returning_for.is_some_and(|age| age >= MOVE_SETTLE_TIME) && has_arrived(context, id, guest) {
+            set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
+        }
+        return;
+    }
+
+    let name = debt.name.clone();
+    // If pitlane itself brought the guest back, that is already in the journal.
+    let is_journaled = failed_moves(context, id).is_some_and(|tries| tries.given_up);
+    if !is_journaled {
+        context.record_event(if debt.home == context.case.node {
+            JournalEvent::Drain(DrainEvent::GuestBackOnNode { guest: id, name })
+        } else {
+            JournalEvent::Return(ReturnEvent::GuestHome { guest: id, name, took: returning_for.map(whole_seconds) })
+        });
+    }
+    set_guest_location(context, id, GuestLocation::OnNode);
+}
+
+/// Journals arrivals while pitlane is paused, the drain is cancelled or awaits a new verdict, or the return is held,
 /// because running migrations still finish. It takes no step.
 /// The report counts a guest as locked or restarting until its arrival is journaled.
 pub(crate) fn observe_arrivals(context: &mut CaseContext, is_paused: bool) {
@@ -72,13 +85,16 @@ pub(crate) fn observe_arrivals(context: &mut CaseContext, is_paused: bool) {
     let draining = matches!(context.case.phase, Phase::Draining { .. });
     let giving_back = matches!(context.case.phase, Phase::GivingBack { .. });
     let is_held = context.case.conversation.hold().is_some();
-    let awaits_new_approval = context.case.has_old_approval && matches!(context.case.phase, Phase::Preparing { .. });
-    if !(giving_back || awaits_new_approval || draining && is_paused) {
+    let preparing = matches!(context.case.phase, Phase::Preparing { .. });
+    let awaits_new_approval = context.case.has_old_approval && preparing;
+    if !(giving_back || preparing || draining && is_paused) {
         return;
     }
     for (id, debt) in context.case.owed.guests.clone() {
         let Some(guest) = cluster.guests.get(&id) else { continue };
         match (&debt.at, guest.node == debt.home) {
+            // Its home node does not count as empty before, and the drain of that node may be what this case waits for.
+            (GuestLocation::Returning { .. }, _) if preparing => record_end_of_return(context, id, guest, &debt),
             (GuestLocation::Leaving { to: Some(_), .. }, false) => record_arrival(context, id, guest, &debt),
             (_, false) if draining || awaits_new_approval => record_arrival(context, id, guest, &debt),
             (GuestLocation::Returning { .. }, true) if giving_back && (is_paused || is_held) => {
