@@ -102,6 +102,7 @@ impl SimCluster {
 
     /// The nodes lose power at the same moment. If no other node is on, their next boot is a cold start.
     pub fn cut_power(&mut self, names: &[NodeName]) {
+        self.record_early_power_cut(names);
         for name in names {
             self.node_dies(name);
         }

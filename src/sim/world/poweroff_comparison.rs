@@ -13,7 +13,7 @@ use pitlane_model::time::{Time, time_after};
 use super::guest_power::SHUTDOWN_TIMEOUT_SECS;
 use super::served_storage::SimStorageProvider;
 use super::stop_judge::SimStopRule;
-use super::{SimCluster, SimGuest, SimNetworkPath, SimNodeState, SimRunState};
+use super::{SimCluster, SimGuest, SimNetworkPath, SimNode, SimNodeState, SimRunState};
 
 /// By this time after the power returns, Proxmox and HA have started all that they will.
 pub const BOOT_COMPARED_AFTER_SECS: u64 = 900;
@@ -126,6 +126,15 @@ impl SimCluster {
             self.safety.stop_judge.comparison.as_mut().filter(|one| self.now <= one.power_ends_at())
         {
             comparison.hurt.insert(id);
+        }
+    }
+
+    /// The copy has had its power until the deadline, so a person who cuts it from a running node leaves pitlane less time.
+    pub(super) fn record_early_power_cut(&mut self, names: &[NodeName]) {
+        let hits_running_node = names.iter().any(|name| self.nodes.get(name).is_some_and(SimNode::is_powered));
+        if let Some(comparison) = &mut self.safety.stop_judge.comparison {
+            let is_early = comparison.battery_ends_at.is_none() && self.now < comparison.deadline;
+            comparison.was_hindered |= is_early && hits_running_node;
         }
     }
 

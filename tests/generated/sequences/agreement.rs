@@ -6,7 +6,9 @@ use std::sync::Arc;
 use pitlane_model::api::views::{VerdictOutcome, VerdictWithPlan};
 use pitlane_model::case::schedule::find_acting_case;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::fault::Fault;
 use pitlane_model::ids::{GuestId, HostName, NodeName};
+use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::verdict::Verdict;
 use pitlane_model::wait::{AccessWait, AlarmWait, BackupWait, BudgetWait, CheckWait, FlagWait, MaintenanceWait, Wait};
@@ -134,6 +136,10 @@ async fn compare_with_init(
     {
         return Ok(());
     }
+    // Only the store has the alerts of the built-in monitor.
+    if run.turn_snapshot().display.faults.iter().any(is_reported_by_monitor) {
+        return Ok(());
+    }
 
     let world = build_ports(&teller.ports, store, &teller.crashes, &teller.rules, &Arc::default(), &teller.customers);
     let alone = Reconciler::new(world, teller.rules.clone(), Arc::default());
@@ -161,6 +167,11 @@ async fn compare_with_init(
         format!("{node}: the service says {:?}, init {:?}", describe(&reasons), describe(&alone_reasons))
     });
     Ok(())
+}
+
+fn is_reported_by_monitor(fault: &Fault) -> bool {
+    let mut firing = fault.episodes.iter().filter(|episode| episode.is_firing());
+    firing.any(|episode| AlertOrigin::of_labels(&episode.labels) == AlertOrigin::Monitor)
 }
 
 /// Checks that the verdict blames neither the configuration nor foreign flags: every member is configured, and only

@@ -106,6 +106,7 @@ pub(super) async fn follow_repairs(run: &mut SequenceRun<'_>) -> Result<(), Stri
         let has_failed_once = case.owed.work_order.as_ref().is_some_and(|order| order.round > 1);
         if has_failed_once || (matches!(case.phase, Phase::HandedOver { .. }) && !case.keeps_server_running()) {
             replace_bad_boot_disks(run, &case.node).await?;
+            swap_replaced_boot_disk(run, &case.node).await?;
         }
     }
     Ok(())
@@ -127,6 +128,18 @@ async fn replace_bad_boot_disks(run: &mut SequenceRun<'_>, node: &NodeName) -> R
         let path = old.path.as_deref().unwrap_or("/dev/sdu");
         run.queue_line(&format!("hardware {node} disk {new} arrives as {path}"))?;
         run.play_line(&format!("hardware {node} zfs replaces {} by {new} in 30", member.serial)).await?;
+    }
+    Ok(())
+}
+
+/// The pool may have got its new member while the old disk stayed in. That disk's alert fires until it is swapped.
+async fn swap_replaced_boot_disk(run: &mut SequenceRun<'_>, node: &NodeName) -> Result<(), String> {
+    let serial = format!("{node}-B1");
+    let is_failing = run.world().find_disk(node, &serial).is_some_and(|disk| disk.good == Some(false));
+    let pool = run.world().machines[node].disk_health.zfs_pools.get("rpool").cloned();
+    if is_failing && pool.is_some_and(|pool| pool.members.iter().all(|member| member.serial != serial)) {
+        run.queue_line(&format!("hardware {node} disk {serial} vanishes"))?;
+        run.play_line(&format!("hardware {node} disk {serial}X arrives as /dev/sdv")).await?;
     }
     Ok(())
 }
@@ -155,7 +168,9 @@ impl PartWatch {
             }
         }
         for case in cases {
-            let awaited = list_awaited_cases(case, cases);
+            let mut awaited = list_awaited_cases(case, cases);
+            // A node that is off or cut off counts as out, whatever its case does.
+            awaited.retain(|other| teller.ports.lock_cluster().has_quorum(&other.node));
             let is_mutual =
                 awaited.iter().any(|other| list_awaited_cases(other, cases).iter().any(|it| it.id == case.id));
             let waits_for_part =
@@ -168,8 +183,7 @@ impl PartWatch {
 }
 
 fn is_in_service(case: &Case, teller: &StoryRunner) -> bool {
-    let turn = teller.reconciler.subscribe_snapshots().borrow().clone();
-    !turn.display.out_causes.contains_key(&case.node) && teller.ports.lock_cluster().has_quorum(&case.node)
+    !teller.reconciler.subscribe_snapshots().borrow().display.out_causes.contains_key(&case.node)
 }
 
 /// The cases of the nodes that a budget of this case names.
