@@ -83,7 +83,9 @@ paths:
   /api/v1/cases:
     get:
       summary: A line for each case, open ones first
-      parameters: [{$ref: "#/components/parameters/limit"}]
+      parameters:
+        - {$ref: "#/components/parameters/limit"}
+        - {name: node, in: query, description: Only the cases of this node, schema: {type: string}}
       responses:
         "200": {description: Newest first, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/CaseLine"}}}}}
         default: {$ref: "#/components/responses/Error"}

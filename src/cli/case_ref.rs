@@ -66,9 +66,9 @@ impl CaseRef {
             Self::Case(id) => return Ok(*id),
             Self::Node(node) => node,
         };
-        let cases: Vec<CaseListEntry> = client.get_json(&format!("/api/v1/cases?limit={}", super::CASES_MAX)).await?;
-        let of_node = cases.iter().filter(|case| case.node == *node && predicate(case));
-        let newest = of_node.max_by_key(|case| (case.phase != PhaseName::Closed, case.id));
+        // An open case is listed before the closed ones.
+        let cases: Vec<CaseListEntry> = client.get_json(&format!("/api/v1/cases?node={node}&limit=1")).await?;
+        let newest = cases.iter().find(|case| case.node == *node && predicate(case));
         newest.map(|case| case.id).ok_or_else(|| not_found_error(node))
     }
 }

@@ -51,5 +51,5 @@ pub use sign_in::{
     OIDC_CALLBACK_PATH, PasswordLogin, PasswordSignIn, RedirectSignIn, RenewalStore, SignInProviders, SignInRealm,
     SignInRedirect, SignInRefusal, SignInSecret, SignedInUser,
 };
-pub use store::{ArchivePort, CommitError, StorePort};
+pub use store::{ArchivePort, CaseFilter, CommitError, StorePort};
 pub use tickets::TicketPort;

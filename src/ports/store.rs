@@ -7,7 +7,7 @@ use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert}
 use pitlane_model::api::views::{OwedView, UnreadableDeliveries};
 use pitlane_model::case::Case;
 use pitlane_model::cluster_stop::ClusterStop;
-use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::ids::{CaseId, NodeName, RequestId};
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::recovery::{Outage, TestCopy};
@@ -103,11 +103,24 @@ pub enum CommitError {
     Store(PortError),
 }
 
+/// Which cases are listed. The store applies it, because a site has thousands of closed cases after some years.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CaseFilter {
+    All,
+    Open,
+    OfNode(NodeName),
+    /// The cases that are open, or were closed at this time or later.
+    OpenSince(Time),
+}
+
 /// Read access to the store for the front ends.
 #[async_trait]
 pub trait ArchivePort: Send + Sync {
     /// Lists cases, open before closed ones and newest first.
-    async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError>;
+    async fn list_matching_cases(&self, filter: CaseFilter, limit: usize) -> Result<Vec<Case>, PortError>;
+    async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError> {
+        self.list_matching_cases(CaseFilter::All, limit).await
+    }
     /// Lists the copies of restore tests that are not known to be removed.
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError>;
     /// Lists the outages that are not finished, oldest first.
@@ -117,7 +130,7 @@ pub trait ArchivePort: Send + Sync {
     /// Lists everything that is owed. A stop comes first, because nothing else can be undone while the nodes are off.
     async fn list_debts(&self, cases_max: usize) -> Result<Vec<OwedView>, PortError> {
         let stop = self.find_cluster_stop().await?;
-        let cases = self.list_cases(cases_max).await?;
+        let cases = self.list_matching_cases(CaseFilter::Open, cases_max).await?;
         let others = OwedView::list_for(&cases, &self.list_test_copies().await?, &self.list_outages().await?);
         Ok(stop.iter().filter_map(OwedView::from_cluster_stop).chain(others).collect())
     }

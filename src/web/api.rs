@@ -19,6 +19,7 @@ use pitlane_model::journal::JournalEntry;
 use pitlane_model::recovery::CardColour;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
+use pitlane_ports::CaseFilter;
 use serde::Deserialize;
 
 use super::WebState;
@@ -182,11 +183,19 @@ pub(crate) fn parse_node_name(text: &str) -> Result<NodeName, HttpRefusal> {
     Err(HttpRefusal::Malformed("that is not a valid node name; write it as Proxmox shows it, such as pve1".into()))
 }
 
+#[derive(Deserialize)]
+pub(crate) struct NodeQuery {
+    node: Option<String>,
+}
+
 pub(crate) async fn get_cases(
     State(web_state): State<WebState>,
     Query(page): Query<PageQuery>,
+    Query(query): Query<NodeQuery>,
 ) -> JsonResult<Vec<CaseListEntry>> {
-    let cases = web_state.archive.list_cases(page.capped_limit()).await?;
+    let node = query.node.as_deref().map(parse_node_name).transpose()?;
+    let filter = node.map_or(CaseFilter::All, CaseFilter::OfNode);
+    let cases = web_state.archive.list_matching_cases(filter, page.capped_limit()).await?;
     let now = web_state.clock.now();
     let snapshot = web_state.last_turn.borrow().clone();
     Ok(Json(cases.iter().map(|case| CaseListEntry::from_case(case, now).with_time_box(&snapshot.display)).collect()))

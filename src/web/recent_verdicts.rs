@@ -1,7 +1,7 @@
 //! Caches the last verdict of each node for the overview page. While somebody views that page, old verdicts are
-//! refreshed one node at a time. While nobody does, the cache causes no queries to the cluster.
+//! refreshed together. While nobody does, the cache causes no queries to the cluster.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -19,8 +19,6 @@ use super::WebState;
 const DROP_AFTER: Duration = Duration::from_secs(300);
 /// Earlier, so that a page which somebody watches always has a verdict.
 const REFRESH_AFTER: Duration = Duration::from_secs(240);
-/// The most verdicts refreshed per view of the overview; the next view continues with the rest.
-const REFRESH_BATCH_MAX: usize = 10;
 
 #[derive(Default)]
 pub(crate) struct RecentVerdicts {
@@ -87,7 +85,7 @@ impl RecentVerdicts {
     }
 }
 
-/// Refreshes the oldest verdicts in a background task.
+/// Refreshes the old verdicts in a background task.
 pub(crate) fn refresh_old_verdicts(web_state: &WebState, nodes: &[NodeSummary]) {
     let now = web_state.clock.now();
     let old = |line: &&NodeSummary| line.verdict.as_ref().is_none_or(|verdict| age_at(now, verdict.at) > REFRESH_AFTER);
@@ -98,22 +96,15 @@ pub(crate) fn refresh_old_verdicts(web_state: &WebState, nodes: &[NodeSummary]) 
                 NodeCondition::NotSeen | NodeCondition::Failed | NodeCondition::ClusterStopped
             )
     };
-    let mut due: Vec<&NodeSummary> = nodes.iter().filter(old).filter(there).collect();
-    due.sort_by_key(|line| line.verdict.as_ref().map(|verdict| verdict.at));
-    let due: Vec<NodeName> = due.into_iter().take(REFRESH_BATCH_MAX).map(|line| line.name.clone()).collect();
+    let due: Vec<NodeName> = nodes.iter().filter(old).filter(there).map(|line| line.name.clone()).collect();
     if due.is_empty() || web_state.recent_verdicts.refreshing.swap(true, Ordering::AcqRel) {
         return;
     }
     let web_state = web_state.clone();
     tokio::spawn(async move {
         let _busy = RefreshGuard(&web_state.recent_verdicts);
-        for node in due {
-            // Stop at the first error, for example when the limit on live queries is reached. Verdicts that users
-            // request have priority over this refresh.
-            if super::verdicts::fresh_verdict(&web_state, node.as_str(), &BTreeSet::new()).await.is_err() {
-                break;
-            }
-        }
+        // After an error, such as the limit on live queries, the next view of the page tries again.
+        drop(super::verdicts::fresh_verdicts(&web_state, &due).await);
     });
 }
 

@@ -2,16 +2,17 @@
 //! request.
 
 use axum::extract::State;
-use pitlane_model::case::{Case, Phase};
+use pitlane_model::case::Case;
 use pitlane_model::ids::CaseId;
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::report::{CaseReport, CaseReportList, CaseSummary};
-use pitlane_model::time::age_at;
+use pitlane_model::time::Time;
 use pitlane_model::typed_time::read_duration;
+use pitlane_ports::CaseFilter;
 use serde::Deserialize;
 
 use super::WebState;
-use super::api::{LIST_MAX, load_case_journal, load_moved_guests};
+use super::api::{load_case_journal, load_moved_guests};
 use super::error::HttpRefusal;
 use super::extract::{Path, Query};
 use crate::json::Json;
@@ -59,19 +60,15 @@ pub(crate) async fn load_period_reports(
     let since =
         read_duration(span.period_text_or_default()).map_err(|why| HttpRefusal::Malformed(format!("since: {why}")))?;
     let now = web_state.clock.now();
-    let within = |case: &Case| match &case.phase {
-        Phase::Closed { at, .. } => age_at(now, *at) <= since.0,
-        _ => true,
-    };
-    let all = web_state.archive.list_cases(LIST_MAX).await?;
-    let wanted: Vec<&Case> = all.iter().filter(|case| within(case)).collect();
+    let span = jiff::SignedDuration::try_from(since.0).unwrap_or(jiff::SignedDuration::MAX);
+    let since = now.saturating_sub(span).unwrap_or(Time::MIN);
+
+    let wanted = web_state.archive.list_matching_cases(CaseFilter::OpenSince(since), REPORTS_MAX + 1).await?;
     let mut cases = Vec::new();
     for case in wanted.iter().take(REPORTS_MAX) {
         cases.push(CaseSummary::from_report(&build_case_report(web_state, case).await?, now));
     }
-    let cut = wanted.len() > REPORTS_MAX || wanted.len() == LIST_MAX;
-    let span = jiff::SignedDuration::try_from(since.0).unwrap_or(jiff::SignedDuration::MAX);
-    let since = now.saturating_sub(span).unwrap_or(pitlane_model::time::Time::MIN);
+    let cut = wanted.len() > REPORTS_MAX;
     Ok(CaseReportList { since, until: now, cases, cut })
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use axum::extract::State;
 use pitlane_model::api::views::VerdictWithPlan;
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::plan::PlanEffect;
 use pitlane_model::roles::AccessRight::View;
 use pitlane_model::text::words::format_list;
@@ -44,16 +44,20 @@ async fn get_verdict(
     fresh_verdict(&web_state, &node, &parse_guest_list(&query.shut_down)?).await.map(Json)
 }
 
-/// The verdicts of all members count as one live query. There are none while the members are unknown.
+/// There are no verdicts while the members are unknown.
 async fn get_verdicts(State(web_state): State<WebState>) -> Result<Json<Vec<VerdictWithPlan>>, HttpRefusal> {
-    let _permit = web_state.rate_limiter.acquire_query_permit()?;
     let members = web_state.last_turn.borrow().member_names();
+    fresh_verdicts(&web_state, &members).await.map(Json)
+}
 
-    let mut verdicts = Vec::new();
-    for judged in web_state.live_queries.assess_nodes(&members).await? {
-        verdicts.push(complete_and_remember_verdict(&web_state, judged, &BTreeSet::new())?);
-    }
-    Ok(Json(verdicts))
+/// The verdicts share their reading of the members, and count as one live query.
+pub(crate) async fn fresh_verdicts(
+    web_state: &WebState,
+    nodes: &[NodeName],
+) -> Result<Vec<VerdictWithPlan>, HttpRefusal> {
+    let _permit = web_state.rate_limiter.acquire_query_permit()?;
+    let verdicts = web_state.live_queries.assess_nodes(nodes).await?;
+    verdicts.into_iter().map(|judged| complete_and_remember_verdict(web_state, judged, &BTreeSet::new())).collect()
 }
 
 /// Reads the cluster and computes a verdict for `node`.

@@ -7,6 +7,7 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::journal::{DrainEvent, JournalEntry, JournalEvent};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Time;
+use pitlane_ports::CaseFilter;
 
 use super::checksum::{RowChecksum, checksum_columns};
 use super::document_cache::DocumentCache;
@@ -65,7 +66,7 @@ fn drain_start_time(case: &Case, entries: &[JournalEntry]) -> Option<Time> {
 
 /// Builds a query for complete case rows; `$which` is the SQL filter and order.
 macro_rules! select {
-    ($which:literal $(, $value:expr)* $(,)?) => {
+    ($which:expr $(, $value:expr)* $(,)?) => {
         query!(
             concat!(
                 "SELECT id, node, phase, revision, drained_at, closed_at, doc, seal FROM cases WHERE cluster = ?1 ",
@@ -90,13 +91,30 @@ pub(crate) fn cases_closed_since_query(timestamp: &str) -> SqlQuery {
 }
 
 /// Selects open cases before closed ones, newest first within each group.
-pub(crate) fn newest_cases_query(limit: usize) -> SqlQuery {
+pub(crate) fn newest_cases_query(filter: &CaseFilter, limit: usize) -> SqlQuery {
     // The IDs are chosen first, so that the documents of the other cases are neither read nor sorted.
-    select!(
-        "AND id IN (SELECT id FROM cases WHERE cluster = ?1 ORDER BY closed_at IS NOT NULL, id DESC LIMIT ?2) \
-         ORDER BY closed_at IS NOT NULL, id DESC",
-        limit
-    )
+    macro_rules! select_newest {
+        ($condition:literal $(, $value:expr)?) => {
+            select!(
+                concat!(
+                    "AND id IN (SELECT id FROM cases WHERE cluster = ?1 ",
+                    $condition,
+                    " ORDER BY closed_at IS NOT NULL, id DESC LIMIT ?2) ORDER BY closed_at IS NOT NULL, id DESC"
+                ),
+                limit
+                $(, $value)?
+            )
+        };
+    }
+
+    match filter {
+        CaseFilter::All => select_newest!(""),
+        CaseFilter::Open => select_newest!("AND closed_at IS NULL"),
+        CaseFilter::OfNode(node) => select_newest!("AND node = ?3", node.as_str()),
+        CaseFilter::OpenSince(since) => {
+            select_newest!("AND (closed_at IS NULL OR closed_at >= ?3)", format_timestamp(*since))
+        }
+    }
 }
 
 pub(crate) fn case_by_id_query(id: CaseId) -> SqlQuery {

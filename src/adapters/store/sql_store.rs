@@ -22,7 +22,7 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
 use pitlane_model::webhook::{ReportEffect, WebhookReport};
-use pitlane_ports::{ArchivePort, Clock, CommitError, IngestCounts, NoticeOutbox, RecordPort, StorePort};
+use pitlane_ports::{ArchivePort, CaseFilter, Clock, CommitError, IngestCounts, NoticeOutbox, RecordPort, StorePort};
 
 use super::document_cache::DocumentCache;
 use super::episode_cache::EpisodeCache;
@@ -333,12 +333,10 @@ impl RecordPort for SqlStore {
 
 #[async_trait]
 impl ArchivePort for SqlStore {
-    async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError> {
+    async fn list_matching_cases(&self, filter: CaseFilter, limit: usize) -> Result<Vec<Case>, PortError> {
         let cache = self.shared.documents.clone();
-        Ok(self
-            .database()
-            .run_transaction(TransactionMode::Read, "listing cases", move |tx| state::list_cases(tx, limit, &cache))
-            .await?)
+        let list = move |tx: &mut dyn SqlTransaction| state::list_cases(tx, &filter, limit, &cache);
+        Ok(self.database().run_transaction(TransactionMode::Read, "listing cases", list).await?)
     }
 
     async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {

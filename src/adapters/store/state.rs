@@ -21,6 +21,7 @@ use pitlane_model::rounds::Round;
 use pitlane_model::rounds::schedule::ScheduleLedger;
 use pitlane_model::state::{ARCHIVED_AGE_MAX, ARCHIVED_COUNT_MAX, ArchivedCase, ClosedCase, StoredState, TurnDecision};
 use pitlane_model::time::Time;
+use pitlane_ports::CaseFilter;
 use pitlane_readers::impl_from_json;
 use serde::Deserialize;
 
@@ -169,10 +170,11 @@ fn add_letters_of_closed_outage_cases(tx: &mut dyn SqlTransaction, state: &mut S
 /// Lists open cases before closed ones, newest first within each group.
 pub(super) fn list_cases(
     tx: &mut dyn SqlTransaction,
+    filter: &CaseFilter,
     limit: usize,
     cache: &DocumentCache,
 ) -> Result<Vec<Case>, StoreError> {
-    let rows = tx.query_rows(cases::newest_cases_query(limit))?;
+    let rows = tx.query_rows(cases::newest_cases_query(filter, limit))?;
     Ok(cases::parse_cases_with_drain_starts(&rows, cache)?.into_iter().map(|(case, _)| case).collect())
 }
 

@@ -22,6 +22,7 @@ use pitlane_model::node_state::NodeSituation;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
+use pitlane_ports::CaseFilter;
 use serde::Deserialize;
 
 use super::layout::{NavTab, PageMeta, render_page};
@@ -37,8 +38,6 @@ use crate::hardware::build_hardware_report;
 use crate::rounds::patch_cards::render_node_patch_card;
 use crate::verdicts::fresh_verdict;
 
-/// How many of the newest cases are searched for this node's history.
-const CASES_READ: usize = 200;
 const CASES_SHOWN: usize = 8;
 /// live.js sends the time of the verdict that its page shows. The answer then has only the live regions and the forms,
 /// so that an open page does not query the cluster every five seconds.
@@ -156,7 +155,8 @@ impl NodePage<'_> {
     async fn render_below_call(&self, judged: &VerdictWithPlan, has_call: bool) -> Result<Html, HttpRefusal> {
         let has_large_answer = !has_call && self.asks_about_drain();
         let patch_card = render_node_patch_card(self.web_state, self.node).await?;
-        let cases = self.web_state.archive.list_cases(CASES_READ).await?;
+        let cases =
+            self.web_state.archive.list_matching_cases(CaseFilter::OfNode(self.node.clone()), CASES_SHOWN).await?;
         Ok(html! {
             @if has_large_answer { (self.render_large_answer(judged)) }
             (self.render_figures(&judged.verdict.cards))
@@ -183,8 +183,7 @@ impl NodePage<'_> {
         }
     }
 
-    fn render_cases(&self, newest_cases: &[Case]) -> Html {
-        let cases: Vec<&Case> = newest_cases.iter().filter(|case| &case.node == self.node).take(CASES_SHOWN).collect();
+    fn render_cases(&self, cases: &[Case]) -> Html {
         html! { @if !cases.is_empty() { section.card { h2 { "Its cases" } ul.list { @for case in cases { li {
             b { a href={ (self.base_path) "/cases/" (case.id) } { (words::to_sentence(&words::describe_case_reason(case), 200)) } } br;
             small { @match &case.phase {

@@ -9,6 +9,7 @@ use pitlane_model::case::Case;
 use pitlane_model::conversation::ConversationAction;
 use pitlane_model::ids::CaseId;
 use pitlane_model::roles::AccessRight::{Report, View};
+use pitlane_ports::CaseFilter;
 
 use super::{build_conversation, has_job_sheet};
 use crate::access_table::RouteAccess::Api;
@@ -39,7 +40,7 @@ async fn get_conversation(
 
 /// Lists the conversations of the cases that have a job sheet.
 async fn get_open_conversations(State(web_state): State<WebState>) -> Result<Json<Vec<ConversationView>>, HttpRefusal> {
-    let mut cases = web_state.archive.list_cases(LIST_MAX).await?;
+    let mut cases = web_state.archive.list_matching_cases(CaseFilter::Open, LIST_MAX).await?;
     cases.retain(has_job_sheet);
     let mut conversations = Vec::new();
     for case in cases {

@@ -22,7 +22,7 @@ use pitlane::model::seen::PortError;
 use pitlane::model::state::TurnDecision;
 use pitlane::model::step::{Step, StepAction, StepId, StepOutcome};
 use pitlane::model::time::{Time, time_after};
-use pitlane::ports::{ArchivePort, Clock, CommitError, NoticeOutbox, StorePort};
+use pitlane::ports::{ArchivePort, CaseFilter, Clock, CommitError, NoticeOutbox, StorePort};
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 
@@ -228,7 +228,12 @@ async fn apply_operation<S: StorePort + NoticeOutbox>(store: &S, operation: &Sto
 async fn dump_store<S: StorePort + ArchivePort + NoticeOutbox>(store: &S) -> String {
     let state = store.load_state().await.expect("loads");
     let episodes = store.load_alert_episodes(time_at(4)).await.expect("reads");
-    let cases = store.list_cases(2).await.expect("reads");
+    let mut cases = Vec::new();
+    for filter in
+        [CaseFilter::All, CaseFilter::Open, CaseFilter::OfNode("pve1".into()), CaseFilter::OpenSince(time_at(2))]
+    {
+        cases.push(store.list_matching_cases(filter, 2).await.expect("reads"));
+    }
     let journal = store.read_journal(None, 1, 5).await.expect("reads");
     let case_journal = store.read_journal(Some(CaseId(1)), 0, 9).await.expect("reads");
     let ledger = store.read_attempt_log(CaseId(2)).await.expect("reads");

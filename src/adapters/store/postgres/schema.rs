@@ -25,7 +25,7 @@ const MIGRATIONS: [SchemaMigration; 7] = [
     SchemaMigration { statements: include_str!("schema/0004_guest_choices.sql"), oldest_reader: 1 },
     SchemaMigration { statements: include_str!("schema/0005_newer_waits.sql"), oldest_reader: 1 },
     SchemaMigration { statements: include_str!("schema/0006_guest_watch.sql"), oldest_reader: 1 },
-    SchemaMigration { statements: include_str!("schema/0007_stopped_guests.sql"), oldest_reader: 1 },
+    SchemaMigration { statements: include_str!("schema/0007_cases_by_node.sql"), oldest_reader: 1 },
 ];
 
 /// The newest schema version that this build knows.

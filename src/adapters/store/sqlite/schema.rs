@@ -23,12 +23,12 @@ pub(super) const MIGRATIONS: [&str; 12] = [
     include_str!("schema/0009_guest_choices.sql"),
     include_str!("schema/0010_newer_waits.sql"),
     include_str!("schema/0011_guest_watch.sql"),
-    include_str!("schema/0012_stopped_guests.sql"),
+    include_str!("schema/0012_cases_by_node.sql"),
 ];
 
 /// The schema version that lacks only the table `records`. Read-only commands can use it without an upgrade.
 const SCHEMA_WITHOUT_RECORDS: i64 = 6;
-/// The first schema version with today's tables. Later ones only keep older programs from misreading the documents.
+/// The first schema version with today's tables. Later ones add an index, or keep older programs from misreading.
 const SCHEMA_WITH_ALL_TABLES: i64 = 7;
 
 /// Checks that the database is pitlane's and has a schema version that this build can read.

@@ -23,7 +23,7 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
 use pitlane_model::wait::{ApprovalWait, CephWait, RepairWait, Wait};
-use pitlane_ports::{ArchivePort, CommitError, IngestCounts, StorePort};
+use pitlane_ports::{ArchivePort, CaseFilter, CommitError, IngestCounts, StorePort};
 
 use super::time_after_noon;
 
@@ -214,7 +214,7 @@ impl StorePort for FakeWebStore {
 
 #[async_trait]
 impl ArchivePort for FakeWebStore {
-    async fn list_cases(&self, _: usize) -> Result<Vec<Case>, PortError> {
+    async fn list_matching_cases(&self, _: CaseFilter, _: usize) -> Result<Vec<Case>, PortError> {
         Ok(vec![self.current_case()])
     }
 

@@ -1,1 +1,2 @@
--- No table changes. An earlier version would not shut down again what a boot has started, and cannot read the newer reasons to wait.
+-- An earlier version would not shut down again what a boot has started, and cannot read the newer reasons to wait.
+CREATE INDEX IF NOT EXISTS cases_by_node ON cases (node, closed_at);

@@ -146,6 +146,29 @@ async fn closed_cases_are_remembered_for_thirty_days_with_the_time_of_their_drai
 }
 
 #[tokio::test]
+async fn a_list_of_cases_is_filtered_before_it_is_limited() {
+    let fixture = StoreFixture::new();
+    let cases = vec![
+        case_with_fan_fault(1, confirming_phase()),
+        Case { node: "other".into(), ..case_with_fan_fault(2, closed_phase(test_time_after_secs(200))) },
+        case_with_fan_fault(3, closed_phase(test_time_after_secs(100))),
+        case_with_fan_fault(4, closed_phase(test_time_after_secs(199))),
+    ];
+    fixture.commit(TurnDecision { cases, ..TurnDecision::default() }).await.expect("commits");
+
+    for (filter, expected) in [
+        (CaseFilter::All, vec![1, 4]),
+        (CaseFilter::Open, vec![1]),
+        (CaseFilter::OfNode("other".into()), vec![2]),
+        (CaseFilter::OpenSince(test_time_after_secs(200)), vec![1, 2]),
+        (CaseFilter::OpenSince(Time::MIN), vec![1, 4]),
+    ] {
+        let listed = fixture.store().list_matching_cases(filter.clone(), 2).await.expect("reads");
+        assert_eq!(Vec::from_iter(listed.iter().map(|case| case.id.0)), expected, "{filter:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_machine_with_an_open_case_remembers_its_earlier_ones_for_longer() {
     let fixture = StoreFixture::new();
     fixture

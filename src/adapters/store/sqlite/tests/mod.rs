@@ -33,7 +33,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{Step, StepAction, StepAttempt, StepId, StepOutcome, WorkOrder};
 use pitlane_model::time::{Time, time_after};
-use pitlane_ports::{ArchivePort, CommitError, IngestCounts, NoticeOutbox, StorePort, TicketPort};
+use pitlane_ports::{ArchivePort, CaseFilter, CommitError, IngestCounts, NoticeOutbox, StorePort, TicketPort};
 use proptest::prelude::*;
 use rusqlite::Connection;
 use tempfile::TempDir;
