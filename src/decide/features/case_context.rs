@@ -97,6 +97,11 @@ impl<'a> CaseContext<'a> {
         if !self.is_step_due(&id, settle_time) {
             return false;
         }
+        // The gate reads the stored cases, so it learns only in the next turn of a drain that has just begun.
+        if matches!(&action, StepAction::Migrate { to, .. } if Some(to) == self.starting_node.as_ref()) {
+            return false;
+        }
+
         let not_after = time_after(self.view.now, self.view.rules.limits.step_for.0);
         let step = Step { id, case: self.case.id, node: self.case.node.clone(), action, not_after };
         match clear_step(step, key, &self.case, self.view) {
