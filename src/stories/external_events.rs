@@ -135,6 +135,12 @@ pub(crate) fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Re
         ["human", "moves-file", id, "to", node] => {
             pitlane_sim::world::guest_programs::move_config_file(world, guest(id)?, &(*node).into());
         }
+        ["human", "parks", id] => pitlane_sim::world::guest_programs::park_guest(world, guest(id)?),
+        ["human", "unparks", id, "on", node] => {
+            if !pitlane_sim::world::root_shell::unpark_guest(guest(id)?, &(*node).into(), world) {
+                return Err(format!("guest {id} is not parked"));
+            }
+        }
         ["human", "deletes", id] => {
             let id = guest(id)?;
             if world.guests.get(&id).is_none_or(|guest| guest.lock.is_some()) {

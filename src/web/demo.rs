@@ -136,7 +136,7 @@ fn render_demo_page(web_state: &WebState, caller: &Caller, played: Option<Result
             (form("skip", "Skip ahead", html! { label { "Time" input name="time" value="1d" required maxlength="40"; } }))
         }
     };
-    render_page(web_state, caller, &PageMeta { title: "Demo", tab: NavTab::Demo, form_set_id: None }, main)
+    render_page(web_state, caller, &PageMeta { title: "Demo", tab: NavTab::Demo }, main)
 }
 
 fn render_demo_banner(base_path: &str, caller: &Caller, played: Option<Result<DemoOutcome, String>>) -> Html {
@@ -172,6 +172,6 @@ async fn show_mail_page(
             p { a.btn href=(mail.link) { "Open the link as the customer" } }
         } }
     };
-    let about = PageMeta { title: "Customers' emails", tab: NavTab::Demo, form_set_id: None };
+    let about = PageMeta { title: "Customers' emails", tab: NavTab::Demo };
     Ok(render_page(&web_state, &caller, &about, main))
 }

@@ -209,7 +209,7 @@ async fn show_fleet_session_page(
     headers: HeaderMap,
 ) -> Result<Html, HttpRefusal> {
     let main = render_session_list(&gate, &caller, &headers).await?;
-    Ok(console::render_fleet_layout(&gate.base_path(), "Sessions", &caller, "sessions", main))
+    Ok(console::render_fleet_layout(&gate.base_path(), "Sessions", &caller, main))
 }
 
 async fn show_fleet_page(State(fleet_context): State<FleetWebContext>, ConsoleUser(caller): ConsoleUser) -> Html {
@@ -225,8 +225,8 @@ async fn show_fleet_page(State(fleet_context): State<FleetWebContext>, ConsoleUs
         _ => (StatusMark::ActionNeeded, format!("{} of {} clusters need you", unhealthy, lines.len())),
     };
     let main = html! {
-        section class={ "call " (mark.css_class()) @if unhealthy == 0 { " calm" } } data-live="call" { (mark.render_icon()) div { h1 { (title) } } }
-        section.card data-live="clusters" { table.stack {
+        section class={ "call " (mark.css_class()) @if unhealthy == 0 { " calm" } } { (mark.render_icon()) div { h1 { (title) } } }
+        section.card { table.stack {
             thead { tr { th scope="col" { "Cluster" } th scope="col" { "State" } th scope="col" { "Open cases" } th scope="col" { "Mode" } } }
             tbody { @for line in &lines {
                 @let mark = if line.well { StatusMark::Good } else { StatusMark::ActionNeeded };
@@ -240,7 +240,7 @@ async fn show_fleet_page(State(fleet_context): State<FleetWebContext>, ConsoleUs
                 code { "pitlane alerts --unreadable" } "." }
         }
     };
-    console::render_fleet_layout(&base, "Clusters", &caller, "clusters", main)
+    console::render_fleet_layout(&base, "Clusters", &caller, main)
 }
 
 #[cfg(test)]

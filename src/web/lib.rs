@@ -51,6 +51,7 @@ use axum::http::{HeaderValue, header};
 use axum::middleware::{from_fn, from_fn_with_state, map_response};
 use axum::response::Response;
 pub use client_certificates::CertificateClients;
+use console::kept_form::FormPages;
 pub use fleet::{FleetMember, FleetWebContext, fleet_router};
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::ClusterName;
@@ -160,7 +161,8 @@ pub fn demo_router(app: WebContext, extra_routes: Router, demo: Arc<dyn DemoPort
 }
 
 fn build_router(web_state: WebState, routes: Routes<WebState>, extra_routes: Router) -> Router {
-    let explain_refusals = from_fn_with_state(web_state.clone(), console::kept_form::explain_refusals);
+    let pages = FormPages { web_state: web_state.clone(), router: routes.to_unguarded_router(web_state.clone()) };
+    let explain_refusals = from_fn_with_state(pages, console::kept_form::explain_refusals);
     let paths = routes.paths();
     let router = routes
         .map_router(|router| router.layer(from_fn(revisions::attach_revision)).layer(explain_refusals))

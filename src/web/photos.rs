@@ -4,12 +4,14 @@
 use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path as FilePath, PathBuf};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use pitlane_model::ids::CaseId;
+use pitlane_model::locks::MutexExt;
 
 use super::WebState;
 use super::error::HttpRefusal;
@@ -58,7 +60,8 @@ fn photo_mime_type(file_name: &str) -> Option<&'static str> {
     IMAGE_FORMATS.iter().find(|(_, _, known, _)| ours && *known == extension).map(|(.., kind)| *kind)
 }
 
-/// Stores one photo of a case, and returns its name.
+/// Stores one photo of a case, and returns its name. A photo that the case has already keeps its name, so a form that
+/// is sent twice makes the same request twice.
 pub(crate) async fn store_photo(web_state: &WebState, case: CaseId, bytes: Vec<u8>) -> Result<String, HttpRefusal> {
     let dir =
         case_photo_dir(web_state, case).ok_or_else(|| HttpRefusal::Missing("place for photos here".to_owned()))?;
@@ -77,6 +80,17 @@ pub(crate) async fn store_photo(web_state: &WebState, case: CaseId, bytes: Vec<u
 /// Writes a photo to a temporary file first. Only the complete file gets its final name, which has the next free number
 /// in `dir`. Returns `None` if no number is free.
 fn write_photo_returning_file_name(dir: &FilePath, extension: &str, bytes: &[u8]) -> std::io::Result<Option<String>> {
+    static WRITING: Mutex<()> = Mutex::new(());
+    let _only_writer = WRITING.lock_ignoring_poison();
+    let is_same = |name: &String| {
+        let file = dir.join(name);
+        file.metadata().is_ok_and(|stored| stored.len() == bytes.len() as u64)
+            && std::fs::read(file).is_ok_and(|stored| stored == bytes)
+    };
+    if let Some(name) = list_photo_files(dir).into_iter().find(is_same) {
+        return Ok(Some(name));
+    }
+
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     let temporary = dir.join(format!("half-{}", pitlane_ports::random_hex::<8>()));
     let mut file = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;

@@ -1,22 +1,22 @@
-//! Caches the last verdict of each node for the overview page. While somebody views that page, old verdicts are
+//! Caches the last verdict of each node. While somebody views the overview, old verdicts are
 //! refreshed together. While nobody does, the cache causes no queries to the cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
+use std::sync::MutexGuard;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use pitlane_model::api::views::{LastVerdict, NodeSummary};
+use pitlane_model::api::views::{LastVerdict, NodeSummary, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::node_state::NodeCondition;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::verdict::Verdict;
 
 use super::WebState;
 
-const DROP_AFTER: Duration = Duration::from_secs(300);
+const OUTDATED_AFTER: Duration = Duration::from_secs(300);
 /// Earlier, so that a page which somebody watches always has a verdict.
 const REFRESH_AFTER: Duration = Duration::from_secs(240);
 
@@ -27,13 +27,14 @@ pub(crate) struct RecentVerdicts {
 }
 
 struct CachedVerdict {
-    verdict: LastVerdict,
-    facts: ClusterFacts,
-    /// The first of the checks in a row that had these facts and this answer.
-    unchanged_since: Time,
+    judged: VerdictWithPlan,
+    /// `None` if the cluster could not be read.
+    facts: Option<ClusterFacts>,
+    /// Its facts have changed. It does not count again if they change back.
+    is_outdated: bool,
 }
 
-/// What every verdict rests on. A verdict is dropped when any of it changes.
+/// What every verdict rests on. A verdict is out of date when any of it changes.
 #[derive(PartialEq, Eq)]
 struct ClusterFacts {
     online: Vec<NodeName>,
@@ -55,33 +56,40 @@ impl ClusterFacts {
 }
 
 impl RecentVerdicts {
-    pub(crate) fn store_verdict(&self, verdict: &Verdict, snapshot: &TurnSnapshot) {
-        let Some(facts) = ClusterFacts::from_snapshot(snapshot) else { return };
-        let mut last = self.last.lock_ignoring_poison();
-        let newest = LastVerdict::from(verdict);
-        let is_same = |earlier: &&CachedVerdict| {
-            earlier.facts == facts && LastVerdict { at: newest.at, ..earlier.verdict.clone() } == newest
-        };
-        let unchanged_since =
-            last.get(&verdict.node).filter(is_same).map_or(newest.at, |earlier| earlier.unchanged_since);
-        last.insert(verdict.node.clone(), CachedVerdict { verdict: newest, facts, unchanged_since });
+    pub(crate) fn store_verdict(&self, judged: &VerdictWithPlan, snapshot: &TurnSnapshot) {
+        let facts = ClusterFacts::from_snapshot(snapshot);
+        let cached = CachedVerdict { judged: judged.clone(), facts, is_outdated: false };
+        self.last.lock_ignoring_poison().insert(judged.verdict.node.clone(), cached);
     }
 
-    /// Whether a page may go on showing the verdict of that time.
-    pub(crate) fn is_still_valid(&self, node: &NodeName, checked_at: Time, snapshot: &TurnSnapshot, now: Time) -> bool {
-        self.valid_verdicts(snapshot, now).contains_key(node)
-            && age_at(now, checked_at) <= DROP_AFTER
-            && self.last.lock_ignoring_poison().get(node).is_some_and(|cached| cached.unchanged_since <= checked_at)
+    /// The node's last verdict, however old it is.
+    pub(crate) fn find_whole_verdict(&self, node: &str) -> Option<VerdictWithPlan> {
+        self.last.lock_ignoring_poison().get(&NodeName::from(node)).map(|cached| cached.judged.clone())
     }
 
-    /// Drops the verdicts that are old or whose facts have changed, and returns the others.
+    /// Whether the node's last verdict is recent, and its facts have not changed.
+    pub(crate) fn is_current(&self, node: &NodeName, snapshot: &TurnSnapshot, now: Time) -> bool {
+        self.mark_outdated_and_lock(snapshot, now).get(node).is_some_and(|cached| !cached.is_outdated)
+    }
+
+    /// The current verdicts. There are none while the cluster cannot be read.
     pub(crate) fn valid_verdicts(&self, snapshot: &TurnSnapshot, now: Time) -> BTreeMap<NodeName, LastVerdict> {
+        let last = self.mark_outdated_and_lock(snapshot, now);
+        let valid = last.iter().filter(|(_, cached)| !cached.is_outdated && cached.facts.is_some());
+        valid.map(|(node, cached)| (node.clone(), LastVerdict::from(&cached.judged.verdict))).collect()
+    }
+
+    fn mark_outdated_and_lock(
+        &self,
+        snapshot: &TurnSnapshot,
+        now: Time,
+    ) -> MutexGuard<'_, BTreeMap<NodeName, CachedVerdict>> {
         let current = ClusterFacts::from_snapshot(snapshot);
         let mut last = self.last.lock_ignoring_poison();
-        last.retain(|_, cached| {
-            Some(&cached.facts) == current.as_ref() && age_at(now, cached.verdict.at) <= DROP_AFTER
-        });
-        last.iter().map(|(node, cached)| (node.clone(), cached.verdict.clone())).collect()
+        for cached in last.values_mut() {
+            cached.is_outdated |= cached.facts != current || age_at(now, cached.judged.verdict.at) > OUTDATED_AFTER;
+        }
+        last
     }
 }
 
@@ -122,6 +130,7 @@ mod tests {
     use pitlane_model::observed::{ClusterSnapshot, NodeStatus};
     use pitlane_model::seen::Seen;
     use pitlane_model::time::time_after;
+    use pitlane_model::verdict::Verdict;
 
     use super::*;
 
@@ -143,6 +152,7 @@ mod tests {
     #[test]
     fn a_verdict_does_not_outlive_its_facts() {
         let verdict = Verdict { node: "pve1".into(), at: Time::UNIX_EPOCH, checks: Vec::new(), cards: Vec::new() };
+        let judged = VerdictWithPlan::new(verdict.clone(), None);
         for (change, later, secs, is_kept) in [
             ("none", snapshot_with(true, true), 300, true),
             ("too old", snapshot_with(true, true), 301, false),
@@ -151,21 +161,9 @@ mod tests {
             ("nothing is read", TurnSnapshot::before_first_turn(), 1, false),
         ] {
             let verdicts = RecentVerdicts::default();
-            verdicts.store_verdict(&verdict, &snapshot_with(true, true));
+            verdicts.store_verdict(&judged, &snapshot_with(true, true));
             let now = time_after(verdict.at, Duration::from_secs(secs));
             assert_eq!(verdicts.valid_verdicts(&later, now).len(), usize::from(is_kept), "{change}");
-        }
-    }
-
-    #[test]
-    fn a_second_check_with_the_same_answer_leaves_the_first_page_valid() {
-        let first = Verdict { node: "pve1".into(), at: Time::UNIX_EPOCH, checks: Vec::new(), cards: Vec::new() };
-        let second = Verdict { at: time_after(first.at, Duration::from_secs(60)), ..first.clone() };
-        for (later, is_valid) in [(snapshot_with(true, true), true), (snapshot_with(true, false), false)] {
-            let verdicts = RecentVerdicts::default();
-            verdicts.store_verdict(&first, &snapshot_with(true, true));
-            verdicts.store_verdict(&second, &later);
-            assert_eq!(verdicts.is_still_valid(&first.node, first.at, &later, second.at), is_valid);
         }
     }
 }

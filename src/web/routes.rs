@@ -81,6 +81,11 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
         self
     }
 
+    /// For requests that the service makes up itself.
+    pub(crate) fn to_unguarded_router(&self, state: S) -> Router {
+        self.router.clone().with_state(state)
+    }
+
     /// Returns one router with these routes and the routes of `webhooks`, all behind the access check. The adapters
     /// build the `webhooks` router.
     pub(crate) fn into_guarded_router(self, state: S, gate: AccessGate, webhooks: Router) -> Router {

@@ -233,8 +233,8 @@ async fn a_rate_limited_client_gets_retry_after() {
     assert!(refusal.headers().contains_key("content-security-policy"), "hardened as every answer");
 }
 
-/// The templates escape all text, and only four files may bypass that. Two of them insert built-in drawings. The other
-/// two are the layouts, which insert a page that is already rendered.
+/// The templates escape all text, and only these files may bypass that. They insert built-in drawings, or a page that is
+/// already rendered.
 #[test]
 fn no_page_bypasses_html_escaping() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -252,7 +252,14 @@ fn no_page_bypasses_html_escaping() {
     bypassing.sort();
     assert_eq!(
         bypassing,
-        ["console/lane.rs", "console/layout.rs", "console/marks.rs", "public/layout.rs", "recovery/report_page.rs"]
+        [
+            "console/lane.rs",
+            "console/layout.rs",
+            "console/marks.rs",
+            "console/refill.rs",
+            "public/layout.rs",
+            "recovery/report_page.rs"
+        ]
     );
 }
 

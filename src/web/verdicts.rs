@@ -86,7 +86,7 @@ fn complete_and_remember_verdict(
 
     judged.effect = judged.plan.as_ref().map(|plan| PlanEffect::from_plan(plan, cluster));
     if shut_down.is_empty() {
-        web_state.recent_verdicts.store_verdict(&judged.verdict, &snapshot);
+        web_state.recent_verdicts.store_verdict(&judged, &snapshot);
     }
     Ok(judged)
 }

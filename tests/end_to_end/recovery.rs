@@ -8,6 +8,7 @@ use pitlane::model::ids::GuestId;
 use pitlane::model::time::Time;
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::GIB;
+use pitlane_sim::world::guest_programs::park_guest;
 use tokio::process::Command;
 
 use crate::end_to_end::site::{EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite};
@@ -38,10 +39,12 @@ async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
     run_browser_step("on-the-day", &site).await;
     wait_for_output(&site, "recovery pve2", "[ready] 102 (<b>db</b>): restore from pbs to local-lvm").await;
     wait_for_output(&site, "recovery pve2", "at 512 MiB/s as measured").await;
-    for command in ["recovery done 101", "recovery done 102"] {
-        wait_for_output(&site, command, "Accepted").await;
+    let early = site.run_cli("alice", &["recovery", "done", "101"]).await;
+    assert!(early.code == 3 && early.err.contains("to park its file"), "{}", early.err);
+    for guest in [101, 102] {
+        park_guest(&mut site.world.lock().expect("unhurt"), GuestId(guest));
+        wait_for_output(&site, &format!("recovery done {guest}"), "Accepted").await;
     }
-    wait_for_output(&site, "recovery pve2", "Park the file (rename it), or the guest may run twice").await;
     wait_for_output(&site, "report 1", "SR-4711").await;
     run_browser_step("after", &site).await;
 }

@@ -49,7 +49,7 @@ class Conversation:
     def report_damage(self) -> None:
         phone, console = self.phone, self.console
         phone.get_by_text("I found more damage").click()
-        form = phone.locator("form[action$=more-damage]")
+        form = phone.locator("form:has([value=more-damage])")
         form.locator("textarea").fill(QUESTION)
         photo: FilePayload = {"name": "psu.png", "mimeType": "image/png", "buffer": phone.screenshot()}
         form.locator("input[type=file]").set_input_files([photo])
@@ -69,8 +69,8 @@ class Conversation:
         console.locator("section.call input[name=seen]").evaluate("field => field.value = '0'")
         console.click("section.call button[value=go-on]")
         expect(console.locator("main")).to_contain_text("is a further report")
-        expect(console.locator("main textarea")).to_have_value("Go on, the part is in locker 3")
-        expect(console.get_by_role("button", name="Send it again")).to_have_count(0)
+        expect(console.get_by_label("Your answer")).to_have_value("Go on, the part is in locker 3")
+        expect(console.locator("section.call input[name=seen]")).not_to_have_value("0")
         console.goto(case)
 
     def keep_it_off(self) -> None:
@@ -81,9 +81,9 @@ class Conversation:
         expect(console.locator("section.call.you h2")).to_contain_text(QUESTION)
         console.get_by_label("Your answer").fill(REFUSAL)
         console.click("section.call button[value=stop]")
-        expect(console.locator("[data-live=talk]")).to_contain_text("not read yet")
+        expect(console.locator("#messages")).to_contain_text("not read yet")
         if self.scripts:
-            # The answer has to arrive even while the technician is typing, when the page is not loaded anew.
+            # The answer has to arrive even while the technician is typing.
             phone.get_by_label("Your message").fill("PS2 is")
         self.catch_up(phone)
         expect(phone.locator(".board.no h1")).to_have_text("LEAVE IT OFF")
@@ -97,12 +97,12 @@ class Conversation:
         expect(phone.get_by_role("button", name="I have read it")).to_have_count(0)
         expect(phone.get_by_label("Your message")).to_have_value("PS2 is" if self.scripts else "")
         phone.get_by_label("Your message").fill("Done: PS2 is out")
-        phone.click("form[action$=message] button")
-        expect(phone.locator("[data-live=talk]")).to_contain_text("Done: PS2 is out")
+        phone.get_by_role("button", name="Send", exact=True).click()
+        expect(phone.locator("#messages")).to_contain_text("Done: PS2 is out")
         self.catch_up(console)
         expect(console.locator("section.call button[value=go-on]")).to_be_visible()
         expect(console.get_by_label("Your answer")).to_be_visible()
-        expect(console.locator("[data-live=talk] li", has_text=REFUSAL)).to_contain_text("read at")
+        expect(console.locator("#messages li", has_text=REFUSAL)).to_contain_text("read at")
 
     def let_the_work_go_on(self) -> None:
         phone, console = self.phone, self.console

@@ -85,7 +85,7 @@ def answer() -> None:
             page.click("button.main")
             expect(page.locator(".call.ok")).to_be_visible()
         # The list was opened before these answers, and shows them by itself.
-        expect(calls.locator("[data-live=to-call]")).to_contain_text("<i>inventory</i> that night")
+        expect(calls.locator("#to-call")).to_contain_text("<i>inventory</i> that night")
         assert "to call" in calls.title()
         walk.look("notice", links[SILENT])
         walk.look("notice-sent", links["firm4"])

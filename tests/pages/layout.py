@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from playwright.sync_api import Error, Locator, Page, expect  # type: ignore[import-untyped, import-not-found, unused-ignore]
+from playwright.sync_api import Locator, Page, expect  # type: ignore[import-untyped, import-not-found, unused-ignore]
 
 # In pixels. The head is one line of buttons; the pages are measured with the demo's 40 guests.
 HEAD_MAX = 72
@@ -21,17 +21,12 @@ def height(locator: Locator) -> float:
 
 def look_now(page: Page) -> None:
     """Makes live.js ask at once, as it does when its tab comes to the front."""
-    try:
-        page.evaluate("dispatchEvent(new Event('visibilitychange'))")
-    except Error as error:
-        # The page has found the news by itself, and reloads.
-        if "Execution context was destroyed" not in error.message:
-            raise
+    page.evaluate("dispatchEvent(new Event('visibilitychange'))")
 
 
 @contextmanager
 def banner_and_title_follow(page: Page, address: str, words: str) -> Iterator[None]:
-    """Keeps a case open with a note half typed, so that it cannot reload, while the body of `with` makes it need a person."""
+    """Keeps a case open with a note half typed, while the body of `with` makes it need a person."""
     page.goto(address)
     page.get_by_text("Add a note", exact=True).click()
     page.fill("form[action$=note] textarea", NOTE)
@@ -44,32 +39,26 @@ def banner_and_title_follow(page: Page, address: str, words: str) -> Iterator[No
     expect(banner).to_contain_text(words)
     assert words in page.title(), page.title()
     assert banner.locator(".i").first.inner_html() != icon
-    with page.expect_navigation():
-        page.get_by_role("link", name="There is news. Show it").click()
+    expect(banner.locator("form[action$=approve] button")).to_be_visible()
     expect(page.locator("form[action$=note] textarea")).to_have_value(NOTE)
     expect(page.locator("form[action$=note] textarea")).to_be_visible()
     page.goto("about:blank")
 
 
-def an_outdated_approval_is_withdrawn(page: Page, address: str) -> None:
-    """The page is made to hold another plan than the service. Its button goes, and without typed text it is renewed."""
+def an_outdated_approval_is_replaced(page: Page, address: str) -> None:
+    """The page is made to hold another plan than the service."""
     page.goto(address)
-    button = page.locator("form[action$=approve] button")
     plan = page.input_value("input[name=plan]")
     page.evaluate("document.querySelector('input[name=plan]').value = 'earlier'")
     look_now(page)
-    expect(button).to_be_hidden()
-    assert plan[:12] in (page.get_attribute("body", "data-shape") or "")
-    with page.expect_navigation():
-        page.evaluate("document.body.dataset.shape = 'earlier'; dispatchEvent(new Event('visibilitychange'))")
-    expect(button).to_be_visible()
+    expect(page.locator("input[name=plan]")).to_have_value(plan)
 
 
 def the_case_is_short(page: Page, address: str) -> None:
     """On a desktop: the journal is folded and in the wide column, and rare actions are out of sight."""
     page.goto(address)
-    expect(page.locator(".cols > div:first-child [data-live=run]")).to_be_visible()
-    expect(page.locator("[data-live=run] ol.story:visible")).to_have_count(0)
+    expect(page.locator(".cols > div:first-child #progress")).to_be_visible()
+    expect(page.locator("#progress ol.story:visible")).to_have_count(0)
     assert page.locator(".cols > div:last-child > .card:visible").count() <= 5
     expect(page.get_by_text("Record a vendor ticket")).to_be_hidden()
     page.get_by_text("More actions", exact=True).click()
@@ -129,7 +118,7 @@ def a_refused_form_keeps_its_text(page: Page, base: str, judge: Callable[[str, P
     page.fill("input[name=at]", "2099-01-12T21:00")
     page.fill("input[name=lasts]", "a while")
     page.click("form[action$=drain] button")
-    expect(page.locator("section.call")).to_contain_text("It lasts: ")
+    expect(page.locator("form[action$=drain] .reply")).to_contain_text("It lasts: ")
     expect(page.get_by_label("Why is it drained?")).to_have_value("new firmware")
     expect(page.get_by_label("It begins at")).to_have_value("2099-01-12T21:00")
     judge("refused form", page)

@@ -15,15 +15,13 @@ from pathlib import Path
 from typing import Any
 
 from playwright.sync_api import Page, expect, sync_playwright  # type: ignore[import-untyped, import-not-found, unused-ignore]
-from walk import CHROMIUM, PATIENCE, Walk, play_scenario, serve_demo, wait_for
+from walk import CHROMIUM, HOLD_REFRESHES, PATIENCE, Walk, play_scenario, serve_demo, wait_for
 
 COLLEAGUE = "night"
 COLLEAGUE_TOKEN = "demo-night"
 TYPED = "half a sentence"
 # The field of the form that every page has in its head.
 PAUSE_REASON = "form[action$=pause] input[name=text]"
-# live.js gets no answer until a test allows it, so nothing depends on the moment at which it asks.
-HOLD_REFRESHES = "{ const ask = fetch; window.fetch = (...all) => window.mayRefresh ? ask(...all) : new Promise(() => {}) }"
 
 
 class Colleague:
@@ -67,13 +65,8 @@ class Operator:
         self.scripts = scripts
         self.page.add_init_script(HOLD_REFRESHES)
 
-    def wait_for_news(self) -> None:
-        if self.scripts:
-            self.page.evaluate("window.mayRefresh = true; dispatchEvent(new Event('visibilitychange'))")
-            expect(self.page.get_by_role("link", name="There is news")).to_be_visible()
-
     def open_and_type(self, address: str, words: str) -> None:
-        """For a form without a text field. With scripts, only a page with typed text stays as it is."""
+        """With scripts, text in one form outlasts the sending of another."""
         wait_for(self.page, address, words, "")
         if self.scripts:
             self.page.click("details.kill summary")
@@ -82,7 +75,7 @@ class Operator:
 
     def send_and_expect_refusal(self, button: str, *words: str) -> None:
         self.page.click(button)
-        refusal = self.page.locator("main [role=status], main .call").first
+        refusal = self.page.locator("main [role=status], main .reply, main .call:has(+ #typed)").first
         expect(refusal).to_contain_text(re.compile("Refused|not accepted"))
         for expected in ("was changed after you looked at it", COLLEAGUE, *words):
             expect(refusal).to_contain_text(expected)
@@ -92,15 +85,13 @@ class Operator:
             expect(self.page.locator(PAUSE_REASON)).to_have_value(TYPED)
 
     def expect_text_on_refusal(self) -> None:
-        expect(self.page.locator("main textarea")).to_have_value(TYPED)
-        expect(self.page.locator("main button")).to_have_count(0)
+        expect(self.page.locator("#typed textarea, form:has(.reply) [name=text]")).to_have_value(TYPED)
 
 
 def a_newer_pause_is_not_lifted(walk: Walk, operator: Operator, colleague: Colleague) -> None:
     colleague.ask("pause", reason="five minutes")
     operator.open_and_type(walk.base, "five minutes")
     colleague.ask("pause", reason="move NOTHING")
-    operator.wait_for_news()
     operator.send_and_expect_refusal("form[action$=resume] button", "move NOTHING")
     operator.expect_text_in_other_form()
     assert walk.description.get("/api/v1/status")["paused"]

@@ -66,7 +66,7 @@ def after(walk: Walk, page: Page) -> None:
     walk.describe("recovered", status_page=False)
     page.locator("a[href*='/job/']").first.click()
     for text in ["SR-4711", "the duty manager"]:
-        expect(page.locator(".sheet [data-live=vendor]")).to_contain_text(text)
+        expect(page.locator(".sheet #vendor")).to_contain_text(text)
 
 
 def play(walk: Walk, page: Page, scenario: str, **fields: str) -> None:

@@ -44,7 +44,7 @@ def wait(walk: Walk, page: Page) -> None:
 
 def resume(walk: Walk, page: Page) -> None:
     page.get_by_role("link", name="Open the rolling update").click()
-    expect(page.locator("[data-live=call]")).to_contain_text("FAN3 of pve5")
+    expect(page.locator("section.call")).to_contain_text("FAN3 of pve5")
     walk.look("round-halted", "/rounds/december")
     page.get_by_role("button", name=re.compile("^Go on with pve")).click()
     expect(page.get_by_text("Accepted.")).to_be_visible(timeout=PATIENCE)
@@ -106,7 +106,7 @@ def edit_schedules(walk: Walk, page: Page) -> None:
     page.get_by_role("link", name="reboots").click()
     page.get_by_text("Remove the schedule").click()
     page.get_by_role("button", name="Remove reboots").click()
-    expect(page.locator("[data-live=schedules] tbody tr")).to_have_count(1)
+    expect(page.locator("#schedules tbody tr")).to_have_count(1)
 
 
 def follow_scheduled_update(walk: Walk, page: Page) -> None:

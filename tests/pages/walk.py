@@ -6,6 +6,7 @@ people out, and nothing may be wider than the screen.
 usage: walk.py PITLANE [PICTURES]    the program, and a directory for a picture of each page
 """
 
+import os
 import re
 import subprocess
 import sys
@@ -23,7 +24,6 @@ from described import Description
 from fan import Fan
 from playwright.sync_api import (  # type: ignore[import-untyped, import-not-found, unused-ignore]
     Browser,
-    Error,
     FilePayload,
     Page,
     expect,
@@ -34,7 +34,7 @@ CHROMIUM = "/usr/bin/chromium"
 # Width and colours. Everybody has one of these.
 SCREENS = [("desktop", 1440, "light"), ("phone", 390, "dark")]
 NARROWEST = 320
-PATIENCE = 300_000
+PATIENCE = int(os.environ.get("PITLANE_PATIENCE", "300")) * 1000
 DEMO_START = "2026-03-02T08:00:00Z"
 # The walk moves the demo's clock itself. At a higher speed, a slow browser would miss states that end with time.
 WALK_SPEED = 1
@@ -46,6 +46,11 @@ OVERVIEW_MAX = 67_000
 # On each node.
 GUESTS = 8
 REPAIR = "connector reseated"
+# live.js does not refresh a page until a test allows it, so nothing depends on the moment at which it asks.
+HOLD_REFRESHES = """{
+    const ask = fetch;
+    window.fetch = (address, options) => window.mayRefresh || options.method ? ask(address, options) : new Promise(() => {});
+}"""
 
 
 class Walk:
@@ -65,8 +70,8 @@ class Walk:
         self.description = Description(browser.new_context().request, base, token)
         self.screens = [(screen, self.visitor(width, scheme)) for screen, width, scheme in SCREENS]
         for _, page in self.screens:
-            # These get no news: a page that reloads itself when its case moves on would end axe-core's run.
-            page.add_init_script("window.fetch = () => new Promise(() => {})")
+            # A page must not change while axe-core judges it.
+            page.add_init_script(HOLD_REFRESHES)
 
     def fault(self, text: str) -> None:
         print(f"pages: {text}", flush=True)
@@ -133,13 +138,13 @@ def demo(program: str) -> Iterator[tuple[str, str]]:
 
 
 @contextmanager
-def slow_demo(program: str) -> Iterator[tuple[str, str]]:
-    """Like `demo`, but only its story is played fast."""
+def slow_demo_with_state(program: str) -> Iterator[tuple[str, str, Path]]:
+    """Like `demo`, but only its story is played fast. It also yields the demo's directory."""
     with tempfile.TemporaryDirectory(prefix="pages") as state:
         story = [program, "demo", "--speed", "60", "--start", DEMO_START, "--dir", state]
         subprocess.run(story, stdout=subprocess.DEVNULL, check=True)
         with serve_demo(program, Path(state), WALK_SPEED) as access:
-            yield access
+            yield *access, Path(state)
 
 
 @contextmanager
@@ -176,16 +181,10 @@ def ask_for_a_drain(page: Page, base: str, node: str) -> str:
 
 def load_text(page: Page, address: str) -> str:
     """The text of the page's main part."""
-    end = time.monotonic() + PATIENCE / 1000
-    while time.monotonic() < end:
-        try:
-            page.goto(address)
-            return str(page.inner_text("main"))
-        except Error as error:
-            # The page before reloaded itself in this moment.
-            if "interrupted by another navigation" not in error.message and "ERR_ABORTED" not in error.message:
-                raise
-    raise SystemExit(f"{address} never loads")
+    # Leaving the page could drop a form that is being sent.
+    expect(page.locator("form[aria-busy]")).to_have_count(0)
+    page.goto(address)
+    return str(page.inner_text("main"))
 
 
 def wait_for(page: Page, address: str, words: str, link: str) -> str:
@@ -226,7 +225,7 @@ def until_approval(walk: Walk, page: Page, fan: Fan, looks: bool) -> str:
         fan.fails()
     wait_for(page, walk.base, f"{fan.node} waits for your approval", "")
     page.click("section.call a")
-    expect(page.locator("[data-live=belief]")).to_contain_text("failed 3 times")
+    expect(page.locator("#evidence")).to_contain_text("failed 3 times")
     return case
 
 
@@ -236,13 +235,13 @@ def approve(page: Page, address: str) -> None:
     expect(page.locator("main")).to_contain_text(f"Expected: about {forecast}")
     page.click("form[action$=approve] button")
     wait_for(page, address, f"planned {forecast}", "")
-    assert page.locator("[data-live=run] ul.gantt").first.locator("li b").count() == GUESTS, page.inner_text("main")
+    assert page.locator("#progress ul.gantt").first.locator("li b").count() == GUESTS, page.inner_text("main")
 
 
 def read_the_report(walk: Walk, page: Page, address: str, fan: Fan) -> None:
     skip_until(walk, page, address, "All changes were undone")
     expect(page.locator("section.call h2")).to_have_text("Back in service")
-    expect(page.locator("[data-live=run] ul.gantt li b")).to_have_count(2 * GUESTS)
+    expect(page.locator("#progress ul.gantt li b")).to_have_count(2 * GUESTS)
     page.click("a[href$='/report']")
     for words in (Fan.PART, REPAIR, "out of service for"):
         expect(page.locator("main")).to_contain_text(words)
@@ -263,7 +262,7 @@ def with_scripts(walk: Walk) -> None:
     walk.look("approval", case)
     hardware.both_sources_of_a_bad_part_are_shown(page, f"{walk.base}/nodes/pve4", Fan.PART)
     walk.look("cases", "/cases")
-    layout.an_outdated_approval_is_withdrawn(page, walk.base + case)
+    layout.an_outdated_approval_is_replaced(page, walk.base + case)
     layout.the_case_is_short(page, walk.base + case)
     what_is_typed_stays(walk, page, walk.base + case)
     approve(page, walk.base + case)
@@ -319,9 +318,9 @@ def what_is_typed_stays(walk: Walk, page: Page, address: str) -> None:
     page.click("details.fold summary")
     page.get_by_text("Add a note", exact=True).click()
     page.fill("textarea", "half a sentence")
-    before = page.inner_text("[data-live=run] small")
+    before = page.inner_text("#progress small")
     play_scenario(walk, "skip", time="1m")
-    expect(page.locator("[data-live=run] small").first).not_to_have_text(before)
+    expect(page.locator("#progress small").first).not_to_have_text(before)
     expect(page.locator("textarea")).to_have_value("half a sentence")
     expect(page.locator("textarea")).to_be_focused()
     expect(page.locator("details.fold").first).to_have_attribute("open", "")
@@ -451,7 +450,7 @@ def no_name_is_public(walk: Walk) -> None:
 def main() -> int:
     program, *rest = sys.argv[1:]
     pictures = Path(rest[0]) if rest else None
-    with slow_demo(program) as (base, token), sync_playwright() as playwright:
+    with slow_demo_with_state(program) as (base, token, _), sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=CHROMIUM, args=["--no-sandbox"])
         walk = Walk(browser, base, token, pictures)
         with_scripts(walk)

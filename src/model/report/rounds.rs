@@ -35,15 +35,12 @@ impl RoundReport {
     /// Builds a round's report from the reports of its cases.
     pub fn from_round(round: &Round, view: RoundView, case_reports: &[CaseReport]) -> Self {
         let mut out = BTreeMap::new();
-        let mut packages = BTreeMap::<String, Vec<NodeName>>::new();
         for node in &round.nodes {
             let took =
                 node.done_at().zip(node.work_began_at).map(|(done, left)| Period::secs(age_at(done, left).as_secs()));
             out.extend(took.filter(|_| !node.result.in_place).map(|took| (node.node.clone(), took)));
-            for (name, version) in &node.result.installed {
-                packages.entry(format!("{name} {version}")).or_default().push(node.node.clone());
-            }
         }
+        let installed = round.nodes_by_installed_package().into_iter();
         let mut refused = round.latest_plan().map(|plan| plan.refusals.clone()).unwrap_or_default();
         for case in case_reports {
             refused.extend(case.waits.iter().map(|wait| format!("{}, for {}: {}", case.node, wait.took, wait.what)));
@@ -51,7 +48,7 @@ impl RoundReport {
         Self {
             round: view,
             out,
-            packages,
+            packages: installed.map(|((name, version), nodes)| (format!("{name} {version}"), nodes)).collect(),
             guests: sum_guest_impacts(case_reports),
             measured: MoveSummary::of_guests(case_reports.iter().flat_map(|case| &case.moved_guests)),
             refused,

@@ -44,6 +44,17 @@ pub struct RoundSummaryLine {
 }
 
 impl Round {
+    /// The nodes on which the round has installed each package and version.
+    pub fn nodes_by_installed_package(&self) -> BTreeMap<(&str, &str), Vec<NodeName>> {
+        let mut nodes = BTreeMap::<_, Vec<NodeName>>::new();
+        for node in &self.nodes {
+            for (name, version) in &node.result.installed {
+                nodes.entry((name.as_str(), version.as_str())).or_default().push(node.node.clone());
+            }
+        }
+        nodes
+    }
+
     /// What the round has done so far, and what it has left out.
     pub fn summarize_result(&self) -> Vec<RoundSummaryLine> {
         let not_done: Vec<&NodeName> = self.remaining_nodes().map(|entry| &entry.node).collect();

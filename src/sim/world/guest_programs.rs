@@ -138,7 +138,7 @@ pub(super) fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeNam
 
 /// Moves the guest's configuration file out of the cluster. Its cloud-init drive is orphaned until the file is put
 /// back.
-pub(super) fn park_guest(world: &mut SimCluster, id: GuestId) {
+pub fn park_guest(world: &mut SimCluster, id: GuestId) {
     world.preserve_backup_content(id, world.now);
     if let Some(mut guest) = world.guests.remove(&id).filter(|guest| !guest.is_empty_shell) {
         orphan_cloudinit_drive(&mut guest);

@@ -93,7 +93,7 @@ fn find_backup_for_block(line: &str, id: GuestId, host: &NodeName, storage: &str
 }
 
 /// Puts a parked guest's configuration back on this node. Fails if its ID is in use.
-fn unpark_guest(id: GuestId, node: &NodeName, world: &mut SimCluster) -> bool {
+pub fn unpark_guest(id: GuestId, node: &NodeName, world: &mut SimCluster) -> bool {
     let Some(mut guest) = world.parked.get(&id).cloned().filter(|_| !world.guests.contains_key(&id)) else {
         return false;
     };

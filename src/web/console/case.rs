@@ -4,7 +4,6 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Html, html};
-use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::plan::Plan;
@@ -74,11 +73,11 @@ async fn render_case_page(
         div.cols {
             div {
                 (conversation.render_card())
-                @if approval { div.cards data-live="plan" { (render_plan_for_approval(case, plan, &last, now)) } }
+                @if approval { div.cards #plan { (render_plan_for_approval(case, plan, &last, now)) } }
                 (case_actions::render_alternatives_to_plan(&base, caller, case))
-                section.card data-live="run" { (render_case_timeline(&case_view, now)) }
-                @if !case_view.moved_guests.is_empty() { section.card data-live="measured" { h2 { "What the guests noticed" } (super::moves::render_measured_moves(&case_view.moved_guests)) } }
-                @if let Some(time_box) = &case_view.time_box { section.card data-live="box" { (case_work::render_time_left(case, time_box, now)) } }
+                section.card #progress { (render_case_timeline(&case_view, now)) }
+                @if !case_view.moved_guests.is_empty() { section.card { h2 { "What the guests noticed" } (super::moves::render_measured_moves(&case_view.moved_guests)) } }
+                @if let Some(time_box) = &case_view.time_box { section.card { (case_work::render_time_left(case, time_box, now)) } }
                 @if !undecided { (evidence) }
             }
             div {
@@ -89,23 +88,12 @@ async fn render_case_page(
                 (case_work::render_technician_card(web_state, caller, &case_view, now))
                 (crate::recovery::vendor::render_vendor_deadlines(web_state, id))
                 @if !case.is_open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
-                @else if !case.owed.is_settled() { section.card data-live="held" { h2 { "Changes to undo" } (words::render_debts(one, now)) } }
+                @else if !case.owed.is_settled() { section.card { h2 { "Changes to undo" } (words::render_debts(one, now)) } }
                 (case_actions::render_retry_card(&base, caller, case, last.observed.pve.first.last_value()))
                 (case_actions::render_secondary_case_actions(&base, caller, case, &last.observed, !approval, web_state.rules.site_features()))
             }
         }
     };
-    let off = case.pending_cancellation().is_some();
-    let planned = plan.is_some();
-    let dated = case.schedule.date.is_some();
-    let ways = (
-        case.in_place.is_some(),
-        case.offered_repair_in_place().is_some(),
-        matches!(case.wait, Some(pitlane_model::wait::Wait::Part(_))),
-    );
-    let form_set_id =
-        format!("case {} {approval} {planned} {dated} {off} {ways:?} {}", case.phase.name(), paused.is_some());
-    let form_set_id = format!("{form_set_id} {} {}", describe_plan_and_cards(&case_view), conversation.form_set_id());
     // A tab in the background shows only its title, so the title says when somebody is needed.
     let heading = words::truncate_line(&words::case_heading(case), 70);
     let title = match case_banner::banner_mark_title_and_text(caller, &case_view, plan, now) {
@@ -115,28 +103,7 @@ async fn render_case_page(
         }
         _ => heading,
     };
-    Ok(render_page(
-        web_state,
-        caller,
-        &PageMeta { title: &title, tab: NavTab::Cases, form_set_id: Some(form_set_id) },
-        main,
-    ))
-}
-
-/// The part of the page's form set ID that changes with the plan to approve, and with the cards and forms that come and go
-/// within one phase.
-fn describe_plan_and_cards(CaseView { case, moved_guests, .. }: &CaseView) -> String {
-    let plan = case.approvable_plan().map(|hash| hash.short_form().to_owned()).unwrap_or_default();
-    let claimed = matches!(case.phase, Phase::HandedOver { claim: Some(_), .. });
-    let troubled: Vec<String> = case_actions::describe_troubled_guests(case).keys().map(ToString::to_string).collect();
-    let shutdowns = case.wait.as_ref().and_then(|wait| wait.shutdown_offer()).map(|offer| &offer.guests);
-    format!(
-        "{plan} {claimed} {shutdowns:?} {} {} {} {}",
-        moved_guests.is_empty(),
-        case.owed.is_settled(),
-        case.owed.work_order.is_some(),
-        troubled.join(",")
-    )
+    Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::Cases }, main))
 }
 
 /// Returns the node's current plan if it is the one that awaits approval. The hashes are compared, so that no other
@@ -160,7 +127,7 @@ fn render_plan_for_approval(case: &Case, current_plan: Option<&Plan>, snapshot: 
                 @if let Some(holder) = &snapshot.led_by { "Instance " (holder) " manages the cluster, and its web UI shows the plan." }
                 @else if snapshot.cluster_read_error().is_some() { "The cluster cannot be read." }
                 @else if paused::is_paused(snapshot) { "pitlane is paused, and plans again when it is resumed." }
-                @else { "A new plan is being made. Reload in a moment." }
+                @else { "A new plan is being made." }
             } }
         }
     }

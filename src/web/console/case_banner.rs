@@ -1,5 +1,4 @@
-//! The banner at the top of a case page, which says who must act and how. live.js refreshes its texts but not its
-//! forms.
+//! The banner at the top of a case page, which says who must act and how.
 
 use maud::{Html, html};
 use pitlane_model::api::views::CaseView;
@@ -49,8 +48,8 @@ pub(crate) fn render_case_banner(
     let approves = possible.filter(|_| caller.role.has_right(AccessRight::Approve));
     html! {
         section class={ "call " (mark.css_class()) @if !case.is_open() { " calm" } } {
-            span data-live="icon" { (mark.render_icon()) }
-            div data-live="call" { h2 { (title) } p { (text) }
+            (mark.render_icon())
+            div { h2 { (title) } p { (text) }
                 @if mark == StatusMark::ActionNeeded && case.is_open() {
                     (super::roles::render_who_must_act(caller, if case.needs_approval() { AccessRight::Approve } else { AccessRight::Operate }))
                 }

@@ -33,7 +33,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
     let title = work_order_title(web_state, case_view).filter(|_| ordered);
     let reports = caller.role.has_right(AccessRight::Report);
     html! {
-        @if let Worker::Helper(work) = case.worker() { section.card data-live="round" {
+        @if let Worker::Helper(work) = case.worker() { section.card {
             h2 { a href={ (web_state.base_path()) "/rounds/" (work.round) } { "Rolling update " (work.round) } }
             @if case.is_updated_in_place() { p { "The node is updated in place: its guests stay on it. Do not switch it off." } }
             p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
@@ -41,7 +41,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
         } }
         @if (with_technician && case.worker() == Worker::Technician) || ordered { section.card {
             h2 { (title.as_deref().unwrap_or("The work")) }
-            @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (render_power_off_status(case_view, now)) } }
+            @if matches!(case.phase, Phase::HandedOver { .. }) { div.parts { (render_power_off_status(case_view, now)) } }
             @if let Some(claim) = claim { (render_done_claim(claim, now)) }
             @else if matches!(case.phase, Phase::Stranded { .. }) { p { "The repair begins when no guest is down any more." } }
             @else if ordered && !matches!(case.phase, Phase::GivingBack { .. }) { ol.list { @for step in checklist_steps(web_state, case_view) { li { (step) } } } }

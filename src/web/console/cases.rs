@@ -52,16 +52,11 @@ pub(crate) async fn show_case_list(
         div.head { h1 { "Cases" } form.row method="get" action={ (base_path) "/cases" } role="search" {
             label for="q" { "Node or part" } div.grows { input #q name="q" type="search" value=(query.q) maxlength="100"; } button.btn { "Find" }
         } }
-        section.card data-live="open" { h2 { "Open" } (render_open_cases(&base_path, &open, &snapshot, now)) }
+        section.card { h2 { "Open" } (render_open_cases(&base_path, &open, &snapshot, now)) }
         section.card { h2 { "Closed" } (render_closed_cases(&base_path, &closed, now))
             @if cut { p.dim { "The newest " (CASES_MAX) ". All: " code { "pitlane cases" } } } }
     };
-    Ok(render_page(
-        &web_state,
-        &caller,
-        &PageMeta { title: "Cases", tab: NavTab::Cases, form_set_id: Some("cases".to_owned()) },
-        main,
-    ))
+    Ok(render_page(&web_state, &caller, &PageMeta { title: "Cases", tab: NavTab::Cases }, main))
 }
 
 fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, now: Time) -> Html {

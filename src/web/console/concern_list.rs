@@ -57,7 +57,7 @@ impl ConcernList<'_> {
     pub(super) fn render_with_watched(&self, nodes: &[NodeSummary]) -> Html {
         let needs = self.render_need_rows();
         let watched = self.render_watched_rows(nodes);
-        html! { section.card #concerns data-live="concerns" {
+        html! { section.card #concerns {
             @if !needs.is_empty() { (self.render_needs(&needs)) }
             @if !watched.is_empty() {
                 h2.rule[!needs.is_empty()] { "pitlane watches" }
@@ -69,7 +69,7 @@ impl ConcernList<'_> {
     /// The card of a small cluster. It is empty while the banner says all.
     pub(super) fn render_if_several(&self) -> Html {
         let needs = self.render_need_rows();
-        html! { section.card #concerns data-live="concerns" { @if needs.len() > 1 { (self.render_needs(&needs)) } } }
+        html! { section.card #concerns { @if needs.len() > 1 { (self.render_needs(&needs)) } } }
     }
 
     fn render_needs(&self, rows: &[Html]) -> Html {

@@ -24,7 +24,7 @@ pub(crate) fn render_configuration_card(
     let Some(config) = config.filter(|_| may) else { return html! {} };
     html! {
         details.fold.card open[config.refused.is_some()] { summary { "Configuration" }
-            div data-live="configuration" {
+            div.parts {
                 p { "In force since " (formatting::render_time_and_age(now, config.since)) "." }
                 @if let Some(refused) = &config.refused {
                     p { (StatusMark::Warning.render_inline("The files on disk have mistakes, so they were not applied:")) }

@@ -38,7 +38,7 @@ pub(crate) fn render_date_card(web_state: &WebState, caller: &Caller, case: &Cas
     html! {
         @if waits && (operates || date.is_some()) { section.card {
             h2 { "Date" }
-            p data-live="date" { @match date {
+            p { @match date {
                 Some(date) => { "From " b { (formatting::render_time(now, date.begins)) } " to " (formatting::render_time(now, date.ends)) "." }
                 None => "As soon as the checks pass.",
             } }

@@ -6,7 +6,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use maud::{Html, html};
 
-use super::layout::{self, NavTab, PageMeta, render_page};
+use super::layout::{self, NavTab, PageMeta, render_still_page};
 use super::marks::StatusMark;
 use super::messages::format_phrase;
 use super::words;
@@ -19,14 +19,14 @@ const MESSAGE_LINES_MAX: usize = 30;
 
 /// Renders a refusal inside the normal layout, for a logged-in user.
 pub(crate) fn render_refusal_page(web_state: &WebState, caller: &Caller, refusal: &HttpRefusal) -> Response {
-    let about = PageMeta { title: "Not possible", tab: NavTab::None, form_set_id: None };
+    let about = PageMeta { title: "Not possible", tab: NavTab::None };
     let refusal = &match refusal {
         HttpRefusal::Outdated(why) => HttpRefusal::Outdated(format_phrase(web_state.clock.now(), why).into()),
         other => other.clone(),
     };
     (
         refusal.status_code(),
-        render_page(web_state, caller, &about, render_refusal_body(&web_state.base_path(), refusal)),
+        render_still_page(web_state, caller, &about, render_refusal_body(&web_state.base_path(), refusal)),
     )
         .into_response()
 }

@@ -60,7 +60,7 @@ pub(crate) fn render_failure_banner(
     let title = failure.headline(&situation.node);
     let (address, link_text) = next_step_page(base_path, situation);
     html! {
-        section.call.no data-live=(if is_page_heading { "call".to_owned() } else { format!("failed-{}", situation.node) }) {
+        section.call.no {
             (StatusMark::Stop.render_icon())
             div { @if is_page_heading { h1 { (title) } } @else { h2 { (title) } } p { (render_failure_text(failure, now)) } }
             div.row { a.btn.main href=(address) { (link_text) } }

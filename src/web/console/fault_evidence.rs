@@ -26,7 +26,7 @@ pub(crate) fn render_fault_evidence(case: &Case, journal: &[JournalLine], parts:
         )
     };
     html! {
-        section.card data-live="belief" {
+        section.card #evidence {
             h2 { @if journal.iter().any(|line| told(&line)) { "Evidence" } @else { "When it failed" } }
             ul.gantt.day {
                 @for history in &parts {

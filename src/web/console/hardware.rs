@@ -77,7 +77,7 @@ pub(super) fn render_hardware_card(report: &HardwareReport) -> Html {
     let (good, others): (Vec<&PartGroup>, Vec<&PartGroup>) =
         groups.iter().partition(|group| group.health == PartHealth::Good);
     let good_titles = capitalize_first(&format_list(good.iter().map(|group| group.title())));
-    html! { section.card #hardware data-live="hardware" {
+    html! { section.card #hardware {
         @if let Some(text) = report.describe_other_leader() {
             h2 { "Hardware" } p { (StatusMark::Unknown.render_inline(&text)) }
         } @else if !groups.is_empty() {

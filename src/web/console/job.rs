@@ -16,7 +16,9 @@ use super::job_failed_node::FailedNodeSheet;
 use super::job_journal::{
     checklist_steps, completed_steps, is_technician_at_right_machine, locked_step, needs_serial_check,
 };
+use super::kept_form::TypedFields;
 use super::marks::StatusMark;
+use super::refill::refill_form;
 use super::{job_board, job_paper, layout, request_result, words};
 use crate::WebState;
 use crate::api::load_case_view;
@@ -57,6 +59,21 @@ pub(crate) async fn show_job_sheet(
     }
 }
 
+/// Renders the sheet with `reply` on top of the form that was sent to `action_name`, and with what was typed into it.
+/// `None` if the sheet has no such form any more.
+pub(super) async fn render_sheet_with_reply(
+    web_state: &WebState,
+    code: &str,
+    action_name: &str,
+    typed: &TypedFields,
+    reply: &Html,
+) -> Option<Html> {
+    let case_view = find_case_by_code(web_state, code).await.ok()?;
+    let sheet = render_job_sheet(web_state, code, &case_view, JobSheetQuery::default()).await;
+    let action = format!("{}/job/{code}/{action_name}", web_state.base_path());
+    refill_form(&sheet.into_string(), &action, typed, &layout::render_reply(reply))
+}
+
 /// Renders a page that says why a form did not work, and links back to the job sheet of `code`. `what_was_sent` says
 /// which part of the form has arrived nevertheless.
 pub(crate) fn render_job_problem(
@@ -69,7 +86,7 @@ pub(crate) fn render_job_problem(
         section.card { h1 { "That did not work" } p { (words::to_sentence(&refusal.to_string(), 600)) ". " (what_was_sent) }
             p { a.btn.main href={ (web_state.base_path()) "/job/" (code) } { "Back to the sheet" } } }
     };
-    let markup = layout::render_sheet_layout(web_state, "Job", "", main);
+    let markup = layout::render_sheet_layout(web_state, "Job", main);
     (refusal.status_code(), markup).into_response()
 }
 
@@ -91,7 +108,7 @@ pub(crate) fn render_job_unavailable(web_state: &WebState, refusal: &HttpRefusal
             other => { h1 { "No answer just now" } p { (words::to_sentence(&other.to_string(), 600)) ". Touch nothing, and try again." } }
         } }
     };
-    let markup = layout::render_sheet_layout(web_state, "Job", "ended", main);
+    let markup = layout::render_sheet_layout(web_state, "Job", main);
     (refusal.status_code(), markup).into_response()
 }
 
@@ -162,7 +179,7 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
     };
     let board =
         board.with_open_conditions(case, &sheet.machine.place, conversation.board_while_held(), sheet.lacks_serial);
-    let board = board.render_banner(now, &quotes);
+    let board = board.render_banner(&sheet.address, now, &quotes);
     let failed = FailedNodeSheet::for_case(web_state, code, case_view);
     let content = match &failed {
         Some(failed) => html! {
@@ -188,14 +205,7 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
     let main = html! {
         (result) (content) @if !is_held { (conversation.render_card()) } (conversation.render_report_forms())
     };
-    let phase = case.phase.name();
-    let task = failed.map(|failed| failed.task);
-    let form_set_id = format!(
-        "job {phase} {task:?} {work_in_progress} {cancelled} {:?} {}",
-        sheet.right_machine,
-        conversation.form_set_id()
-    );
-    layout::render_sheet_layout(web_state, &title, &form_set_id, main)
+    layout::render_sheet_layout(web_state, &title, main)
 }
 
 impl JobSheet<'_> {
@@ -275,9 +285,10 @@ impl JobSheet<'_> {
         let fields = html! {
             fieldset { legend.hide { "Steps" } @for (n, step) in steps.iter().enumerate() {
                 label.pick {
-                    input type="checkbox" name={ "step" (n) } checked[self.steps_done.contains(step.as_str())] disabled[locked == Some(n)] value=(step);
+                    @let is_saved = self.steps_done.contains(step.as_str());
+                    input type="checkbox" name={ "step" (n) } checked[is_saved] disabled[is_saved || locked == Some(n)] value=(step);
                     @if locked == Some(n) { span { s.dim { (step) } br; (StatusMark::Stop.render_inline("Not until the operator allows it")) } }
-                    @else { span { (step) } }
+                    @else { span { (step) @if is_saved { " " small { "saved" } } } }
                 }
             } }
             label { "What did you do? " small.dim { "New part? Write both numbers." } textarea name="text" rows="3" maxlength="2000" {} }

@@ -204,22 +204,22 @@ impl JobBanner {
     }
 
     /// `quotes` are the messages that the technician must see first.
-    pub(crate) fn render_banner(&self, now: Time, quotes: &Html) -> Html {
+    pub(crate) fn render_banner(&self, address: &str, now: Time, quotes: &Html) -> Html {
         html! {
-            section class={ "board screen " (self.mark.css_class()) } data-live="board" {
+            section class={ "board screen " (self.mark.css_class()) } {
                 (self.mark.render_icon()) h1 { (self.title) } p { (self.text) }
                 @if let Some(seen) = self.checked_at {
                     p { "Checked at " (formatting::render_time_with_seconds(now, seen)) ". Is it later than " (formatting::render_time(now, time_after(seen, CLEARANCE_VALID_FOR))) "? Then check again first." }
                 }
                 (quotes)
-                a.btn.wide href="" { "Check again now" }
+                a.btn.wide href=(address) data-check { "Check again now" }
             }
             // live.js reveals this section after a minute without a response from the service.
             section.board.old role="status" {
                 (StatusMark::Idle.render_icon()) h2.big { "CHECK AGAIN FIRST" }
                 p { b { "Touch nothing before you have checked again." } }
                 p { "This answer is old. The phone has no network, or the page slept." }
-                a.btn.wide href="" { "Check again now" }
+                a.btn.wide href=(address) data-check { "Check again now" }
             }
         }
     }
@@ -228,7 +228,7 @@ impl JobBanner {
 /// Lists the health checks that follow the repair, in words for the technician.
 pub(crate) fn render_proof_checks(check_statuses: &[ProofCheckStatus]) -> Html {
     html! {
-        div data-live="proof" { @if !check_statuses.is_empty() {
+        div { @if !check_statuses.is_empty() {
             @let repaired = check_statuses.iter().all(|line| line.why.is_none());
             section.card { h2 { @if repaired { "It is repaired" } @else { "Is it repaired?" } } ul.list { @for line in check_statuses {
                 li.head { span { (proof_check_label(line.check)) } @match &line.why {

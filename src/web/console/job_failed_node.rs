@@ -170,15 +170,15 @@ fn render_board(mark: StatusMark, title: &str, text: &Html) -> Html {
 
 fn render_board_with_quotes(mark: StatusMark, title: &str, text: &Html, quotes: &Html) -> Html {
     html! {
-        section class={ "board screen " (mark.css_class()) } data-live="board" {
+        section class={ "board screen " (mark.css_class()) } {
             (mark.render_icon()) h1 { (title) } p { (text) } (quotes)
-            a.btn.wide href="" { "Check again now" }
+            a.btn.wide href="" data-check { "Check again now" }
         }
         // live.js reveals this section after a minute without a response from the service.
         section.board.old role="status" {
             (StatusMark::Idle.render_icon()) h2.big { "CHECK AGAIN FIRST" }
             p { b { "Touch nothing before you have checked again." } }
-            a.btn.wide href="" { "Check again now" }
+            a.btn.wide href="" data-check { "Check again now" }
         }
     }
 }
@@ -209,7 +209,7 @@ pub(crate) async fn show_power_off_page(
         return Redirect::to(&format!("{}/job/{code}", web_state.base_path())).into_response();
     };
     let main = sheet.render_serial_result(form.serial.trim());
-    layout::render_sheet_layout(&web_state, &format!("Job {}", case_view.case.id), "power off", main).into_response()
+    layout::render_sheet_layout(&web_state, &format!("Job {}", case_view.case.id), main).into_response()
 }
 
 pub(crate) async fn submit_power_off_form(

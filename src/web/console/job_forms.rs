@@ -3,20 +3,23 @@
 
 use axum::Form;
 use axum::extract::State;
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Html, html};
 use pitlane_model::api::views::{CaseView, RequestReceipt};
 use pitlane_model::case::Phase;
 use pitlane_model::conversation::{ConversationAction, ConversationSide, SHEET_USER};
 use pitlane_model::ids::{CaseId, Person, RequestId};
+use pitlane_model::message::Message;
 use pitlane_model::request::{RequestKind, RequestReply};
 use pitlane_model::roles::Role;
 
-use super::job::{find_case_by_code, render_job_problem, render_job_unavailable};
+use super::error_page::render_sentences;
+use super::job::{find_case_by_code, render_job_problem, render_job_unavailable, render_sheet_with_reply};
 use super::job_journal::{checklist_steps, completed_steps, locked_step, needs_serial_check};
-use super::layout;
+use super::kept_form::TypedFields;
 use super::login::require_same_site;
+use super::messages::format_phrase;
 use crate::WebState;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
@@ -27,28 +30,42 @@ pub(crate) async fn submit_job_form(
     State(web_state): State<WebState>,
     Path((code, action_name)): Path<(String, String)>,
     headers: HeaderMap,
-    Form(fields): Form<Vec<(String, String)>>,
+    Form(fields): Form<TypedFields>,
 ) -> Response {
-    let said = async {
-        require_same_site(&headers)?;
-        process_job_form(&web_state, &code, &action_name, &JobFormFields(fields)).await
-    };
-    respond_to_submission(&web_state, &code, said.await)
+    if let Err(refusal) = require_same_site(&headers) {
+        return render_job_unavailable(&web_state, &refusal);
+    }
+    let result = process_job_form(&web_state, &code, &action_name, &fields).await;
+    respond_to_submission(&web_state, &code, &action_name, fields, result).await
 }
 
-/// Turns the result of a submission into a redirect to the sheet, a confirmation question or an error page.
-pub(super) fn respond_to_submission(
+/// Redirects to the sheet, or shows the form again with the reason for its refusal or with a question.
+pub(super) async fn respond_to_submission(
     web_state: &WebState,
     code: &str,
-    submission_result: Result<NextPage, HttpRefusal>,
+    action_name: &str,
+    mut typed: TypedFields,
+    result: Result<NextPage, HttpRefusal>,
 ) -> Response {
     let to_sheet = |query: &str| Redirect::to(&format!("{}/job/{code}?{query}", web_state.base_path())).into_response();
-    match submission_result {
-        Ok(NextPage::Sent) => to_sheet("said=sent"),
-        Ok(NextPage::Refused(request)) => to_sheet(&format!("request={request}")),
-        Ok(NextPage::ConfirmDone(question)) => {
-            layout::render_sheet_layout(web_state, "Job", "", question).into_response()
+    let render_cause = |why: &str| html! { b { "That was not accepted" } (render_sentences(why)) };
+    let (status, reply) = match &result {
+        Ok(NextPage::Sent) => return to_sheet("said=sent"),
+        Ok(NextPage::Refused { why, .. }) => {
+            (StatusCode::CONFLICT, render_cause(&format_phrase(web_state.clock.now(), why)))
         }
+        Ok(NextPage::ConfirmDone(question)) => (StatusCode::OK, question.clone()),
+        Err(refusal) => (refusal.status_code(), render_cause(&refusal.to_string())),
+    };
+
+    // The key of a refused request would get the same refusal again.
+    typed.0.retain(|(name, _)| name != "sure" && (name != "key" || result.is_err()));
+    if let Some(sheet) = render_sheet_with_reply(web_state, code, action_name, &typed, &reply).await {
+        return (status, sheet).into_response();
+    }
+    match result {
+        Ok(NextPage::Refused { request, .. }) => to_sheet(&format!("request={request}")),
+        Ok(_) => to_sheet(""),
         Err(refusal @ (HttpRefusal::Malformed(_) | HttpRefusal::TooLarge(_))) => {
             render_job_problem(web_state, code, &refusal, "")
         }
@@ -60,25 +77,19 @@ pub(super) fn respond_to_submission(
 pub(super) enum NextPage {
     /// The job sheet, with the confirmation that the input is stored.
     Sent,
-    /// The job sheet, with the reason why this request was refused.
-    Refused(RequestId),
-    /// A confirmation question, because some steps are not ticked.
+    Refused {
+        request: RequestId,
+        why: Message,
+    },
+    /// A question, because some steps are not ticked.
     ConfirmDone(Html),
 }
 
-struct JobFormFields(Vec<(String, String)>);
-
-impl JobFormFields {
-    fn get(&self, name: &str) -> &str {
-        self.0.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim())
-    }
-
-    /// A tick carries the text of its step, because the list may have changed since the sheet was loaded. A tick
-    /// without a text, which a browser sends as "on", counts by its position.
-    fn is_ticked(&self, position: usize, step: &str) -> bool {
-        let names_step = |(key, value): &(String, String)| key.starts_with("step") && value == step;
-        self.0.iter().any(names_step) || self.get(&format!("step{position}")) == "on"
-    }
+/// A tick carries the text of its step, because the list may have changed since the sheet was loaded. A tick without a
+/// text, which a browser sends as "on", counts by its position.
+fn is_ticked(fields: &TypedFields, position: usize, step: &str) -> bool {
+    let names_step = |(key, value): &(String, String)| key.starts_with("step") && value == step;
+    fields.0.iter().any(names_step) || fields.get(&format!("step{position}")) == "on"
 }
 
 pub(super) async fn submit_as_technician(
@@ -103,7 +114,7 @@ pub(super) async fn submit_action_and_await_next_page(
 
 pub(super) async fn await_next_page(web_state: &WebState, receipt: &RequestReceipt) -> NextPage {
     match wait_for_reply(web_state, receipt).await {
-        Some(RequestReply::Refused { .. }) => NextPage::Refused(receipt.request.clone()),
+        Some(RequestReply::Refused { why, .. }) => NextPage::Refused { request: receipt.request.clone(), why },
         _ => NextPage::Sent,
     }
 }
@@ -112,13 +123,13 @@ async fn process_job_form(
     web_state: &WebState,
     code: &str,
     action_name: &str,
-    fields: &JobFormFields,
+    fields: &TypedFields,
 ) -> Result<NextPage, HttpRefusal> {
     let case_view = find_case_by_code(web_state, code).await?;
     let case = &case_view.case;
     let say = |report| ConversationAction::Say { text: fields.get("text").to_owned(), report, photos: Vec::new() };
     let action = match action_name {
-        "save" | "done" => return process_checklist(web_state, code, &case_view, action_name == "done", fields).await,
+        "save" | "done" => return process_checklist(web_state, &case_view, action_name == "done", fields).await,
         "serial" => {
             let typed = fields.get("serial");
             let matches = web_state.jobs.machines.get(&case.node).and_then(|machine| machine.matches_serial(typed));
@@ -138,10 +149,9 @@ async fn process_job_form(
 /// Stores the new ticks and the text. With `is_done`, it also reports the work as done, if that is allowed.
 async fn process_checklist(
     web_state: &WebState,
-    code: &str,
     case_view: &CaseView,
     is_done: bool,
-    fields: &JobFormFields,
+    fields: &TypedFields,
 ) -> Result<NextPage, HttpRefusal> {
     let case = &case_view.case;
     let key = fields.get("key");
@@ -150,7 +160,8 @@ async fn process_checklist(
     let done = completed_steps(&case_view.story);
     let locked = locked_step(case, &steps);
     let open = steps.iter().enumerate().filter(|(_, step)| !done.contains(step.as_str()));
-    let (ticked, left): (Vec<_>, Vec<_>) = open.partition(|(n, step)| locked != Some(*n) && fields.is_ticked(*n, step));
+    let (ticked, left): (Vec<_>, Vec<_>) =
+        open.partition(|(n, step)| locked != Some(*n) && is_ticked(fields, *n, step));
     let hands_off = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), .. });
     let lacks_serial = !hands_off && needs_serial_check(web_state, case_view);
     // Only an accepted "done" records its own text, so the text is stored separately in every other situation.
@@ -168,8 +179,11 @@ async fn process_checklist(
         return Err(HttpRefusal::Malformed("check the server's serial number before you say “done”".to_owned()));
     }
     if ends_work && !left.is_empty() && fields.get("sure").is_empty() {
-        let sheet_url = format!("{}/job/{code}", web_state.base_path());
-        return Ok(NextPage::ConfirmDone(render_done_confirmation(&sheet_url, key, &left, text)));
+        // The sheet that comes back must show the new ticks as saved.
+        if let Some(receipt) = &last {
+            wait_for_reply(web_state, receipt).await;
+        }
+        return Ok(NextPage::ConfirmDone(render_done_question(&left)));
     }
     if is_done {
         let request = RequestKind::Done {
@@ -187,18 +201,11 @@ async fn process_checklist(
     }
 }
 
-/// Asks whether the work is done despite unticked steps. The typed text is kept in a hidden field.
-fn render_done_confirmation(sheet_url: &str, form_key: &str, unticked_steps: &[(usize, &String)], text: &str) -> Html {
+fn render_done_question(unticked_steps: &[(usize, &String)]) -> Html {
     html! {
-        section.card { h1 { "Is the work done?" } p { "These steps are not ticked:" }
-            ul.list { @for (_, step) in unticked_steps { li { (step) } } }
-            form method="post" action={ (sheet_url) "/done" } {
-                input type="hidden" name="key" value=(form_key);
-                input type="hidden" name="sure" value="yes";
-                input type="hidden" name="text" value=(text);
-                button.btn.main.wide { "Yes, the work is done" }
-            }
-            p { a.btn.wide href=(sheet_url) { "No, back to the sheet" } }
-        }
+        b { "Is the work done? These steps are not ticked:" }
+        ul.list { @for (_, step) in unticked_steps { li { (step) } } }
+        button.btn.main.wide name="sure" value="yes" { "Yes, the work is done" }
+        p { "If it is not, go on below." }
     }
 }

@@ -10,8 +10,9 @@ use pitlane_model::conversation::{ConversationAction, ProblemKind};
 use pitlane_model::ids::CaseId;
 use pitlane_model::text::words::format_count;
 
-use super::job::{find_case_by_code, render_job_problem};
+use super::job::{find_case_by_code, render_job_problem, render_job_unavailable};
 use super::job_forms::{NextPage, respond_to_submission, submit_action_and_await_next_page};
+use super::kept_form::TypedFields;
 use super::login::require_same_site;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
@@ -44,14 +45,18 @@ pub(crate) async fn submit_job_message(
     };
     let case = match opened.await {
         Ok(case_view) => case_view.case.id,
-        Err(refusal) => return respond_to_submission(&web_state, &code, Err(refusal)),
+        Err(refusal) => return render_job_unavailable(&web_state, &refusal),
     };
     let (form, failure) = receive_message_form(&web_state, case, multipart, READ_TIMEOUT).await;
     let MessageForm { key, text, report, photos } = form;
+    let report_name = report.map_or("", ProblemKind::name);
+    let typed = [("key", key.as_str()), ("text", &text), ("report", report_name)];
+    let typed = TypedFields(typed.map(|(name, value)| (name.to_owned(), value.to_owned())).into());
     let sent = match (text.is_empty() && report.is_none(), photos.len()) {
         (true, 0) => {
             let empty = || HttpRefusal::Malformed("the message is empty; write something, or add a photo".to_owned());
-            return render_job_problem(&web_state, &code, &failure.unwrap_or_else(empty), "Nothing was sent.");
+            return respond_to_submission(&web_state, &code, "message", typed, Err(failure.unwrap_or_else(empty)))
+                .await;
         }
         (true, count) => format!("The operator has received {}.", format_count(count, "photo")),
         (false, count) => format!("Your message was sent, with {}.", format_count(count, "photo")),
@@ -59,7 +64,7 @@ pub(crate) async fn submit_job_message(
     let action = ConversationAction::Say { text, report, photos };
     match (submit_action_and_await_next_page(&web_state, case, action, &key).await, failure) {
         (Ok(NextPage::Sent), Some(failure)) => render_job_problem(&web_state, &code, &failure, &sent),
-        (result, _) => respond_to_submission(&web_state, &code, result),
+        (result, _) => respond_to_submission(&web_state, &code, "message", typed, result).await,
     }
 }
 
@@ -96,6 +101,7 @@ async fn read_message_form(
                 None => Err(HttpRefusal::Malformed(format!("a photo is larger than {} MB", photos::SIZE_MAX >> 20))),
             };
             match stored {
+                Ok(photo) if form.photos.contains(&photo) => {}
                 Ok(photo) => form.photos.push(photo),
                 Err(refusal) => refused_photo = refused_photo.or(Some(refusal)),
             }

@@ -1,44 +1,43 @@
-//! Shows a refused form again, with the cause and with what was typed, so that nobody has to type it twice.
+//! Shows a refused form again on its page, with the cause and with what was typed, so that nobody has to type it twice.
 //!
 //! It is a middleware, so it covers every form of the console. A form counts as refused if its handler rejects it, if
 //! the store fails, or if the turn refuses its request.
 
+use axum::Router;
 use axum::body::{Body, to_bytes};
-use axum::extract::{MatchedPath, Request, State};
+use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use maud::{Html, html};
+use pitlane_model::case::schedule::find_acting_case;
 use pitlane_model::ids::RequestId;
 use pitlane_model::request::RequestReply;
-use pitlane_ports::random_hex;
+use pitlane_model::text::words::capitalize_first;
 use serde::Deserialize;
+use tower::ServiceExt as _;
 
 use super::error_page::{accepts_html, render_refusal_page, render_sentences};
-use super::layout::{NavTab, PageMeta, render_page};
+use super::layout::{NavTab, PageMeta, render_reply, render_still_page};
 use super::marks::StatusMark;
 use super::messages::format_phrase;
+use super::node::REFRESH_HEADER;
+use super::refill::{TIE_FIELDS, refill_form};
 use super::request_result::RequestQuery;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::{BODY_MAX, RESPONSE_TIMEOUT, WebState};
 
-/// The fields that people type into, with their labels. Any other field is sent again unchanged.
-const TYPED_FIELDS: [(&str, &str); 12] = [
-    ("text", "Your text"),
-    ("part", "Part"),
-    ("at", "It begins at"),
-    ("lasts", "It lasts"),
-    ("lead", "Next shift lead"),
-    ("note", "Note"),
-    ("number", "The vendor's case number"),
-    ("opened_at", "Opened at"),
-    ("promised", "What was promised"),
-    ("promised_by", "Promised by"),
-    ("next", "Next"),
-    ("next_at", "Ask at"),
-];
-const TIME_FIELDS: [&str; 4] = ["at", "opened_at", "promised_by", "next_at"];
+/// The hidden fields that say what a form is about, and the values of buttons.
+const SUBJECT_FIELDS: [&str; 6] = ["node", "guest", "guests", "id", "plan", "then"];
+
+/// The state of [`explain_refusals`].
+#[derive(Clone)]
+pub(crate) struct FormPages {
+    pub web_state: WebState,
+    /// All routes, without the access check. They are asked only for the page of a form that has passed it.
+    pub router: Router,
+}
 
 /// The fields of a form as pairs of name and value, in their order.
 #[derive(Clone, Default, Deserialize)]
@@ -50,6 +49,25 @@ impl TypedFields {
     pub(crate) fn get(&self, name: &str) -> &str {
         self.0.iter().find(|(field, _)| field == name).map_or("", |(_, value)| value.trim())
     }
+
+    pub(super) fn has(&self, name: &str, value: &str) -> bool {
+        self.0.iter().any(|field| field.0 == name && field.1 == value)
+    }
+
+    /// The fields that have a value, except those that tie the form to its page.
+    pub(super) fn list_entered(&self) -> impl Iterator<Item = (&str, &str)> {
+        let fields = self.0.iter().map(|(name, value)| (name.as_str(), value.trim()));
+        fields.filter(|(name, value)| !value.is_empty() && !TIE_FIELDS.contains(name))
+    }
+
+    fn list_typed(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.list_entered().filter(|(name, _)| !SUBJECT_FIELDS.contains(name))
+    }
+
+    /// A browser takes spaces for a value of a required field.
+    fn has_blank_text(&self) -> bool {
+        self.get("text").is_empty() && self.0.iter().any(|(name, value)| name == "text" && !value.is_empty())
+    }
 }
 
 struct FormRefusal {
@@ -57,45 +75,76 @@ struct FormRefusal {
     cause: String,
     /// The request may have been stored. Sending it again then needs the same idempotency key, or it would count twice.
     may_be_stored: bool,
-    /// The form's subject has changed, so the same form would be refused again.
-    is_outdated: bool,
 }
 
 /// Middleware for signed-in browsers. It also puts every other refusal into the normal layout.
-pub(crate) async fn explain_refusals(State(web_state): State<WebState>, request: Request, next: Next) -> Response {
+pub(crate) async fn explain_refusals(State(pages): State<FormPages>, request: Request, next: Next) -> Response {
+    let web_state = &pages.web_state;
     let caller = request.extensions().get::<Caller>().cloned();
     let Some(caller) = caller.filter(|_| accepts_html(request.headers())) else { return next.run(request).await };
-    let route = request.extensions().get::<MatchedPath>().map(|route| route.as_str().to_owned()).unwrap_or_default();
     let path = request.uri().path().to_owned();
     let (mut response, typed) = match copy_form_fields(request).await {
+        Ok((_, typed)) if typed.has_blank_text() => {
+            (HttpRefusal::Malformed("the text has only spaces; write some words".to_owned()).into_response(), typed)
+        }
         Ok((request, typed)) => (next.run(request).await, typed),
-        Err(refusal) => return render_refusal_page(&web_state, &caller, &refusal),
+        Err(refusal) => return render_refusal_page(web_state, &caller, &refusal),
     };
+
     let refusal = response.extensions_mut().remove::<HttpRefusal>();
     let location = response.headers().get(header::LOCATION).and_then(|to| to.to_str().ok()).map(str::to_owned);
-    let is_round = matches!(route.as_str(), "/rounds" | "/round-plan" | "/schedules") && !typed.0.is_empty();
-    if (is_round || TYPED_FIELDS.iter().any(|(name, _)| !typed.get(name).is_empty()))
-        && let Some(refused) = find_form_refusal(&web_state, refusal.as_ref(), location.as_deref()).await
+    if !typed.0.is_empty()
+        && let Some(refused) = find_form_refusal(web_state, refusal.as_ref(), location.as_deref()).await
+        && let Some(page) = render_form_again(&pages, &caller, &path, typed, &refused).await
     {
-        let base = web_state.base_path();
-        let key = if refused.may_be_stored { typed.get("key").to_owned() } else { random_hex::<16>() };
-        let title = if refused.may_be_stored { "That could not be finished" } else { "That was not accepted" };
-        // An answer names the newest message that its page showed, so the turn would refuse the same form again.
-        let is_outdated = refused.is_outdated || (refusal.is_none() && route.ends_with("/answer"));
-        let main = html! {
-            section.call.you { (StatusMark::ActionNeeded.render_icon()) div { h1 { (title) } (render_sentences(&refused.cause)) } }
-            @if is_round { (crate::rounds::pages::render_refused_form(&web_state, &caller, &route, &typed)) }
-            @else if is_outdated { (render_typed_text(&path, &typed)) (render_link_to_case_of_node(&web_state, &typed)) }
-            @else { section.card.narrow { h2 { "What you typed" } (render_form_again(&base, &path, &typed, &key)) } }
-            p { a href={ (base) (page_of_form(&path, &typed)) } { "Back, without sending it" } }
-        };
-        let about = PageMeta { title, tab: NavTab::None, form_set_id: None };
-        return (refused.status, render_page(&web_state, &caller, &about, main)).into_response();
+        return (refused.status, page).into_response();
     }
     match refusal {
-        Some(refusal) => render_refusal_page(&web_state, &caller, &refusal),
+        Some(refusal) => render_refusal_page(web_state, &caller, &refusal),
         None => response,
     }
+}
+
+/// `None` if nothing was typed.
+async fn render_form_again(
+    pages: &FormPages,
+    caller: &Caller,
+    path: &str,
+    mut typed: TypedFields,
+    refused: &FormRefusal,
+) -> Option<Html> {
+    let web_state = &pages.web_state;
+    let base = web_state.base_path();
+    let title = if refused.may_be_stored { "That could not be finished" } else { "That was not accepted" };
+    let cause = render_sentences(&refused.cause);
+    let address = page_of_form(web_state, path, &typed);
+
+    let form = if matches!(path, "/rounds" | "/round-plan" | "/schedules") {
+        crate::rounds::pages::render_refused_form(web_state, caller, path, &typed)
+    } else {
+        typed.0.retain(|(name, _)| name != "key" || refused.may_be_stored);
+        let reply = render_reply(&html! { b { (title) } (cause) });
+        let page = load_page(pages, caller, &address).await;
+        if let Some(page) = page.and_then(|page| refill_form(&page, &format!("{base}{path}"), &typed, &reply)) {
+            return Some(page);
+        }
+        typed.list_typed().next()?;
+        render_typed_text(&typed)
+    };
+
+    let main = html! {
+        section.call.you { (StatusMark::ActionNeeded.render_icon()) div { h1 { (title) } (cause) } }
+        (form)
+        p { a href={ (base) (address) } { "Back, without sending it" } }
+    };
+    Some(render_still_page(web_state, caller, &PageMeta { title, tab: NavTab::None }, main))
+}
+
+async fn load_page(pages: &FormPages, caller: &Caller, address: &str) -> Option<String> {
+    let request =
+        Request::get(address).header(REFRESH_HEADER, "1").extension(caller.clone()).body(Body::empty()).ok()?;
+    let Ok(response) = pages.router.clone().oneshot(request).await;
+    String::from_utf8(to_bytes(response.into_body(), usize::MAX).await.ok()?.into()).ok()
 }
 
 /// Reads the fields of a form, and returns the request with its body restored. Other requests have no fields. The request
@@ -129,7 +178,7 @@ async fn find_form_refusal(
     if let Some(refusal @ HttpRefusal::Outdated(why)) = refusal {
         let status = refusal.status_code();
         let cause = format_phrase(web_state.clock.now(), why);
-        return Some(FormRefusal { status, cause, may_be_stored: false, is_outdated: true });
+        return Some(FormRefusal { status, cause, may_be_stored: false });
     }
     if let Some(refusal) = refusal {
         let may_be_stored = matches!(refusal, HttpRefusal::Port(_));
@@ -139,78 +188,42 @@ async fn find_form_refusal(
             status: refusal.status_code(),
             cause: refusal.to_string(),
             may_be_stored,
-            is_outdated: false,
         });
     }
     let query: RequestQuery = serde_urlencoded::from_str(location?.split_once('?')?.1.split('#').next()?).ok()?;
     let request = RequestId(query.request?);
     match web_state.store.find_reply(&request).await {
-        Ok(Some(RequestReply::Refused { why, outdated })) => Some(FormRefusal {
+        Ok(Some(RequestReply::Refused { why, .. })) => Some(FormRefusal {
             status: StatusCode::CONFLICT,
             cause: format_phrase(web_state.clock.now(), &why),
             may_be_stored: false,
-            is_outdated: outdated,
         }),
         _ => None,
     }
 }
 
-/// Shows what was typed without a button, because the person must first see what has changed.
-fn render_typed_text(path: &str, typed: &TypedFields) -> Html {
-    html! { section.card.narrow {
+/// For a form that its page does not offer any more.
+fn render_typed_text(typed: &TypedFields) -> Html {
+    html! { section.card.narrow #typed {
         h2 { "What you typed" }
-        @for (name, value) in typed.0.iter().filter(|(_, value)| !value.trim().is_empty()) {
-            @if let Some(label) = field_label(path, name) {
-                label { (label) textarea rows=(if name == "text" { 5 } else { 1 }) readonly { (value) } }
-            }
+        @for (name, value) in typed.list_typed() {
+            label { (capitalize_first(&name.replace('_', " "))) textarea rows=(if name == "text" { 5 } else { 1 }) readonly { (value) } }
         }
         p { "Copy it, go back to read what is new, and decide there." }
     } }
 }
 
-fn render_link_to_case_of_node(web_state: &WebState, typed: &TypedFields) -> Html {
-    let snapshot = web_state.last_turn.borrow();
-    let case = snapshot.state.cases.iter().find(|case| case.node.as_str() == typed.get("node"));
-    html! { @if let Some(case) = case { p { a.btn.main href={ (web_state.base_path()) "/cases/" (case.id) } { "Open case " (case.id) } } } }
-}
-
-fn render_form_again(base_path: &str, path: &str, typed: &TypedFields, key: &str) -> Html {
-    html! { form method="post" action={ (base_path) (path) } {
-        input type="hidden" name="key" value=(key);
-        @for (name, value) in typed.0.iter().filter(|(name, _)| name != "key") {
-            @if let Some(label) = field_label(path, name) {
-                label { (label)
-                    @if value.contains('\n') || value.len() > 60 { textarea name=(name) rows="5" { (value) } }
-                    @else { input type=(input_type(name, value)) name=(name) value=(value); }
-                }
-            } @else { input type="hidden" name=(name) value=(value); }
-        }
-        button.btn.main { "Send it again" }
-    } }
-}
-
-fn field_label(path: &str, name: &str) -> Option<&'static str> {
-    match (path.rsplit('/').next(), name) {
-        (Some("drain"), "text") => Some("Why is it drained?"),
-        (Some("recovery"), "text") => Some("How long did the restore take?"),
-        (Some("off"), "text") => Some("The serial number on the server"),
-        (Some("vendor"), "next") => Some("Who is asked next"),
-        _ => TYPED_FIELDS.iter().find(|(field, _)| *field == name).map(|(_, label)| *label),
-    }
-}
-
-/// A browser empties a date field whose value it cannot read, so such a value gets a text field.
-fn input_type(name: &str, value: &str) -> &'static str {
-    let fits = value.is_empty() || jiff::civil::DateTime::strptime("%Y-%m-%dT%H:%M", value).is_ok();
-    if fits && TIME_FIELDS.contains(&name) { "datetime-local" } else { "text" }
-}
-
 /// The page on which the form for `path` stands.
-fn page_of_form(path: &str, typed: &TypedFields) -> String {
+fn page_of_form(web_state: &WebState, path: &str, typed: &TypedFields) -> String {
     match (path, path.rsplit_once('/')) {
-        ("/drain", _) if let Ok(node) = crate::api::parse_node_name(typed.get("node")) => format!("/nodes/{node}"),
+        ("/drain", _) if let Ok(node) = crate::api::parse_node_name(typed.get("node")) => {
+            let snapshot = web_state.last_turn.borrow();
+            find_acting_case(&snapshot.state.cases, &node)
+                .map_or_else(|| format!("/nodes/{node}"), |case| format!("/cases/{}", case.id))
+        }
+        ("/recovery", _) if let Ok(guest) = typed.get("guest").parse::<u32>() => format!("/guests/{guest}"),
         ("/rounds" | "/round-plan", _) => "/rounds".to_owned(),
-        ("/recovery" | "/schedules", _) => path.to_owned(),
+        ("/recovery" | "/schedules" | "/demo", _) | (_, Some((_, "customers"))) => path.to_owned(),
         (_, Some((parent, _))) if !parent.is_empty() => parent.to_owned(),
         _ => "/".to_owned(),
     }

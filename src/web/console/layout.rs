@@ -29,13 +29,35 @@ pub(crate) enum NavTab {
 pub(crate) struct PageMeta<'a> {
     pub title: &'a str,
     pub tab: NavTab,
-    /// Identifies the set of forms on the page. When this value changes, live.js reloads the whole page, or shows a
-    /// notice if the user has typed something. `None` turns live updates off.
-    pub form_set_id: Option<String>,
 }
 
-/// Renders a page of one cluster for a logged-in user.
+/// What live.js does for a page.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum PageScript {
+    /// It keeps the page current, and sends its forms.
+    Live,
+    /// It only sends the forms.
+    Still,
+    None,
+}
+
+/// Renders a page of one cluster for a logged-in user. The browser asks for it again every five seconds.
 pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta<'_>, main: Html) -> Html {
+    render_cluster_page(web_state, caller, page, PageScript::Live, main)
+}
+
+/// Like [`render_page`], for a page that is not asked for again, because it does not change or is costly to make.
+pub(crate) fn render_still_page(web_state: &WebState, caller: &Caller, page: &PageMeta<'_>, main: Html) -> Html {
+    render_cluster_page(web_state, caller, page, PageScript::Still, main)
+}
+
+fn render_cluster_page(
+    web_state: &WebState,
+    caller: &Caller,
+    page: &PageMeta<'_>,
+    script: PageScript,
+    main: Html,
+) -> Html {
     let base = web_state.base_path();
     let now = web_state.clock.now();
     let snapshot = web_state.last_turn.borrow().clone();
@@ -61,7 +83,7 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
         header.top { div {
             a.logo href={ (base) "/" } { (render_logo()) span { "pitlane" } }
             (navigation)
-            div.gauge data-live="gauge" {
+            div.gauge {
                 @if let Some(name) = cluster_display_name(web_state, &snapshot) { span { span.m { "Cluster " } b { (name) } } }
                 span.m { (mode) }
                 @for (mark, words) in &states {
@@ -70,13 +92,13 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
             }
             details.menu { summary.btn { "Menu" } div.card {
                 (navigation)
-                p data-live="gauge-menu" { small { (mode) @for (_, words) in &states { br; (words) } } }
+                p { small { (mode) @for (_, words) in &states { br; (words) } } }
             } }
             @if caller.role.has_right(AccessRight::Operate) { (render_pause_button(&base)) }
         } }
-        p.stale role="status" { "pitlane does not answer. What you see may be old." }
+        (render_stale_note())
+        (render_place_for_kept_forms())
         main #main { (main) }
-        p.news role="status" hidden { a.btn.main href="" { "There is news. Show it" } }
         footer.foot {
             span { "Times are " (formatting::format_local_time_zone(now)) }
             span { (caller.name) ", role " (caller.role.name()) }
@@ -89,8 +111,29 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
         Some(name) => format!("{} · {name}", page.title),
         None => page.title.to_owned(),
     };
-    // An empty ID loads the script for its copy buttons, without live updates.
-    render_html_document(&base, &title, Some(page.form_set_id.as_deref().unwrap_or_default()), body)
+    render_html_document(&base, &title, script, body)
+}
+
+fn render_stale_note() -> Html {
+    html! { p.stale role="status" { "pitlane does not answer, or you are signed out. What you see may be old." } }
+}
+
+/// live.js moves a form here if the person has typed into it and the page has it no more.
+fn render_place_for_kept_forms() -> Html {
+    html! {
+        aside.card.screen #kept aria-label="Not sent" { div.head {
+            b { "The page has changed, and this was not sent. Copy what you still need." }
+            button.btn type="button" data-discard { "Discard it" }
+        } }
+        template #unanswered { (render_reply(&html! {
+            p { "No answer came from pitlane. Check the network, and that you are still signed in. Then send it again; it counts only once." }
+        })) }
+    }
+}
+
+/// What the service says to a form, for the top of that form. The focus brings it into sight.
+pub(crate) fn render_reply(text: &Html) -> Html {
+    html! { div.reply role="alert" tabindex="-1" autofocus { (text) } }
 }
 
 /// The cluster's name from the configuration, or else as Proxmox reports it.
@@ -103,22 +146,22 @@ fn cluster_display_name(web_state: &WebState, snapshot: &TurnSnapshot) -> Option
 
 /// Renders a page without navigation, such as the login or an error page.
 pub(crate) fn render_page_without_navigation(base_path: &str, title: &str, main: Html) -> Html {
-    render_html_document(base_path, title, None, html! { main #main.tiny { (main) } })
+    render_html_document(base_path, title, PageScript::None, html! { main #main.tiny { (main) } })
 }
 
-/// Renders the layout of a technician's job sheet. An empty `form_set_id` turns live updates off.
-pub(crate) fn render_sheet_layout(web_state: &WebState, title: &str, form_set_id: &str, main: Html) -> Html {
+/// Renders the layout of a technician's job sheet.
+pub(crate) fn render_sheet_layout(web_state: &WebState, title: &str, main: Html) -> Html {
     let phone = web_state.jobs.phone.as_deref();
     let call = |class: &str| html! { @if let Some(phone) = phone { a class=(class) href={ "tel:" (dialable_number(phone)) } { "Call the operator" } } };
     let body = html! {
         header.top { div.narrow.sheet { span.logo { (render_logo()) (title) } (call("btn")) } }
+        (render_place_for_kept_forms())
         main #main.narrow.sheet { (main) }
-        p.news role="status" hidden { a.btn.main href="" { "There is news. Show it" } }
         footer.foot.narrow.sheet { span { "This sheet is for you alone. It ends when the job is closed." }
             span { "Times are " (formatting::format_local_time_zone(web_state.clock.now())) }
             @if let Some(phone) = phone { span { "Operator: " (phone) } } }
     };
-    render_html_document(&web_state.base_path(), title, (!form_set_id.is_empty()).then_some(form_set_id), body)
+    render_html_document(&web_state.base_path(), title, PageScript::Live, body)
 }
 
 /// Reduces a phone number to the characters for a `tel:` link.
@@ -126,10 +169,11 @@ pub(crate) fn dialable_number(phone: &str) -> String {
     phone.chars().filter(|c| c.is_ascii_digit() || *c == '+').collect()
 }
 
-pub(crate) fn render_fleet_layout(base: &str, title: &str, caller: &Caller, form_set_id: &str, main: Html) -> Html {
+pub(crate) fn render_fleet_layout(base: &str, title: &str, caller: &Caller, main: Html) -> Html {
     let body = html! {
         header.top { div { a.logo href={ (base) "/" } { (render_logo()) "pitlane" } } }
-        p.stale role="status" { "pitlane does not answer. What you see may be old." }
+        (render_stale_note())
+        (render_place_for_kept_forms())
         main #main { (main) }
         footer.foot {
             span { (caller.name) ", role " (caller.role.name()) }
@@ -138,10 +182,10 @@ pub(crate) fn render_fleet_layout(base: &str, title: &str, caller: &Caller, form
             span { "pitlane " (env!("CARGO_PKG_VERSION")) }
         }
     };
-    render_html_document(base, title, Some(form_set_id), body)
+    render_html_document(base, title, PageScript::Live, body)
 }
 
-fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>, body: Html) -> Html {
+fn render_html_document(base_path: &str, title: &str, script: PageScript, body: Html) -> Html {
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -151,9 +195,9 @@ fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>,
                 meta name="color-scheme" content="light dark";
                 title { (title) " · pitlane" }
                 link rel="stylesheet" href={ (base_path) "/style.css" };
-                @if form_set_id.is_some() { script src={ (base_path) "/live.js" } defer {} }
+                @if script != PageScript::None { script src={ (base_path) "/live.js" } defer {} }
             }
-            body data-shape=[form_set_id] { (body) }
+            body data-still[script == PageScript::Still] { (body) }
         }
     };
     // Replace invisible and bidirectional control characters, so that untrusted text cannot reorder the text around it.

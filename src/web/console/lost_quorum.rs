@@ -31,13 +31,6 @@ impl<'a> LostQuorumPage<'a> {
         Some(Self { web_state, caller, snapshot, lost: snapshot.assessment_at(web_state.clock.now()).lost_quorum? })
     }
 
-    /// Changes with the forms and commands, which live updates leave alone.
-    pub(crate) fn form_set_id(&self) -> String {
-        let states =
-            self.lost.missing.iter().map(|one| format!(" {} {} {}", one.node, one.is_confirmed_off, one.answers));
-        format!("quorum {}{}", self.lost.commands.len(), states.collect::<String>())
-    }
-
     /// The whole page, in place of the recovery plan of `node`.
     pub(crate) fn render_as_plan_of(&self, node: &NodeName, request_result: &Html) -> Html {
         let base = self.web_state.base_path();
@@ -48,7 +41,7 @@ impl<'a> LostQuorumPage<'a> {
             p { a href={ (base) "/recovery/" (node) "?as=commands" } { "The plan for the guests of " (node) } ", once there is quorum." }
         };
         let title = self.lost.to_concern().headline;
-        let about = PageMeta { title: &title, tab: NavTab::Recovery, form_set_id: Some(self.form_set_id()) };
+        let about = PageMeta { title: &title, tab: NavTab::Recovery };
         render_page(self.web_state, self.caller, &about, main)
     }
 
@@ -62,7 +55,7 @@ impl<'a> LostQuorumPage<'a> {
         let now = self.web_state.clock.now();
         let overview = if has_steps { String::new() } else { format!("{}/", self.web_state.base_path()) };
         html! {
-            section.call.no data-live=(if has_steps { "call" } else { "quorum" }) {
+            section.call.no {
                 (StatusMark::Stop.render_icon())
                 div {
                     @if has_steps { h1 { (concern.headline) } } @else { h2 { (concern.headline) } }
@@ -75,7 +68,7 @@ impl<'a> LostQuorumPage<'a> {
     }
 
     fn render_votes(&self) -> Html {
-        html! { section.card data-live="votes" {
+        html! { section.card {
             h2 { "Votes" }
             div.chips {
                 @for node in &self.lost.present { (StatusMark::Good.render_tag(&format!("{node} votes"))) }
@@ -140,7 +133,7 @@ impl<'a> LostQuorumPage<'a> {
         let Some(site) = rendered.as_ref().map(|rendered| &rendered.site) else { return html! {} };
         let headline = site.settings.default_wording().headline(site.service_status_level(None));
         let link_text = if site.open_incidents().next().is_some() { "Post an update" } else { "Open an incident" };
-        html! { section.card data-live="quorum-customers" {
+        html! { section.card {
             div.head { h2 { "Customers" } a.btn href={ (self.web_state.base_path()) "/news" } { (link_text) } }
             p { "The status page says: " (headline) }
         } }

@@ -19,7 +19,7 @@ pub(super) fn render_member_card(
     is_seen: bool,
 ) -> Html {
     let prefix = find_common_prefix(nodes);
-    html! { section.card data-live="members" {
+    html! { section.card {
         h2 { (format_count(nodes.len(), "node")) }
         @if is_seen { (render_figures(nodes, snapshot)) }
         ul.members { @for node in tiles::order_nodes(nodes) { (render_chip(base_path, node, prefix, is_seen)) } }

@@ -1,4 +1,4 @@
-//! The web console, rendered on the server. Everything works without JavaScript; live.js only refreshes texts.
+//! The web console, rendered on the server. Everything works without JavaScript; live.js keeps a page current.
 //!
 //! Users sign in and get a session. Every form checks the origin. Forms only store requests and decide nothing.
 
@@ -43,6 +43,7 @@ mod overview_banner;
 pub(crate) mod paused;
 mod plan;
 mod planned_work;
+pub(crate) mod refill;
 mod report;
 pub(crate) mod request_result;
 pub(crate) mod roles;

@@ -25,12 +25,12 @@ use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::CaseFilter;
 use serde::Deserialize;
 
+use super::layout::render_still_page;
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
 use super::marks::StatusMark;
-use super::{error_page, formatting, hardware, paused, tiles, words};
+use super::{error_page, formatting, hardware, paused, words};
 use crate::WebState;
-use crate::api::parse_node_name;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
@@ -39,9 +39,9 @@ use crate::rounds::patch_cards::render_node_patch_card;
 use crate::verdicts::fresh_verdict;
 
 const CASES_SHOWN: usize = 8;
-/// live.js sends the time of the verdict that its page shows. The answer then has only the live regions and the forms,
-/// so that an open page does not query the cluster every five seconds.
-const CHECKED_HEADER: &str = "pitlane-checked";
+/// live.js sends this header when it asks by itself. The page then has the last verdict, so that an open page does not
+/// query the cluster every five seconds.
+pub(super) const REFRESH_HEADER: &str = "pitlane-refresh";
 
 #[derive(Deserialize)]
 pub(crate) struct NodeQuery {
@@ -61,12 +61,8 @@ struct NodePage<'a> {
     summary: Option<NodeSummary>,
     case: Option<&'a Case>,
     hardware: HardwareReport,
+    is_verdict_outdated: bool,
     now: Time,
-}
-
-enum PageRequest {
-    Whole(Box<VerdictWithPlan>),
-    Refresh { node: NodeName, checked_at: Time },
 }
 
 /// Serves the node's page at its alternative address `/verdict?node=NAME`.
@@ -85,15 +81,13 @@ pub(crate) async fn show_node_page(
     headers: HeaderMap,
     Path(name): Path<String>,
 ) -> Response {
-    let checked_at = headers.get(CHECKED_HEADER).and_then(|value| value.to_str().ok()?.parse::<Time>().ok());
-    let request = match checked_at {
-        Some(checked_at) => parse_node_name(&name).map(|node| PageRequest::Refresh { node, checked_at }),
-        None => {
-            fresh_verdict(&web_state, &name, &BTreeSet::new()).await.map(|judged| PageRequest::Whole(Box::new(judged)))
-        }
+    let last = web_state.recent_verdicts.find_whole_verdict(&name).filter(|_| headers.contains_key(REFRESH_HEADER));
+    let judged = match last {
+        Some(judged) => Ok(judged),
+        None => fresh_verdict(&web_state, &name, &BTreeSet::new()).await,
     };
-    let page = match request {
-        Ok(request) => render_node_page(&web_state, &caller, &request).await,
+    let page = match judged {
+        Ok(judged) => render_node_page(&web_state, &caller, &judged).await,
         Err(refusal @ HttpRefusal::Malformed(_)) => return render_unknown_node(&web_state, &caller, &name, &refusal),
         Err(refusal) => Err(refusal),
     };
@@ -103,11 +97,12 @@ pub(crate) async fn show_node_page(
     }
 }
 
-async fn render_node_page(web_state: &WebState, caller: &Caller, request: &PageRequest) -> Result<Html, HttpRefusal> {
-    let node = match request {
-        PageRequest::Whole(judged) => &judged.verdict.node,
-        PageRequest::Refresh { node, .. } => node,
-    };
+async fn render_node_page(
+    web_state: &WebState,
+    caller: &Caller,
+    judged: &VerdictWithPlan,
+) -> Result<Html, HttpRefusal> {
+    let node = &judged.verdict.node;
     let last_turn = web_state.last_turn.borrow().clone();
     let now = web_state.clock.now();
     let base_path = web_state.base_path();
@@ -123,20 +118,17 @@ async fn render_node_page(web_state: &WebState, caller: &Caller, request: &PageR
         summary: last_turn.node_summaries(|_| None).into_iter().find(|summary| &summary.name == node),
         case,
         hardware: build_hardware_report(web_state, Some(node)),
+        is_verdict_outdated: !web_state.recent_verdicts.is_current(node, &last_turn, now),
         now,
     };
     let call = page.choose_call();
     let main = html! {
         (page.render_head())
         @if let Some(call) = &call { (call.markup) }
-        @match request {
-            PageRequest::Whole(judged) => { (page.render_below_call(judged, call.is_some()).await?) }
-            PageRequest::Refresh { checked_at, .. } => { (page.render_refreshed_parts(*checked_at)) }
-        }
+        (page.render_below_call(judged, call.is_some()).await?)
     };
-    let layout = (call.is_some(), paused::is_paused(&last_turn), page.asks_about_drain(), page.offers_drain());
     let title = call.map_or_else(|| node.to_string(), |call| call.title);
-    let about = PageMeta { title: &title, tab: NavTab::None, form_set_id: Some(format!("node {layout:?}")) };
+    let about = PageMeta { title: &title, tab: NavTab::None };
     Ok(render_page(web_state, caller, &about, main))
 }
 
@@ -172,17 +164,6 @@ impl NodePage<'_> {
         })
     }
 
-    /// live.js takes the live regions, and compares the form's revision.
-    fn render_refreshed_parts(&self, checked_at: Time) -> Html {
-        let is_valid = self.web_state.recent_verdicts.is_still_valid(self.node, checked_at, self.last_turn, self.now);
-        html! {
-            (verdict::render_outdated_note(!(is_valid && tiles::is_cluster_seen(&self.assessment))))
-            (self.render_figures(&[]))
-            (hardware::render_hardware_card(&self.hardware))
-            (self.render_drain_form(false))
-        }
-    }
-
     fn render_cases(&self, cases: &[Case]) -> Html {
         html! { @if !cases.is_empty() { section.card { h2 { "Its cases" } ul.list { @for case in cases { li {
             b { a href={ (self.base_path) "/cases/" (case.id) } { (words::to_sentence(&words::describe_case_reason(case), 200)) } } br;
@@ -208,6 +189,6 @@ fn render_unknown_node(web_state: &WebState, caller: &Caller, name: &str, refusa
             p { a href={ (base_path) "/" } { "Back to the overview" } }
         }
     };
-    let about = PageMeta { title: "No such node", tab: NavTab::None, form_set_id: None };
-    (refusal.status_code(), render_page(web_state, caller, &about, main)).into_response()
+    let about = PageMeta { title: "No such node", tab: NavTab::None };
+    (refusal.status_code(), render_still_page(web_state, caller, &about, main)).into_response()
 }

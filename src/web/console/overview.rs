@@ -89,24 +89,24 @@ pub(crate) async fn show_overview(
         @if is_large { (concerns.render_with_watched(&nodes)) } @else { (concerns.render_if_several()) }
         (render_service_warnings(&base, &status))
         @if let Some(round) = &round { (rounds::cards::render_round_card(&base, round, now)) }
-        @if shows_lane { section.card data-live="lane" { (lane::render_pit_lane(&base, &open, &situations, now)) } }
+        @if shows_lane { section.card { (lane::render_pit_lane(&base, &open, &situations, now)) } }
         @if is_large { (render_member_card(&base, &nodes, &snapshot, is_cluster_seen(assessment))) }
         @else { section { h2.hide { "Nodes" } (render_node_tiles(&base, &nodes, assessment, &snapshot, now)) } }
         div.cols {
             div {
                 (render_planned_work(&base, &snapshot, &open, &objections, status.site, now))
-                section.card data-live="day" { (day_timeline::render_day_timeline(&nodes, &snapshot, open.iter().chain(&closed), now)) }
-                @if !closed.is_empty() { section.card data-live="done" { (render_recently_closed(&base, &closed, now)) } }
+                section.card { (day_timeline::render_day_timeline(&nodes, &snapshot, open.iter().chain(&closed), now)) }
+                @if !closed.is_empty() { section.card { (render_recently_closed(&base, &closed, now)) } }
             }
             div { section.card {
-                div data-live="held" {
+                div.parts {
                     h2 { "Changes to undo" }
                     @if let Some(stop) = stop { (render_command_block("To start the cluster without pitlane:", &stop.commands_to_start_by_hand())) }
                     @if stop.is_none() || !open.is_empty() { (words::render_debts(&open, now)) }
                 }
                 (words::render_manual_undo_commands(&open))
             }
-            section.card data-live="cards" { @if status.red_cards > 0 {
+            section.card { @if status.red_cards > 0 {
                 div.head { h2 { (StatusMark::Warning.render_inline(&format!("Recovery status red: {}", format_count(status.red_cards, "guest")))) } a href={ (base) "/recovery" } { "What to fix" } }
                 p { "If their node failed, these guests could not be recovered as required." @if let Some(cause) = status.red_cause { " " (cause) "." } }
                 @if let Some(why) = explain_red_count(&status.nodes) { p.dim { (why) } }
@@ -115,15 +115,7 @@ pub(crate) async fn show_overview(
             (render_configuration_card(&base, &caller, status.config.as_ref(), now)) }
         }
     };
-    let about = PageMeta {
-        title: &call.title,
-        tab: NavTab::Overview,
-        form_set_id: Some(format!(
-            "overview {} {:?} {shows_lane} {is_large}",
-            call.form_set_id,
-            round.map(|round| round.id)
-        )),
-    };
+    let about = PageMeta { title: &call.title, tab: NavTab::Overview };
     Ok(render_page(&web_state, &caller, &about, main))
 }
 
@@ -164,7 +156,7 @@ fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Html {
         lines.push((format!("Nodes that are not polled: {}.", format_list(status.not_asked.keys())), "/doctor"));
     }
     html! {
-        div data-live="oddities" {
+        div {
             @if !lines.is_empty() {
                 section.card { h2 { "Warnings" } ul.list.why {
                     @for (text, page) in &lines {

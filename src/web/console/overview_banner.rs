@@ -25,8 +25,6 @@ use crate::rounds::cards::expected_return_of_node;
 
 pub(super) struct OverviewBanner {
     pub title: String,
-    /// Identifies the forms in the banner, so that the page reloads when they change.
-    pub form_set_id: String,
     pub markup: Html,
 }
 
@@ -47,13 +45,13 @@ fn new_banner(mark: StatusMark, title: String, text: Html, link: Option<(String,
     let is_calm = matches!(mark, StatusMark::Idle | StatusMark::Good);
     let is_main = matches!(mark, StatusMark::ActionNeeded | StatusMark::Stop);
     let markup = html! {
-        section class={ "call " (mark.css_class()) @if is_calm { " calm" } } data-live="call" {
+        section class={ "call " (mark.css_class()) @if is_calm { " calm" } } {
             (mark.render_icon())
             div { h1 { (title) } (text) }
             @if let Some((to, words)) = link { div.row { a class={ "btn" @if is_main { " main" } } href=(to) { (words) } } }
         }
     };
-    OverviewBanner { title, form_set_id: String::new(), markup }
+    OverviewBanner { title, markup }
 }
 
 pub(super) fn mark_of_concern(concern: &Concern) -> StatusMark {
@@ -160,33 +158,32 @@ impl OverviewFacts<'_> {
     fn lost_quorum_banner(&self, concern: &Concern) -> Option<OverviewBanner> {
         let page = LostQuorumPage::find(self.web_state, self.caller, self.snapshot)?;
         let markup = page.render_banner_and_cards();
-        Some(OverviewBanner { title: concern.headline.clone(), form_set_id: page.form_set_id(), markup })
+        Some(OverviewBanner { title: concern.headline.clone(), markup })
     }
 
     fn paused_banner(&self, concern: &Concern) -> Option<OverviewBanner> {
         let markup = paused::render_paused_banner(&self.web_state.base_path(), self.caller, self.snapshot, self.now)?;
-        Some(OverviewBanner { title: concern.headline.clone(), form_set_id: "paused".to_owned(), markup })
+        Some(OverviewBanner { title: concern.headline.clone(), markup })
     }
 
     fn failure_banner(&self, concern: &Concern) -> Option<OverviewBanner> {
         let situation = self.find_situation(concern).filter(|situation| situation.failure.is_some())?;
         let markup = failed_node::render_failure_banner(&self.web_state.base_path(), situation, self.now, true);
-        Some(OverviewBanner { title: concern.headline.clone(), form_set_id: String::new(), markup })
+        Some(OverviewBanner { title: concern.headline.clone(), markup })
     }
 
     fn fault_banner(&self, concern: &Concern, case: &Case) -> OverviewBanner {
         let base = self.web_state.base_path();
         let markup = html! { section.call.you {
             (StatusMark::ActionNeeded.render_icon())
-            div data-live="call" {
+            div {
                 h1 { (concern.headline) }
                 p { (self.render_detail(concern)) a href={ (base) "/cases/" (case.id) } { "Open the case" } }
                 (roles::render_who_must_act(self.caller, AccessRight::Operate))
             }
             (date::render_fault_choices(&base, self.caller, concern, case, self.snapshot))
         } };
-        let form_set_id = format!("fault {} {}", case.facts().revision().as_str(), concern.choices.len());
-        OverviewBanner { title: concern.headline.clone(), form_set_id, markup }
+        OverviewBanner { title: concern.headline.clone(), markup }
     }
 
     fn approval_banner(&self, case: &Case) -> OverviewBanner {

@@ -28,7 +28,7 @@ pub(crate) fn render_paused_banner(
     let still = html! { " It starts nothing new." @if holds { " It undoes no changes either." } };
     let Some(pause) = &snapshot.state.paused else {
         return snapshot.observed.kill_file.then(|| html! {
-            section.call.you { (StatusMark::Paused.render_icon()) div data-live="call" {
+            section.call.you { (StatusMark::Paused.render_icon()) div {
                 h1 { "pitlane is stopped by its kill file" }
                 p { "A file on its host stops it." (still) " To resume: " code { (kill_file_remedy(&snapshot.observed.kill_files)) } }
             } }
@@ -38,7 +38,7 @@ pub(crate) fn render_paused_banner(
     Some(html! {
         section.call.you {
             (StatusMark::Paused.render_icon())
-            div data-live="call" {
+            div {
                 h1 { "pitlane is paused" }
                 @for one in &reasons {
                     p { (one.by) " paused it at " (formatting::render_time_and_age(now, one.at)) ": “" (words::truncate_line(&one.reason, 400))

@@ -85,7 +85,7 @@ pub(crate) fn render_objections(need: OperatorNeed, objections: &[CustomerObject
     }
 }
 
-/// Renders the list of planned work, earliest first. The region is always there, so that live updates can fill it.
+/// Renders the list of planned work, earliest first.
 pub(crate) fn render_planned_work(
     base_path: &str,
     snapshot: &TurnSnapshot,
@@ -105,7 +105,7 @@ pub(crate) fn render_planned_work(
     );
     rows.sort_by_key(|(begins, _)| *begins);
     html! {
-        section.card #planned data-live="planned" { @if !rows.is_empty() {
+        section.card #planned { @if !rows.is_empty() {
             h2 { "Planned work" }
             table.stack.tight.fixed {
                 thead { tr { th scope="col" { "When" } th scope="col" { "What" } @if site.customers { th scope="col" { "Customers" } } } }

@@ -19,7 +19,7 @@ use serde::Deserialize;
 
 use super::download::markdown_download;
 use super::lane::phase_label;
-use super::layout::{NavTab, PageMeta, render_page};
+use super::layout::{NavTab, PageMeta, render_still_page};
 use super::login::ConsoleUser;
 use super::marks::StatusMark;
 use super::messages;
@@ -114,8 +114,9 @@ fn render_report_or_refusal<T>(
 ) -> Response {
     match report_result {
         Ok(report_result) => {
-            let about = PageMeta { title, tab: NavTab::Reports, form_set_id: None };
-            render_page(web_state, caller, &about, render_body(&report_result, web_state.clock.now())).into_response()
+            let about = PageMeta { title, tab: NavTab::Reports };
+            render_still_page(web_state, caller, &about, render_body(&report_result, web_state.clock.now()))
+                .into_response()
         }
         Err(refusal) => error_page::render_refusal_page(web_state, caller, &refusal),
     }

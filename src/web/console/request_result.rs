@@ -35,5 +35,5 @@ pub(crate) async fn render_request_result(
             html! { "Refused: " (truncate_line(&format_phrase(web_state.clock.now(), &why), 600)) "." },
         ),
     };
-    Ok(html! { p class={ "say " (mark.css_class()) } role="status" data-live="answer" { (mark.render_icon()) (text) } })
+    Ok(html! { p class={ "say " (mark.css_class()) } role="status" { (mark.render_icon()) (text) } })
 }

@@ -89,7 +89,7 @@ pub(crate) fn render_node_tiles(
 ) -> Html {
     let is_seen = is_cluster_seen(assessment);
     html! { @if !nodes.is_empty() {
-        ul class={ "tiles" @if nodes.len() <= WIDE_TILES_MAX { " by5" } } data-live="nodes" {
+        ul class={ "tiles" @if nodes.len() <= WIDE_TILES_MAX { " by5" } } #nodes {
             @for node_summary in order_nodes(nodes) {
                 @if node_summary.situation.is_missing_from_quorum().is_some() { (render_tile_without_quorum(base_path, node_summary, assessment)) }
                 @else { (render_node_tile(base_path, node_summary, is_seen, snapshot, now)) }

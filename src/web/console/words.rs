@@ -57,6 +57,11 @@ pub(crate) fn case_heading(case: &Case) -> String {
     if reason.starts_with(&format!("{} ", case.node)) { reason } else { format!("{}: {reason}", case.node) }
 }
 
+/// Renders what a person wrote, with its line breaks.
+pub(crate) fn render_lines(text: &str) -> Html {
+    html! { @for (position, line) in text.trim().lines().enumerate() { @if position > 0 { br; } (join_into_one_line(line)) } }
+}
+
 /// A guest's name, or its ID if the name is unknown.
 pub(crate) fn guest_display_name(id: GuestId, cluster: Option<&ClusterSnapshot>) -> String {
     let known = cluster.and_then(|cluster| cluster.guests.get(&id));

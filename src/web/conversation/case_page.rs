@@ -52,14 +52,6 @@ impl CaseConversation<'_> {
         self.banner_title().is_some() && !situation.is_some_and(says_more)
     }
 
-    /// Changes whenever the forms do, so that an open page is renewed and no answer refers to an outdated conversation.
-    pub(crate) fn form_set_id(&self) -> String {
-        let renewals = self.case.conversation.link.map_or(0, |link| link.renewals);
-        let has_sheet = has_job_sheet(self.case);
-        let has_banner = self.banner_title().is_some();
-        format!("{} {has_banner} {has_sheet} {renewals}", self.view.newest)
-    }
-
     pub(crate) fn render_banner(&self) -> Html {
         let Some(title) = self.banner_title() else { return html! {} };
         let photos: Vec<String> =
@@ -67,8 +59,8 @@ impl CaseConversation<'_> {
         html! {
             section.call.you {
                 (StatusMark::ActionNeeded.render_icon())
-                div.whole data-live="talk-call" { h2 { (title) } (self.render_banner_text()) }
-                div.row data-live="talk-photos" { (render_thumbnails(&photos, &self.photo_path())) }
+                div.whole { h2 { (title) } (self.render_banner_text()) }
+                div.row { (render_thumbnails(&photos, &self.photo_path())) }
                 @if self.may_answer() { (self.render_answer_form("under")) }
                 @if self.may_answer() && self.is_return_interrupted() { (self.render_drain_again_form()) }
             }
@@ -151,7 +143,7 @@ impl CaseConversation<'_> {
         html! {
             section.card {
                 div.head { h2 { "Conversation" } small { "the technician sees all of it" } }
-                div data-live="talk" {
+                div.parts #messages {
                     @if messages.is_empty() { p.dim { "Nobody has written yet." } }
                     (render_messages(messages, ConversationSide::Operator, &self.photo_path(), self.now))
                     @if !other_photos.is_empty() { div.chips { (render_thumbnails(&other_photos, &self.photo_path())) } }

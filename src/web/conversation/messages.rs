@@ -9,8 +9,6 @@ use crate::console::{formatting, words};
 
 /// The most messages on a page; `pitlane conversation` prints all.
 const MESSAGES_SHOWN: usize = 100;
-/// As long as the longest text that a request may have.
-pub(super) const TEXT_SHOWN: usize = 4_000;
 
 /// Renders the messages for one side. `photo_path` is the path below which that side gets the photos.
 pub(super) fn render_messages(
@@ -25,7 +23,7 @@ pub(super) fn render_messages(
         @if !messages.is_empty() { ol.story { @for message in &messages[left_out..] {
             li { (formatting::render_time(now, message.at)) div {
                 b { (author_label(message, reader)) } " " (render_message_status(message, reader, now))
-                @if !message.text.is_empty() { p.whole { (words::truncate_line(&message.text, TEXT_SHOWN)) } }
+                @if !message.text.is_empty() { p.whole { (words::render_lines(&message.text)) } }
                 @if !message.photos.is_empty() { div.chips { (render_thumbnails(&message.photos, photo_path)) } }
             } }
         } } }

@@ -8,7 +8,7 @@ use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 
 use super::may_stay_off;
-use super::messages::{TEXT_SHOWN, render_messages};
+use super::messages::render_messages;
 use crate::console::forms::render_idempotency_key_field;
 use crate::console::marks::StatusMark;
 use crate::console::{formatting, words};
@@ -38,11 +38,6 @@ impl SheetConversation<'_> {
             (Some(_), false) => (StatusMark::Stop, "STOP WORKING"),
             (None, _) => (StatusMark::Working, "WAIT FOR THE ANSWER"),
         })
-    }
-
-    /// Changes with each answer and with the hold, so that an open sheet is renewed.
-    pub(crate) fn form_set_id(&self) -> String {
-        format!("{:?} {}", self.answers().next_back().and_then(|answer| answer.number), self.is_work_held())
     }
 
     fn answers(&self) -> impl DoubleEndedIterator<Item = &ConversationMessage> {
@@ -80,9 +75,9 @@ impl SheetConversation<'_> {
         let question =
             earlier.filter(|message| message.side == ConversationSide::Technician && !message.text.is_empty());
         let text = match answer.then {
-            _ if !answer.text.is_empty() => words::truncate_line(&answer.text, TEXT_SHOWN),
-            Some(WorkDecision::GoOn) => "The work may go on.".to_owned(),
-            _ => "Stop the work.".to_owned(),
+            _ if !answer.text.is_empty() => &answer.text,
+            Some(WorkDecision::GoOn) => "The work may go on.",
+            _ => "Stop the work.",
         };
         html! {
             div.said.whole {
@@ -91,7 +86,7 @@ impl SheetConversation<'_> {
                     @else if question.is_some() { "The operator answers, " } @else { "The operator writes, " }
                     (formatting::render_time_and_age(self.now, answer.at))
                 }
-                b { (text) }
+                b { (words::render_lines(text)) }
                 @if let Some(question) = question { small { "You asked: “" (words::truncate_line(&question.text, QUOTE_MAX)) "”" } }
             }
         }
@@ -108,8 +103,8 @@ impl SheetConversation<'_> {
             section.card.screen {
                 div.head { h2 { "Write to the operator" }
                     @if !self.view.photos.is_empty() { small { (format_count(self.view.photos.len(), "photo")) " stored" } } }
-                (self.render_message_form("", fields, html! { button.btn.main.wide { "Send" } }))
-                div data-live="talk" { @if !messages.is_empty() {
+                (self.render_message_form(fields, html! { button.btn.main.wide { "Send" } }))
+                div.parts #messages { @if !messages.is_empty() {
                     details.fold.rule {
                         summary { @if messages.len() > 1 { "All " } (format_count(messages.len(), "message")) }
                         (render_messages(messages, ConversationSide::Technician, &photo_path, self.now))
@@ -134,18 +129,17 @@ impl SheetConversation<'_> {
                         label { (question) textarea name="text" rows="2" required maxlength="2000" {} }
                     };
                     details.fold { summary { (summary) }
-                        (self.render_message_form(problem.name(), fields, html! { button.btn.wide { "Tell the operator now" } }))
+                        (self.render_message_form(fields, html! { button.btn.wide { "Tell the operator now" } }))
                     }
                 }
             }
         }
     }
 
-    /// The photo field comes last, so that the text arrives even if the upload breaks off. `form_name` gives each form
-    /// its own address, by which live.js tells their fields apart.
-    fn render_message_form(&self, form_name: &str, fields: Html, button: Html) -> Html {
+    /// The photo field comes last, so that the text arrives even if the upload breaks off.
+    fn render_message_form(&self, fields: Html, button: Html) -> Html {
         html! {
-            form method="post" enctype="multipart/form-data" action={ (self.address) "/message" @if !form_name.is_empty() { "?" (form_name) } } {
+            form method="post" enctype="multipart/form-data" action={ (self.address) "/message" } {
                 (render_idempotency_key_field())
                 (fields)
                 @if self.takes_photos {

@@ -216,15 +216,18 @@ async fn the_31st_photo_is_refused_by_name_and_its_report_arrives() {
     let (mut fixture, code) = fixture_with_job_code();
     let dir = PhotoDir(std::env::temp_dir().join(format!("pitlane-photos-{}", pitlane_ports::random_hex::<8>())));
     Arc::make_mut(&mut fixture.app.jobs).photos = Some(dir.0.clone());
-    let upload = async || {
+    let photo = |number: u8| [PNG, &[number]].concat();
+    let upload = async |number: u8| {
         let request = Request::post("/api/v1/cases/7/photos").header(header::AUTHORIZATION, "Bearer technician");
-        let response = send_request(&fixture, request.body(Body::from(PNG)).expect("a valid request")).await;
+        let response = send_request(&fixture, request.body(Body::from(photo(number))).expect("a valid request")).await;
         (response.status(), body_text(response).await)
     };
-    for number in 1..=30 {
-        assert_eq!(upload().await, (StatusCode::CREATED, json!({"photo": format!("{number:03}.png")}).to_string()));
+    // The photo that is sent a second time keeps its name.
+    for number in (1..=30).chain([7]) {
+        let name = json!({"photo": format!("{number:03}.png")});
+        assert_eq!(upload(number).await, (StatusCode::CREATED, name.to_string()));
     }
-    let (status, text) = upload().await;
+    let (status, text) = upload(31).await;
     assert!(status == StatusCode::BAD_REQUEST && text.contains("the case has 30 photos"), "{status} {text}");
 
     let part = |name: &str, value: &[u8]| {

@@ -53,7 +53,7 @@ pub(crate) async fn render_customers_card(web_state: &WebState, caller: &Caller,
         Err(other) => format!("The customer emails cannot be read: {other}."),
     };
     html! {
-        section.card { h2 { "Customers" } p data-live="customers" { (summary) }
+        section.card { h2 { "Customers" } p { (summary) }
             @if caller.role.has_right(AccessRight::Approve) { a.btn.wide href={ (web_state.base_path()) "/cases/" (case) "/customers" } { "Emails and answers" } } }
     }
 }
@@ -88,9 +88,9 @@ async fn show_customer_list(
     let title = format!("Customers of {subject}");
     let main = html! {
         p { a href=(work_path) { (capitalize_first(&subject.to_string())) } " " span.dim { "/ Customers" } }
-        div data-live="summary" { h1 { (title) } p { (ledger.summary_sentences().join(" ")) } }
-        section.card data-live="to-call" { @if !to_call.is_empty() { h2 { (format_count(to_call.len(), "customer")) " to call" } (render_customer_table(&home, &to_call, now)) } }
-        section.card.screen data-live="others" { @if !others.is_empty() { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (render_customer_table(&home, &others, now)) } }
+        div { h1 { (title) } p { (ledger.summary_sentences().join(" ")) } }
+        section.card #to-call { @if !to_call.is_empty() { h2 { (format_count(to_call.len(), "customer")) " to call" } (render_customer_table(&home, &to_call, now)) } }
+        section.card.screen { @if !others.is_empty() { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (render_customer_table(&home, &others, now)) } }
         @if let Some(facts) = waiver_facts.filter(|_| may_waive) { (render_waiver_form(&format!("{work_path}/customers"), &facts)) }
         p.dim { "“Sent” means that the mail server took it, not that it arrived. A link may have been opened by a mail scanner." }
     };
@@ -99,7 +99,7 @@ async fn show_customer_list(
     } else {
         format!("{} to call · {title}", format_count(to_call.len(), "customer"))
     };
-    let about = PageMeta { title: &title, tab: NavTab::Cases, form_set_id: Some("customers".to_owned()) };
+    let about = PageMeta { title: &title, tab: NavTab::Cases };
     Ok(render_page(&web_state, &caller, &about, main))
 }
 
@@ -308,5 +308,5 @@ fn render_confirmation_page(web_state: &WebState, caller: &Caller, title: &str, 
 }
 
 fn render_in_cases_tab(web_state: &WebState, caller: &Caller, title: &str, main: Html) -> Html {
-    render_page(web_state, caller, &PageMeta { title, tab: NavTab::Cases, form_set_id: None }, main)
+    render_page(web_state, caller, &PageMeta { title, tab: NavTab::Cases }, main)
 }

@@ -1,7 +1,5 @@
 //! The forms with which an operator chooses the backup that a guest is restored from.
 
-use std::hash::{DefaultHasher, Hash};
-
 use maud::{Html, html};
 use pitlane_model::api::recovery::{GuestRestoreView, RecoveryPlan};
 use pitlane_model::observed::storage_name_of_volume;
@@ -31,12 +29,5 @@ fn render_fields(line: &GuestRestoreView) -> Html {
             }
         }
         button.btn.whole { "Plan " (line.name) " again" }
-    }
-}
-
-/// Live updates skip forms, so the page has to reload when a backup gets a warning.
-pub(super) fn hash_backup_warnings(plan: &RecoveryPlan, hasher: &mut DefaultHasher) {
-    for backup in plan.lines.iter().flat_map(|line| &line.backups).filter(|backup| backup.warning.is_some()) {
-        (&backup.volume, &backup.warning).hash(hasher);
     }
 }

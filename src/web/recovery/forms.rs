@@ -14,6 +14,7 @@ use pitlane_model::request::RequestKind;
 use pitlane_model::revision::SubjectFacts;
 use pitlane_model::rules::SiteFeatures;
 use pitlane_model::text::words::format_count;
+use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::Time;
 use pitlane_model::typed_time::read_duration;
 use serde::Deserialize;
@@ -193,9 +194,11 @@ pub(crate) fn render_instruction(
             RecoveryAction::Failback { node, guests } if *node == plan.node => {
                 Some(render_failback_form(forms, guests))
             }
-            RecoveryAction::Close { node } if *node == plan.node => {
-                Some(forms.render_outage_form("close", html! { button.btn { "Close the recovery now" } }))
-            }
+            RecoveryAction::Close { node } if *node == plan.node => Some(render_close_fold(forms, plan)),
+            RecoveryAction::Stop { node } if *node == plan.node => Some(render_form_with_idempotency_key(
+                &format!("{}/stop", forms.path),
+                html! { button.btn { "Stop before the next guest" } },
+            )),
             _ => None,
         }
     });
@@ -240,6 +243,21 @@ pub(crate) fn render_guest_restore_outcome_form(forms: &RecoveryForms<'_>, resto
     html! { details.fold.screen { summary { "Mark " (restore.name) } (forms.render_guest_form("done", restore.guest, fields)) } }
 }
 
+/// The button is in a fold, below what is given up with it.
+fn render_close_fold(forms: &RecoveryForms<'_>, plan: &RecoveryPlan) -> Html {
+    let guests_down = plan.guests_that_ran().filter(|line| line.state.is_open()).count();
+    let fields = html! {
+        @if guests_down > 0 { p { b { "Still down: " (format_count(guests_down, "guest")) "." } " Nobody is reminded of that again." } }
+        @if !plan.away.is_empty() { p {
+            b { "On other nodes: " (format_guest_ids(&plan.away)) "." }
+            @if plan.moving_back.is_empty() { " pitlane will not offer to move them back." } @else { " The running failback ends for good." }
+        } }
+        p { "The plan and its list of old volumes are no longer shown. " @if guests_down == 0 { "That cannot be taken back." } }
+        button.btn.danger { "Close it now" }
+    };
+    html! { details.fold { summary { "Close the recovery" } (forms.render_outage_form("close", fields)) } }
+}
+
 /// Renders the folds for "More actions". A power switch is among them if no instruction of the plan offers it.
 pub(crate) fn render_rare_recovery_forms(forms: &RecoveryForms<'_>, plan: &RecoveryPlan, site: SiteFeatures) -> Html {
     let node = || plan.node.clone();
@@ -257,20 +275,12 @@ pub(crate) fn render_rare_recovery_forms(forms: &RecoveryForms<'_>, plan: &Recov
         label { "Its name" input name="text" maxlength="400" required; }
         button.btn.danger { "Begin the recovery of its guests" }
     };
-    let guests_down = plan.guests_that_ran().filter(|line| line.state.is_open()).count();
-    let close = html! {
-        p {
-            @if guests_down > 0 { b { "Still down: " (format_count(guests_down, "guest")) "." } " Nobody is reminded of that again. " }
-            "The plan and its failback steps are no longer shown."
-        }
-        button.btn.danger[guests_down > 0] { "Close it now" }
-    };
     html! {
         (render_backup_choice_forms(forms, plan))
         @for (to, action) in &switches { @if would_switch(*to) && !is_instructed(action) {
             details.fold { summary { "Switch the power " (power_state_name(*to)) } (render_power_form(forms, plan, *to, "btn danger")) }
         } }
         details.fold { summary { "A storage of this node is lost" } (forms.render_outage_form("begin", lost)) }
-        @if plan.since.is_some() && !are_people_waiting { details.fold { summary { "Close the recovery" } (forms.render_outage_form("close", close)) } }
+        @if plan.since.is_some() && !are_people_waiting && !is_instructed(&RecoveryAction::Close { node: node() }) { (render_close_fold(forms, plan)) }
     }
 }

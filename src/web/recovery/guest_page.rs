@@ -79,12 +79,7 @@ pub(super) async fn show_guest_page(
             }
         }
     };
-    Ok(render_page(
-        &web_state,
-        &caller,
-        &PageMeta { title: name, tab: NavTab::Recovery, form_set_id: restore_tests::form_set_id_while_testing(&view) },
-        main,
-    ))
+    Ok(render_page(&web_state, &caller, &PageMeta { title: name, tab: NavTab::Recovery }, main))
 }
 
 /// Renders the guest's running test, or else the button that starts one.
@@ -92,7 +87,7 @@ fn render_automatic_test(base_path: &str, caller: &Caller, view: &RecoveryView, 
     let Some(schedule) = &view.tests else { return html! {} };
     let running = schedule.running.iter().find(|test| test.guest == guest);
     html! {
-        div data-live="test" {
+        div {
             @if let Some(test) = running { (restore_tests::render_running_test(test, now)) }
             @else if let Some(one) = schedule.untestable.iter().find(|one| one.guest == guest) { p.whole { "It cannot be tested automatically: " (one.reason) "." } }
             @else if schedule.enabled { p { "pitlane restores its newest backup as a copy, starts that without a network, and removes it." } }

@@ -7,8 +7,6 @@ mod guests;
 mod side_cards;
 mod stuck;
 
-use std::hash::{DefaultHasher, Hash, Hasher};
-
 use maud::{Html, html};
 use pitlane_model::api::recovery::{
     GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryApprovalView, RecoveryInstruction,
@@ -84,14 +82,14 @@ pub(super) async fn render_outage_page(
     let main = html! {
         p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ " (plan.node) } }
         (request_result)
-        div.head data-live="title" { h1 { (plan.headline) }
+        div.head { h1 { (plan.headline) }
             @if let Some(since) = plan.since { span class={ "tag " @if page.has_guests_down() { "no down" } @else { "idle" } } {
                 (since_mark.render_icon())
                 span { @if page.has_guests_down() { "Down since " } @else { "Failed at " } (formatting::render_time_and_age(now, since)) }
             } }
         }
         (banner::render_banner(&page, step))
-        div data-live="steps" { (banner::render_step_strip(&page, step)) }
+        (banner::render_step_strip(&page, step))
         div.cols {
             div {
                 (page.render_instructions("first", "Before you go on", &first))
@@ -108,8 +106,7 @@ pub(super) async fn render_outage_page(
             div { (side) }
         }
     };
-    let about =
-        PageMeta { title: &plan.headline, tab: NavTab::Recovery, form_set_id: Some(page.hash_forms(step, &first)) };
+    let about = PageMeta { title: &plan.headline, tab: NavTab::Recovery };
     render_page(web_state, caller, &about, main)
 }
 
@@ -172,7 +169,8 @@ impl<'a> OutagePage<'a> {
         match (&instruction.action, step) {
             (Some(RecoveryAction::Begin { node } | RecoveryAction::ConfirmPowerOff { node }), _)
             | (Some(RecoveryAction::PowerOff { node }), NextStep::ConfirmPowerOff) => *node == self.plan.node,
-            (Some(RecoveryAction::Approve { .. } | RecoveryAction::Stop { .. }), _) => true,
+            (Some(RecoveryAction::Approve { .. }), _) => true,
+            (Some(RecoveryAction::Stop { .. }), _) => self.plan.first.contains(instruction),
             (Some(RecoveryAction::PowerOn { .. }), NextStep::Stuck) => {
                 choices::may_start_node(self) && self.stuck_guests().any(choices::is_unrecoverable)
             }
@@ -193,34 +191,6 @@ impl<'a> OutagePage<'a> {
     fn render_instruction_list(&self, instructions: &[RecoveryInstruction]) -> Html {
         let forms = self.may_operate().then_some(&self.forms);
         html! { @for instruction in instructions { (render_instruction(instruction, self.plan, forms)) } }
-    }
-
-    /// Hashes all that stands outside the live regions, so that the page is loaded again when it changes. A guest's
-    /// progress is not part of it.
-    fn hash_forms(&self, step: NextStep<'_>, first: &[RecoveryInstruction]) -> String {
-        let plan = self.plan;
-        let mut hasher = DefaultHasher::new();
-        std::mem::discriminant(&step).hash(&mut hasher);
-        let offer = self.approval.offer.as_ref().map(|offer| (offer.hash.as_str(), offer.first_approver.is_some()));
-        (offer, plan.begun, plan.case.is_some(), self.open_guests().any(is_queued)).hash(&mut hasher);
-        (self.are_other_guests_settled(), choices::may_start_node(self)).hash(&mut hasher);
-        plan.witnesses.iter().any(|source| source.proves).hash(&mut hasher);
-        plan.power
-            .as_ref()
-            .map(|power| (power.off.refusal.is_some(), power.on.refusal.is_some(), &power.off.guests))
-            .hash(&mut hasher);
-        for instruction in first.iter().chain(&plan.home) {
-            (&instruction.text, &instruction.commands).hash(&mut hasher);
-        }
-        for line in self.failed_guests().chain(self.guests_for_a_person()) {
-            (line.guest, line.state.name(), line.todo.as_ref().map(|todo| (&todo.text, &todo.commands)))
-                .hash(&mut hasher);
-            if let Some(GuestExecutionView::Failed { at, has_next_copy, .. }) = &line.execution {
-                (at, has_next_copy).hash(&mut hasher);
-            }
-        }
-        super::backup_choice::hash_backup_warnings(plan, &mut hasher);
-        format!("outage {:x}", hasher.finish())
     }
 }
 

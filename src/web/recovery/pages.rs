@@ -89,11 +89,7 @@ async fn show_recovery_overview(
             @if !view.cards.is_empty() && caller.role.has_right(Approve) { (render_report_chooser(&base, &view, now)) }
         }
     };
-    let about = PageMeta {
-        title: "Recovery",
-        tab: NavTab::Recovery,
-        form_set_id: restore_tests::form_set_id_while_testing(&view),
-    };
+    let about = PageMeta { title: "Recovery", tab: NavTab::Recovery };
     Ok(render_page(&web_state, &caller, &about, main).into_response())
 }
 

@@ -1,7 +1,5 @@
 //! The page with the restore plan of one node, for use during an outage or for printing beforehand.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
-
 use axum::extract::State;
 use maud::{Html, html};
 use pitlane_model::api::recovery::{
@@ -84,7 +82,7 @@ pub(crate) async fn show_restore_plan(
         p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ " (node) } }
         (request_result)
         section class={ "call " (state.css_class()) @if !urgent { " calm" } } { (state.render_icon())
-            div data-live="call" { h1 { (plan.headline) } p {
+            div { h1 { (plan.headline) } p {
                 @if let Some(since) = plan.since { "Since " (formatting::render_time_and_age(now, since)) ". " }
                 @else { "As of " (formatting::format_long_date(plan.at)) ", " (formatting::render_time(now, plan.at)) ". Print it: on the day, pitlane may be down, too. " }
                 @if let Some(case) = plan.case { a href={ (base) "/cases/" (case) } { "Case " (case) } }
@@ -95,7 +93,7 @@ pub(crate) async fn show_restore_plan(
             @for step in &plan.first { (render_step(step)) }
             @if let Some(allowed) = forms.filter(|_| !plan.begun && !has_step(&begin)) { (forms::render_begin_recovery_form(allowed)) }
         } }
-        @if !plan.witnesses.is_empty() { section.card { div data-live="proof" { (render_power_off_evidence(plan)) }
+        @if !plan.witnesses.is_empty() { section.card { div.parts { (render_power_off_evidence(plan)) }
             @if let Some(allowed) = forms.filter(|_| plan.witnesses.iter().all(|one| !one.proves) && !has_step(&power_off)) { (forms::render_confirm_power_off_form(allowed)) }
         } }
         @if !plan.lines.is_empty() { section.card { h2 { "The guests, in their order" } ol.list.why { @for one in &plan.lines { (render_guest_restore(one, forms, now)) } } } }
@@ -103,29 +101,7 @@ pub(crate) async fn show_restore_plan(
         @if !in_outage { (guest_table::render_guests_of_node(&base, &view, now)) }
         @if caller.role.has_right(AccessRight::Operate) { details.fold.card.actions.screen { summary { "More actions" } (forms::render_rare_recovery_forms(&all_forms, plan, web_state.rules.site_features())) } }
     };
-    Ok(render_page(
-        &web_state,
-        &caller,
-        &PageMeta {
-            title: &plan.headline,
-            tab: NavTab::Recovery,
-            form_set_id: in_outage.then(|| hash_restore_plan_commands(plan)),
-        },
-        main,
-    ))
-}
-
-/// Hashes the plan's commands and states, so that the page reloads when one changes. Live updates skip commands, because replacing
-/// them would clear a text selection.
-fn hash_restore_plan_commands(plan: &RecoveryPlan) -> String {
-    let mut hasher = DefaultHasher::new();
-    for step in plan.lines.iter().flat_map(|line| &line.todo).chain(&plan.first).chain(&plan.home) {
-        (&step.text, &step.commands).hash(&mut hasher);
-    }
-    // A guest's mark and form stand outside its live region.
-    plan.lines.iter().for_each(|line| line.state.name().hash(&mut hasher));
-    super::backup_choice::hash_backup_warnings(plan, &mut hasher);
-    format!("recovery {:x}", hasher.finish())
+    Ok(render_page(&web_state, &caller, &PageMeta { title: &plan.headline, tab: NavTab::Recovery }, main))
 }
 
 fn render_power_off_evidence(plan: &RecoveryPlan) -> Html {
@@ -149,7 +125,7 @@ fn render_guest_restore(restore: &GuestRestoreView, guest_forms: Option<&Recover
         GuestRestoreState::Skipped => StatusMark::Idle,
     };
     html! { li class=(mark.css_class()) { (mark.render_icon()) div {
-        div data-live={ "guest-" (restore.guest) } {
+        div {
             div.head { b { (restore.name) " " small { (restore.guest) @if let Some(owner) = &restore.owner { ", " (owner) } } ": " (restore.way) } span.say { (restore.state.name()) } }
             p { (messages::format_phrase(now, &restore.describe_times())) }
             @for note in &restore.notes { p { (capitalize_first(note)) "." } }

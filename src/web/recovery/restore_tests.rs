@@ -21,21 +21,13 @@ pub(super) fn has_automatic_tests(view: &RecoveryView) -> bool {
     view.tests.as_ref().is_some_and(|schedule| schedule.enabled)
 }
 
-/// The page's form set ID for `live.js`. A page follows only a running test, because each update computes all cards. It is
-/// loaded again when that test has ended, and then shows the result.
-pub(super) fn form_set_id_while_testing(view: &RecoveryView) -> Option<String> {
-    let running = view.tests.iter().flat_map(|schedule| &schedule.running);
-    let tests: Vec<String> = running.map(|test| format!("{}@{}", test.guest, test.started_at)).collect();
-    (!tests.is_empty()).then(|| tests.join(" "))
-}
-
 pub(super) fn render_restore_tests_card(web_state: &WebState, view: &RecoveryView) -> Html {
     let base = web_state.base_path();
     let now = web_state.clock.now();
     html! { section.card #tests {
         @if let Some(schedule) = &view.tests {
             h2 { "Automatic restore tests" }
-            div data-live="tests" { (render_schedule(web_state, schedule, now)) }
+            div.parts { (render_schedule(web_state, schedule, now)) }
         } @else { h2 { "The next restore test" } }
         @if !has_automatic_tests(view) {
             p { "Only a test shows that a backup boots, and how long it takes. Each guest's page has the commands." }

@@ -73,7 +73,7 @@ pub(crate) async fn submit_vendor_form(
 pub(crate) fn render_vendor_deadlines(web_state: &WebState, case: CaseId) -> Html {
     let snapshot = web_state.last_turn.borrow().clone();
     let now = web_state.clock.now();
-    html! { section.card data-live="vendor" { @if let Some(entry) = snapshot.state.vendor_entry(case) {
+    html! { section.card #vendor { @if let Some(entry) = snapshot.state.vendor_entry(case) {
         div.head { h2 { "The vendor" } @if !entry.delivered && entry.promised_by.is_some_and(|by| by < now) { (StatusMark::Warning.render_tag("late")) } }
         dl.facts { @for (what, text) in entry.details_as_heading_and_text() { dt { (capitalize_first(what)) } dd { (messages::format_phrase(now, &Message::from_stored(&text))) } } }
     } } }

@@ -24,7 +24,7 @@ pub(crate) fn render_round_card(base_path: &str, round: &RoundView, now: Time) -
             || matches!(node_progress_mark(line), StatusMark::Working | StatusMark::ActionNeeded)
     };
     html! {
-        section.card data-live=(round.id) {
+        section.card {
             div.head { h2 { (render_round_link(base_path, round, now)) }
                 small { (round.file.describe_work()) ", " (formatting::render_short_date(now, round.date.map_or(round.started_at, |date| date.begins))) } }
             @if round.needs_a_person { p { (StatusMark::ActionNeeded.render_inline("A person is needed")) } }

@@ -69,7 +69,7 @@ pub(super) async fn submit_plan_only_form(
         (round_page::render_plan_preview(&web_state, &caller, &round))
         (render_new_round_form(&web_state, &caller, &typed))
     };
-    Ok(render_page(&web_state, &caller, &PageMeta { title, tab: NavTab::Rounds, form_set_id: None }, main))
+    Ok(render_page(&web_state, &caller, &PageMeta { title, tab: NavTab::Rounds }, main))
 }
 
 /// Reads the round file and its date, and records their mistakes in `fields`.
@@ -92,10 +92,10 @@ pub(super) fn read_begin_time(web_state: &WebState, text: &str) -> Result<Time, 
     read_time(text, &TimeZone::system(), web_state.clock.now(), TimeDirection::Future).map_err(|why| why.to_string())
 }
 
-/// The form's values for repeating `last_round` under the name of this month, or the defaults if there was none.
-pub(super) fn prefilled_fields(last_round: Option<&RoundFile>, now: Time) -> TypedFields {
+/// The defaults, with the name of this month.
+pub(super) fn fill_new_round_fields(now: Time) -> TypedFields {
     let name = ("round".to_owned(), now.strftime("%B-%Y").to_string().to_lowercase());
-    fill_round_fields(last_round.unwrap_or(&RoundFile::new("", RoundWork::Upgrade)), vec![name])
+    fill_round_fields(&RoundFile::new("", RoundWork::Upgrade), vec![name])
 }
 
 pub(super) fn render_new_round_form(web_state: &WebState, caller: &Caller, typed: &TypedFields) -> Html {

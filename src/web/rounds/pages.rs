@@ -90,8 +90,7 @@ async fn show_round_list(
     let all = api::list_round_views(&web_state).await?;
     let base = web_state.base_path();
     let now = web_state.clock.now();
-    let typed =
-        new_round::prefilled_fields(all.iter().find(|round| round.schedule.is_none()).map(|last| &last.file), now);
+    let typed = new_round::fill_new_round_fields(now);
     let (mut unfinished, ended): (Vec<_>, Vec<_>) = all.iter().partition(|round| round.end.is_none());
     unfinished.sort_by_key(|round| round.date.filter(|date| !date.is_reached).map(|date| date.begins));
     let is_allowed = web_state.rules.rounds.allowed;
@@ -113,6 +112,5 @@ async fn show_round_list(
             small { (round.file.describe_work()) ", " (formatting::render_short_date(now, round.end.as_ref().map_or(round.started_at, |end| end.at))) }
         } } } } }
     };
-    let form_set_id = Some(format!("rounds {} {}", all.len(), unfinished.len()));
-    Ok(render_page(&web_state, &caller, &PageMeta { title: "Rolling updates", tab: NavTab::Rounds, form_set_id }, main))
+    Ok(render_page(&web_state, &caller, &PageMeta { title: "Rolling updates", tab: NavTab::Rounds }, main))
 }

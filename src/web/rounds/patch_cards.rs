@@ -62,7 +62,7 @@ pub(super) fn render_patch_table_card(web_state: &WebState) -> Html {
         nodes.sort_by_key(|view| order.iter().position(|status| *status == view.status));
     }
     let (shown, more) = nodes.split_at(nodes.len().min(NODES_SHOWN));
-    html! { section.card #patches data-live="patches" { @if !nodes.is_empty() {
+    html! { section.card #patches { @if !nodes.is_empty() {
         h2 { "Patch state" }
         p { (summarize_patch_state(&report)) }
         (render_patch_table(&base, shown, report.now))
@@ -109,7 +109,7 @@ fn render_differences_and_doubts(report: &PatchReport) -> Html {
 pub(crate) fn render_patch_summary_card(web_state: &WebState) -> Html {
     let base = web_state.base_path();
     let report = build_patch_report(web_state);
-    html! { section.card data-live="patches" { @if report.nodes.iter().any(|view| view.read_at.is_some()) {
+    html! { section.card { @if report.nodes.iter().any(|view| view.read_at.is_some()) {
         div.head { h2 { "Patch state" } a href={ (base) "/rounds#patches" } { "All nodes" } }
         p { (summarize_patch_state(&report)) }
         (render_next_update(web_state, None))

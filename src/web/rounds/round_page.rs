@@ -85,22 +85,20 @@ pub(super) async fn show_round_page(
         } }
         (render_request_result(&web_state, query.request).await?)
         @if let Some(banner) = &paused { (banner) }
-        (banner.markup)
+        (banner)
         div.cols {
-            div { div.cards data-live="round" { (facts.render_main_cards()) @if let Some(report) = &report { (render_report_cards(report, now)) } } }
+            div { div.cards { (facts.render_main_cards()) @if let Some(report) = &report { (render_report_cards(report, now)) } } }
             div {
-                div.cards data-live="round-side" { (facts.render_held_card()) (facts.render_packages_card()) (facts.render_letters_card()) }
+                div.cards { (facts.render_held_card()) (facts.render_packages_card()) (facts.render_letters_card()) }
                 (facts.render_actions_card())
             }
         }
         // Whoever opens a halted update has a node to look after, often on a phone.
         @if let Some(schedule) = round.schedule.as_ref().filter(|_| !facts.view.halted) { (schedule_pages::render_schedule_card(&web_state, &caller, Some(&schedule.name)).await?) }
     };
-    let form_set_id =
-        runs.then(|| format!("round {} {} {}", banner.form_set_id, facts.describe_offered_actions(), paused.is_some()));
     let waits = if runs && facts.view.needs_a_person { " waits for a person" } else { "" };
     let title = format!("Rolling update {}{waits}", round.name());
-    Ok(render_page(&web_state, &caller, &PageMeta { title: &title, tab: NavTab::Rounds, form_set_id }, main))
+    Ok(render_page(&web_state, &caller, &PageMeta { title: &title, tab: NavTab::Rounds }, main))
 }
 
 /// The cards of a plan that is only shown.

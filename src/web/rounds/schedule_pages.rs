@@ -38,7 +38,7 @@ pub(super) async fn show_schedule_list(
         div { h1 { "Scheduled updates" } p.dim { "Before each date, pitlane makes the plan and sends it to you. What the standing approval covers runs without asking." } }
         (render_schedule_card(&web_state, &caller, None).await?)
     };
-    Ok(render_schedule_page(&web_state, &caller, "Scheduled updates", Some("schedules"), main))
+    Ok(render_schedule_page(&web_state, &caller, "Scheduled updates", main))
 }
 
 pub(super) async fn show_new_schedule_page(
@@ -52,7 +52,7 @@ pub(super) async fn show_new_schedule_page(
         }
         (schedule_form::render_schedule_form(&web_state, &schedule_form::fill_new_schedule_fields(&web_state)))
     };
-    render_schedule_page(&web_state, &caller, "A new schedule", None, main)
+    render_schedule_page(&web_state, &caller, "A new schedule", main)
 }
 
 pub(super) async fn show_schedule_page(
@@ -92,7 +92,7 @@ pub(super) async fn show_schedule_page(
             }))
         } }
     };
-    Ok(render_schedule_page(&web_state, &caller, &title, None, main))
+    Ok(render_schedule_page(&web_state, &caller, &title, main))
 }
 
 pub(super) async fn submit_schedule_removal(
@@ -105,20 +105,9 @@ pub(super) async fn submit_schedule_removal(
     submit_and_redirect(&web_state, &caller, remove, typed.get("key"), "/schedules").await
 }
 
-fn render_schedule_page(
-    web_state: &WebState,
-    caller: &Caller,
-    title: &str,
-    form_set_id: Option<&str>,
-    main: Html,
-) -> Html {
+fn render_schedule_page(web_state: &WebState, caller: &Caller, title: &str, main: Html) -> Html {
     let main = html! { p { a href={ (web_state.base_path()) "/rounds" } { "Rolling updates" } " " span.dim { "/ " (title) } } (main) };
-    render_page(
-        web_state,
-        caller,
-        &PageMeta { title, tab: NavTab::Rounds, form_set_id: form_set_id.map(str::to_owned) },
-        main,
-    )
+    render_page(web_state, caller, &PageMeta { title, tab: NavTab::Rounds }, main)
 }
 
 /// Renders the table of all schedules, or of the one that is named `only`.
@@ -132,7 +121,7 @@ pub(super) async fn render_schedule_card(
     let mut views = api::list_schedule_views(web_state).await?;
     views.retain(|view| only.is_none_or(|name| view.name == name));
     let may_add = only.is_none() && web_state.rules.rounds.allowed && caller.role.has_right(AccessRight::Operate);
-    Ok(html! { section.card data-live="schedules" { @if only.is_none() || !views.is_empty() {
+    Ok(html! { section.card #schedules { @if only.is_none() || !views.is_empty() {
         div.head { h2 { @if only.is_some() { "Schedule" } @else { "Schedules" } } @if may_add { a href={ (base) "/new-schedule" } { "Add a schedule" } } }
         @if views.is_empty() { p.dim { "There is none. A schedule plans a rolling update for you, for example on every second Tuesday of a month." } }
         @else { table.stack.tight.fixed {

@@ -301,3 +301,22 @@ async fn an_ended_round_says_how_it_ended_and_offers_nothing() {
         assert!(!page.contains(r#"action="/rounds/"#) && !page.contains(r#"class="plan""#), "{page}");
     }
 }
+
+#[tokio::test]
+async fn a_plan_names_the_nodes_that_it_leaves_out() {
+    let mut round = offered_round(3, 2);
+    round.file.except = vec!["pve5".into()];
+    assert_says(&render_round(&round).await, &["It leaves out pve5."]);
+}
+
+#[tokio::test]
+async fn a_node_that_was_updated_before_the_plan_changed_keeps_its_own_version() {
+    let mut round = running_round();
+    let planned = round.latest_plan().expect("a plan").packages.clone();
+    round.nodes[0].result.installed = planned.clone();
+    assert!(!render_round(&round).await.contains("before the plan changed"));
+
+    let name = planned.keys().next().expect("a package");
+    round.nodes[0].result.installed.insert(name.clone(), "0.9-old".to_owned());
+    assert_says(&render_round(&round).await, &[&format!("{name} on {}", round.nodes[0].node), "0.9-old"]);
+}

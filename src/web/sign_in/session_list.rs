@@ -123,7 +123,7 @@ pub(crate) async fn show_session_page(
     headers: HeaderMap,
 ) -> Result<Html, HttpRefusal> {
     let main = render_session_list(&web_state.access_gate(), &caller, &headers).await?;
-    Ok(render_page(&web_state, &caller, &PageMeta { title: "Sessions", tab: NavTab::None, form_set_id: None }, main))
+    Ok(render_page(&web_state, &caller, &PageMeta { title: "Sessions", tab: NavTab::None }, main))
 }
 
 pub(crate) async fn render_session_list(

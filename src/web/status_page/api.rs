@@ -139,8 +139,11 @@ pub(super) async fn validate_post(
     let now = web_state.clock.now();
     let site = web_state.records.load_status_page(require_page_settings(web_state)?, now).await?;
     let title = draft.title.as_ref().filter(|title| !site.posts.iter().any(|post| post.title.as_ref() == Some(title)));
-    let written = format!("{} {}", title.map_or("", String::as_str), draft.text);
-    let names = if draft.allow_names { None } else { error_message_if_text_leaks_names(web_state, &written).await };
+    let written =
+        format!("{} {} {}", title.map_or("", String::as_str), draft.text, draft.lead.as_deref().unwrap_or_default());
+    let names = if draft.allow_names { None } else { find_leaked_names(web_state, &written).await };
+    let remedy = "leave it out, or allow names (--allow-names) if it is an ordinary word here";
+    let names = names.map(|names| format!("text: it names {names}; {remedy}"));
     // Looking for names may have taken seconds, in which somebody else may have posted.
     let site = web_state.records.load_status_page(require_page_settings(web_state)?, now).await?;
     // This comes before the mistakes, because a form with mistakes is shown again with the current revision.
@@ -195,6 +198,11 @@ pub(crate) async fn hand_over_shift(
     let shift = draft
         .to_shift(idempotent_record_id(caller, draft, idempotency_key), caller.name.clone(), web_state.clock.now())
         .map_err(malformed_error)?;
+    if let Some(names) = find_leaked_names(web_state, &shift.lead).await {
+        return Err(HttpRefusal::Malformed(format!(
+            "lead: it names {names}, and every post shows it; write a person's name"
+        )));
+    }
     match web_state.records.find_record(shift.key()).await? {
         Some(stored) => Ok(stored),
         None => store_status_record(web_state, caller, shift).await,
@@ -213,8 +221,8 @@ async fn store_status_record<R: Record + FromJson>(
     Ok(record)
 }
 
-/// Returns an error message if `text` names a node, a guest or a customer.
-async fn error_message_if_text_leaks_names(web_state: &WebState, text: &str) -> Option<String> {
+/// Describes the nodes, guests and customers that `text` names, if there are any.
+async fn find_leaked_names(web_state: &WebState, text: &str) -> Option<String> {
     // Wait only briefly for the customer list: it may be affected by the outage that this post reports.
     let customers = async { web_state.require_letter_ports().ok()?.customers.load_customers().await.ok() };
     let customers = tokio::time::timeout(std::time::Duration::from_secs(2), customers).await.ok().flatten();
@@ -229,9 +237,7 @@ async fn error_message_if_text_leaks_names(web_state: &WebState, text: &str) -> 
         names.extend([customer.id.as_str(), &customer.name]);
     }
     let found = find_names_in_text(text, names);
-    let remedy = "leave it out, or allow names (--allow-names) if it is an ordinary word here";
-    (!found.is_empty())
-        .then(|| format!("text: it names a node, a guest or a customer ({}); {remedy}", format_list(found)))
+    (!found.is_empty()).then(|| format!("a node, a guest or a customer ({})", format_list(found)))
 }
 
 fn require_page_settings(web_state: &WebState) -> Result<StatusPageSettings, HttpRefusal> {

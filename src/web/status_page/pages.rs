@@ -41,7 +41,7 @@ pub(crate) async fn show_status_page_editor(
     let title = |one: &StatusIncident| site.settings.default_wording().post_title(one.latest);
     let last_turn = web_state.last_turn.borrow().clone();
     let main = html! {
-        div data-live="promise" { (render_status_banner(&web_state.base_path(), site, &last_turn, now)) }
+        (render_status_banner(&web_state.base_path(), site, &last_turn, now))
         div.cols {
             div {
                 @for one in &open { section.card { h2 { (title(one)) } (render_incident(site, one, base, now)) } }
@@ -56,18 +56,7 @@ pub(crate) async fn show_status_page_editor(
                 (super::transfer::render_transfer_card(&web_state.base_path(), base.is_some())) }
         }
     };
-    let form_set_id = format!(
-        "news-{}-{}-{}",
-        site.posts.len(),
-        site.withdrawn.len(),
-        view.shifts.first().map_or("", |shift| &shift.id)
-    );
-    Ok(render_page(
-        &web_state,
-        &caller,
-        &PageMeta { title: "Status page", tab: NavTab::StatusPage, form_set_id: Some(form_set_id) },
-        main,
-    ))
+    Ok(render_page(&web_state, &caller, &PageMeta { title: "Status page", tab: NavTab::StatusPage }, main))
 }
 
 pub(crate) async fn submit_post_form(
@@ -116,8 +105,7 @@ pub(crate) async fn show_post_preview(
         details.fold.card { summary { "Change it" } (form) }
         p { a href={ (base) "/news" } { "Back, without publishing it" } }
     };
-    Ok(render_page(&web_state, &caller, &PageMeta { title, tab: NavTab::StatusPage, form_set_id: None }, main)
-        .into_response())
+    Ok(render_page(&web_state, &caller, &PageMeta { title, tab: NavTab::StatusPage }, main).into_response())
 }
 
 pub(crate) async fn submit_withdrawal_form(
@@ -168,7 +156,7 @@ async fn show_rejected_post(
         section.call.you { (StatusMark::ActionNeeded.render_icon()) div { h1 { "Nothing was published" } @for line in mistakes.lines() { p.whole { (line) } } } }
         section.card { (forms::render_rejected_post_form(&web_state.base_path(), &site, &draft)) }
     };
-    let about = PageMeta { title: "Nothing was published", tab: NavTab::StatusPage, form_set_id: None };
+    let about = PageMeta { title: "Nothing was published", tab: NavTab::StatusPage };
     Ok((refusal.status_code(), render_page(web_state, caller, &about, main)).into_response())
 }
 
@@ -225,7 +213,7 @@ fn render_shift_card(view: &StatusPageView, form_base_path: Option<&str>, now: T
 }
 
 fn render_static_copy_card(view: &StatusPageView, now: Time) -> Html {
-    html! { section.card { h2 { "Copy at another site" } div.whole data-live="copy" {
+    html! { section.card { h2 { "Copy at another site" } div.parts.whole {
         @match view.copy.as_ref().map(|copy| (&copy.error, copy.good_at)) {
             Some((Some(error), _)) => { p { (StatusMark::Warning.render_inline("It cannot be updated")) } p { (error) } }
             Some((None, Some(at))) => { p { (StatusMark::Good.render_inline("Up to date")) ", checked " (formatting::format_time_ago(now, at)) } }

@@ -104,7 +104,7 @@ async fn submit_merge_form(
     let title = format!("Merged {}", format_count(api::merge_posts(&web_state, &caller, posts).await?, "new post"));
     let main = html! { section.call.calm.ok { (StatusMark::Good.render_icon()) h1 { (title) }
     a.btn href={ (web_state.base_path()) "/news" } { "Back" } } };
-    Ok(render_page(&web_state, &caller, &PageMeta { title: &title, tab: NavTab::StatusPage, form_set_id: None }, main))
+    Ok(render_page(&web_state, &caller, &PageMeta { title: &title, tab: NavTab::StatusPage }, main))
 }
 
 /// Reads a copy's state file, or one of its post files.

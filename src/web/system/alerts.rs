@@ -28,7 +28,7 @@ pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleU
     let firing: Vec<&Fault> = status.faults.iter().filter(|fault| fault.is_firing()).collect();
     let main = html! {
         (render_alerts_banner(&status, firing.len()))
-        section.card data-live="faults" { @if !firing.is_empty() {
+        section.card { @if !firing.is_empty() {
             h2 { "What fails now" }
             ul.list { @for fault in firing.iter().take(FAULTS_SHOWN) { li.head {
                 a href={ (base) "/nodes/" (fault.key.node) } { b { (words::to_sentence(&fault.key.describe_with_place(&fault.place), 200)) } }
@@ -36,13 +36,13 @@ pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleU
             } } }
             @if firing.len() > FAULTS_SHOWN { p.dim { "And " (firing.len() - FAULTS_SHOWN) " more." } }
         } }
-        section.card data-live="unplaced" { @if !status.unplaced.is_empty() {
+        section.card { @if !status.unplaced.is_empty() {
             h2 { "Alerts that lead nowhere" }
             ul.list { @for alert in &status.unplaced { li { p { (words::to_sentence(&alert.to_string(), 600)) "." } } } }
             @if status.unplaced_more > 0 { p.dim { "And " (status.unplaced_more) " more like these." } }
         } }
         (reported)
-        section.card #unreadable data-live="unreadable" {
+        section.card #unreadable {
             h2 { "Deliveries that could not be read" }
             @match &unreadable {
                 Ok(deliveries) => { (render_unreadable_deliveries(deliveries, status.now)) }
@@ -50,7 +50,7 @@ pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleU
             }
         }
     };
-    render_system_page(&web_state, &caller, &ALERTS_PAGE, Some("alerts"), main)
+    render_system_page(&web_state, &caller, &ALERTS_PAGE, main)
 }
 
 /// Says that all is well only if the list of alerts is fresh and complete.
@@ -71,7 +71,7 @@ fn render_alerts_banner(status: &ServiceStatus, firing: usize) -> Html {
         (1, _) => (StatusMark::Warning, "1 part fails".to_owned()),
         _ => (StatusMark::Warning, format!("{} fail", format_count(firing, "part"))),
     };
-    html! { section class={ "call " (mark.css_class()) @if mark == StatusMark::Good { " calm" } } data-live="call" {
+    html! { section class={ "call " (mark.css_class()) @if mark == StatusMark::Good { " calm" } } {
         (mark.render_icon())
         div { h1 { (title) } @for doubt in &doubts { p { (words::to_sentence(doubt, 600)) "." } } }
     } }

@@ -64,7 +64,7 @@ fn render_audit_page(web_state: &WebState, caller: &Caller, mark: StatusMark, ti
             }
         }
     };
-    render_system_page(web_state, caller, &AUDIT_PAGE, None, main)
+    render_system_page(web_state, caller, &AUDIT_PAGE, main)
 }
 
 /// Streams the journal. If the store fails on the way, the connection is broken off, so that a part of the journal is

@@ -27,7 +27,7 @@ pub(super) async fn show_doctor_page(State(web_state): State<WebState>, ConsoleU
         (render_doctor_banner(&web_state, &caller, StatusMark::Idle, "Is everything there that pitlane needs?", text))
         (render_finding_list(StatusMark::Warning, "Known without a check", &list_known_problems(&status)))
     };
-    render_system_page(&web_state, &caller, &DOCTOR_PAGE, None, main)
+    render_system_page(&web_state, &caller, &DOCTOR_PAGE, main)
 }
 
 pub(super) async fn submit_doctor_form(
@@ -75,7 +75,7 @@ pub(super) async fn submit_doctor_form(
         (render_finding_list(StatusMark::Idle, "By design", &by_design))
         (render_finding_list(StatusMark::Good, "Works", &works))
     };
-    Ok(render_system_page(&web_state, &caller, &DOCTOR_PAGE, None, main))
+    Ok(render_system_page(&web_state, &caller, &DOCTOR_PAGE, main))
 }
 
 /// The problems of the setup that `pitlane status` prints.

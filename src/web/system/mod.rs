@@ -42,20 +42,14 @@ pub(crate) fn system_page_routes() -> Routes<WebState> {
         .with_limits(BODY_MAX, CHECK_TIMEOUT)
 }
 
-/// Renders `main` below the links to the other pages of this tab. `form_set_id` is that of [`PageMeta`].
-fn render_system_page(
-    web_state: &WebState,
-    caller: &Caller,
-    page: &SystemPage,
-    form_set_id: Option<&str>,
-    main: Html,
-) -> Html {
+/// Renders `main` below the links to the other pages of this tab.
+fn render_system_page(web_state: &WebState, caller: &Caller, page: &SystemPage, main: Html) -> Html {
     let main = html! {
         div.filter { nav.row aria-label="System" { @for other in [ALERTS_PAGE, DOCTOR_PAGE, AUDIT_PAGE] {
             a href={ (web_state.base_path()) (other.path) } aria-current=[(other.path == page.path).then_some("page")] { (other.title) }
         } } }
         (main)
     };
-    let about = PageMeta { title: page.title, tab: NavTab::System, form_set_id: form_set_id.map(str::to_owned) };
+    let about = PageMeta { title: page.title, tab: NavTab::System };
     render_page(web_state, caller, &about, main)
 }

@@ -88,7 +88,7 @@ pub(super) async fn render_webhook_alerts(web_state: &WebState, caller: &Caller)
     let listed = list_firing_alerts(web_state).await;
     let now = web_state.clock.now();
     let title = html! { h2 { "Reported by other monitoring systems" } };
-    html! { section.card data-live="webhook" { @match &listed {
+    html! { section.card { @match &listed {
         Err(why) => { (title) p { (StatusMark::Unknown.render_inline("Not known")) ": " (why.message()) "." } }
         Ok(list) => { @if list.count > 0 {
             (title)

@@ -1,4 +1,4 @@
-//! Tests what the case page folds away, and what it gives live.js to notice a change.
+//! Tests what the case page folds away, and what it offers.
 
 use axum::http::StatusCode;
 use pitlane_model::ids::{CaseId, GuestId};
@@ -8,22 +8,6 @@ use pitlane_model::wait::{CheckWait, HaWait, ShutdownOffer, Wait};
 
 use super::browser::{assert_says, open_page, submit_as, text_between};
 use super::fakes::web_fixture;
-
-#[tokio::test]
-async fn another_plan_gives_the_page_another_form_set() {
-    let mut fixture = web_fixture();
-    let mut seen = Vec::new();
-    for guest_name in ["web1", "web1", "db1"] {
-        fixture.make_guest_move_await_approval(guest_name);
-        if guest_name == "db1" {
-            fixture.add_shutdown_to_plan(GuestId(103));
-        }
-        let page = open_page(&fixture, "/cases/7").await;
-        seen.push(text_between(&page, r#"data-shape=""#, "\"").to_owned());
-        assert_says(text_between(&page, r#"data-live="plan""#, r#"data-live="run""#), &[guest_name]);
-    }
-    assert!(seen[0] == seen[1] && seen[1] != seen[2], "{seen:?}");
-}
 
 #[tokio::test]
 async fn the_title_says_when_a_person_is_needed() {
@@ -38,7 +22,7 @@ async fn the_title_says_when_a_person_is_needed() {
 #[tokio::test]
 async fn the_journal_is_folded_and_rare_actions_are_in_one_menu() {
     let page = open_page(&web_fixture(), "/cases/7").await;
-    let timeline = text_between(&page, r#"data-live="run""#, "</section>");
+    let timeline = text_between(&page, r#"id="progress""#, "</section>");
     assert!(timeline.contains("alice") && !timeline.contains("<details open"), "{timeline}");
     let (before, menu) = page.split_once("<summary>More actions</summary>").expect("the menu");
     for action in ["/cases/7/vendor", "/cases/7/accept", "Undo the changes without pitlane"] {

@@ -208,17 +208,15 @@ async fn a_rolling_update_can_be_planned_without_storing_it() {
 }
 
 #[tokio::test]
-async fn a_rolling_update_prefills_the_next_form_and_has_its_report_as_a_file() {
+async fn a_rolling_update_leaves_the_next_form_empty_and_has_its_report_as_a_file() {
     let mut fixture = web_fixture();
     Arc::make_mut(&mut fixture.app.rules).rounds.allowed = true;
     let mut file = RoundFile::new("december", RoundWork::Upgrade);
     file.stop_on.remove(&pitlane_model::rules::rounds::StopOn::OtherPackages);
+    file.except.push("pve3".into());
     fixture.app.records.write_records(vec![round_of_file(&file).to_write()]).await.expect("the store works");
     let page = open_page(&fixture, "/rounds").await;
-    assert_says(
-        &page,
-        &[r#"name="other_packages" value="yes" checked"#, r#"name="alarm" value="yes">"#, "Rolling updates"],
-    );
+    assert_says(&page, &[r#"name="other_packages" value="yes">"#, r#"name="except" value="""#, "Rolling updates"]);
     assert_says(&open_page(&fixture, "/rounds/december").await, &["/report?as=markdown"]);
     let report = send_as(&fixture, Role::Read, Request::get("/rounds/december/report"), String::new()).await;
     assert_eq!(report.headers()[header::CONTENT_DISPOSITION], "attachment; filename=\"rolling-update-december.md\"");

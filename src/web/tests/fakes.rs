@@ -237,22 +237,6 @@ impl WebFixture {
         self.assess_again();
     }
 
-    /// Changes the plan that case 7 waits to have approved.
-    pub(crate) fn add_shutdown_to_plan(&self, guest: GuestId) {
-        let mut plan = self.app.last_turn.borrow().display.plans["pve2"].clone();
-        plan.stops.insert(guest, "a local disc".into());
-        let shown = Some(plan.approval_hash());
-        self.set_phase(Phase::Preparing {
-            since: time_after_noon(0),
-            approval: None,
-            shown,
-            displaceable_guests: Default::default(),
-        });
-        self.snapshot_sender.send_modify(|snapshot| {
-            Arc::make_mut(snapshot).display.plans.insert("pve2".into(), plan);
-        });
-    }
-
     /// Puts case 7 into `phase`.
     pub(crate) fn set_phase(&self, phase: Phase) {
         *self.store.phase.lock().expect("no test panics holding it") = Some(phase);

@@ -100,7 +100,7 @@ async fn an_old_page_cannot_put_back_the_impact_of_an_incident() {
     let withdrawal = format!("id={incident}&text=a+mistake&revision={old}");
     let (status, refusal) = submit_as(&fixture, Role::Operate, "/news/withdraw", &withdrawal).await;
     assert_eq!(status, StatusCode::CONFLICT);
-    assert_says(&refusal, &["a mistake</textarea>"]);
+    assert_says(&refusal, &[r#"value="a mistake""#]);
     assert_eq!(read_posts(&fixture).await.len(), 2);
 
     post(format!("incident={incident}&impact=down&text=We+are+on+it.&revision={}", first_revision_on(&page))).await;

@@ -24,7 +24,7 @@ fn quiet_fixture(alert: Result<Labels, WatchProblem>) -> WebFixture {
 }
 
 fn tile_of_pve1(page: &str) -> &str {
-    text_between(text_between(page, r#"data-live="nodes""#, "</ul>"), "/nodes/pve1", "</li>")
+    text_between(text_between(page, r#"id="nodes""#, "</ul>"), "/nodes/pve1", "</li>")
 }
 
 #[tokio::test]

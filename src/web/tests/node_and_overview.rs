@@ -67,7 +67,7 @@ pub(super) fn add_firing_alert(fixture: &WebFixture, node: &str) {
 async fn fetch_page_of_pve1(router: &Router, is_refresh: bool) -> String {
     let mut request = Request::get("/nodes/pve1").header(header::COOKIE, "pitlane=operate");
     if is_refresh {
-        request = request.header("pitlane-checked", time_after_noon(0).to_string());
+        request = request.header("pitlane-refresh", "1");
     }
     let request = request.body(Body::empty()).expect("a valid request");
     body_text(router.clone().oneshot(request).await.expect("a router always answers")).await
@@ -118,7 +118,7 @@ async fn a_node_with_a_firing_alert_is_never_drawn_as_calm() {
 
 #[tokio::test]
 async fn without_quorum_missing_nodes_come_first_and_nothing_is_green() {
-    for (count, list) in [(4, r#"data-live="nodes">"#), (13, r#"<ul class="members">"#)] {
+    for (count, list) in [(4, r#"id="nodes""#), (13, r#"<ul class="members">"#)] {
         let page = open_page(&fixture_with_nodes(count, false, &["pve4"]), "/").await;
         let nodes = text_between(&page, list, "</ul>");
         assert_says(text_between(nodes, "<li", "</li>"), &["pve4", "Missing", r#"no""#]);
@@ -131,7 +131,7 @@ async fn without_quorum_missing_nodes_come_first_and_nothing_is_green() {
 
 #[tokio::test]
 async fn nothing_is_green_after_the_polling_has_stopped() {
-    for (count, list) in [(4, r#"data-live="nodes">"#), (13, r#"<ul class="members">"#)] {
+    for (count, list) in [(4, r#"id="nodes""#), (13, r#"<ul class="members">"#)] {
         let fixture = fixture_with_nodes(count, true, &[]);
         assert_says(text_between(&open_page(&fixture, "/").await, list, "</ul>"), &[r#"ok""#]);
         fixture.clock.set_time(time_after_noon(200));
@@ -156,18 +156,15 @@ async fn a_nodes_page_has_one_banner_with_its_own_worst_concern() {
 }
 
 #[tokio::test]
-async fn a_refresh_keeps_the_form_asks_for_no_verdict_and_says_when_the_shown_one_is_old() {
+async fn a_refresh_has_the_whole_page_with_the_last_verdict_and_says_when_that_is_old() {
     let fixture = fixture_with_nodes(5, true, &[]);
     let router = crate::cluster_router(fixture.app.clone(), Router::new());
     let page = fetch_page_of_pve1(&router, false).await;
     let refreshed = fetch_page_of_pve1(&router, true).await;
-    for start in [r#"name="revision" value=""#, r#"data-shape=""#] {
-        assert_eq!(text_between(&page, start, "\""), text_between(&refreshed, start, "\""));
-    }
-    for region in page.split("data-live=").skip(1).filter_map(|rest| rest.split('"').nth(1)) {
-        assert_says(&refreshed, &[&format!(r#"data-live="{region}""#)]);
-    }
-    assert!(!refreshed.contains("out of date") && !refreshed.contains("Checked at"), "{refreshed}");
+    let without_keys =
+        |page: &str| -> String { page.split('<').filter(|tag| !tag.contains(r#"name="key""#)).collect() };
+    assert_eq!(without_keys(&refreshed), without_keys(&page));
+    assert_says(&refreshed, &["Checked at"]);
 
     fixture.clock.set_time(time_after_noon(301));
     fixture.change_snapshot(|snapshot| snapshot.turn_at = time_after_noon(301));

@@ -187,8 +187,7 @@ async fn the_approval_names_the_lost_data_and_carries_the_hash() {
 }
 
 #[tokio::test]
-async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
-    let form_set_id = |page: &str| text_between(page, "data-shape=\"", "\"").to_owned();
+async fn progress_is_shown_and_a_failure_brings_its_buttons() {
     let page = show(running_plan(32), Role::Operate, "").await;
     assert_says(
         &page,
@@ -199,9 +198,8 @@ async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
             "by mara",
         ],
     );
-    assert_says(text_between(&page, r#"data-live="guests""#, "</section>"), &["32 %", r#"width="32%""#]);
+    assert_says(text_between(&page, r#"id="guests""#, "</section>"), &["32 %", r#"width="32%""#]);
     assert_says(&page, &["/recovery/pve3/stop", "That is later than promised."]);
-    assert_eq!(form_set_id(&page), form_set_id(&show(running_plan(33), Role::Operate, "").await));
 
     for has_next_copy in [true, false] {
         let mut plan = running_plan(32);
@@ -223,7 +221,7 @@ async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
         assert_eq!(failed.contains("Plan with the next backup"), has_next_copy);
         assert_eq!(failed.contains("It loses up to 28\u{a0}h."), has_next_copy);
         assert_eq!(failed.contains("Plan with another target"), !has_next_copy);
-        assert!(form_set_id(&failed) != form_set_id(&page) && !failed.contains("/stop"), "{failed}");
+        assert!(!failed.contains("/stop"), "{failed}");
     }
 }
 
@@ -382,4 +380,25 @@ async fn each_form_stores_its_request_for_the_roles_that_may_send_it() {
 async fn closing_a_recovery_says_how_many_guests_are_still_down() {
     let page = show(unproved_plan(), Role::Operate, "").await;
     assert_says(text_between(&page, "/recovery/pve3/close", "</form>"), &["Still down: 3 guests", "btn danger"]);
+}
+
+#[tokio::test]
+async fn a_running_failback_can_be_stopped_and_closing_names_what_is_given_up() {
+    let mut plan = running_plan(100);
+    plan.lines.iter_mut().for_each(|line| line.state = GuestRestoreState::Done);
+    plan.offline = false;
+    plan.away = vec![GuestId(301), GuestId(305)];
+    plan.moving_back = vec![GuestId(301)];
+    plan.first.clear();
+    plan.home = [RecoveryAction::Stop { node: "pve3".into() }, RecoveryAction::Close { node: "pve3".into() }]
+        .map(|action| RecoveryInstruction::new("Next:", ["pitlane recovery".to_owned()]).with_action(action))
+        .into();
+    let page = show(plan, Role::Operate, "").await;
+
+    assert_says(text_between(&page, r#"id="failback""#, "</section>"), &["/recovery/pve3/stop"]);
+    assert_eq!(page.matches("/recovery/pve3/close").count(), 1);
+    assert_says(
+        text_between(&page, "<summary>Close the recovery</summary>", "</form>"),
+        &["guests 301 and 305", "The running failback ends for good", "cannot be taken back"],
+    );
 }

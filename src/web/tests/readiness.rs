@@ -178,11 +178,8 @@ async fn automatic_tests_show_their_progress_and_can_be_started() {
     assert!(!open_page(&fixture_showing(view.clone()), "/recovery").await.contains("/guests/1000/test"));
     let fixture = fixture_showing(RecoveryView { tests, ..view });
     let page = open_page(&fixture, "/recovery").await;
-    assert_says(
-        text_between(&page, r#"data-live="tests""#, "</section>"),
-        &["40 %", "vm1000", "pve2 is being drained"],
-    );
-    assert_says(&page, &["/guests/1000/test", r#"data-shape="1001@"#]);
+    assert_says(text_between(&page, r#"id="tests""#, "</section>"), &["40 %", "vm1000", "pve2 is being drained"]);
+    assert_says(&page, &["/guests/1000/test"]);
     assert_says(&open_page(&fixture, "/guests/1000").await, &["Test it now", "Test it by hand"]);
     assert!(!open_page(&fixture, "/guests/1001").await.contains("Test it now"), "its test runs");
     for path in ["/recovery", "/guests/1000"] {

@@ -17,21 +17,16 @@ async fn a_form_with_mistakes_comes_back_with_all_of_them_and_with_what_was_type
             &[
                 "It lasts: ",
                 r#"value="new &lt;firmware&gt;""#,
-                r#"type="datetime-local" name="at" value="2027-01-12T21:00""#,
-                r#"name="lasts" value="soon""#,
+                r#"value="2027-01-12T21:00""#,
+                r#"value="soon""#,
                 r#"type="hidden" name="node" value="pve1""#,
-                r#"href="/nodes/pve1""#,
+                "<title>pve1 ",
             ][..],
         ),
         (
             "/cases/7/vendor",
             "key=k&number=SR-4711&opened_at=once&promised_by=later",
-            &["Opened at: ", "Promised by: ", r#"value="SR-4711""#, r#"type="text" name="opened_at" value="once""#],
-        ),
-        (
-            "/recovery",
-            "key=k&guest=101&from=pbs&to=tank&text=quick",
-            &["How long did the restore take?", r#"value="quick""#],
+            &["Opened at: ", "Promised by: ", r#"value="SR-4711""#, r#"value="once""#],
         ),
         (
             "/rounds",
@@ -54,6 +49,14 @@ async fn a_form_with_mistakes_comes_back_with_all_of_them_and_with_what_was_type
 }
 
 #[tokio::test]
+async fn a_form_that_its_page_offers_no_more_leaves_its_text() {
+    let fields = "key=k&guest=101&from=pbs&to=tank&text=quick";
+    let (status, page) = submit_as(&web_fixture(), Role::Operate, "/recovery", fields).await;
+    assert_eq!(status, StatusCode::BAD_REQUEST);
+    assert_says(&page, &["What you typed", ">quick</textarea>", r#"href="/guests/101""#]);
+}
+
+#[tokio::test]
 async fn a_request_that_the_turn_refuses_comes_back_with_a_new_key() {
     let fixture = web_fixture();
     let fields = "key=first-key&part=PS9&text=bought+last+week";
@@ -61,10 +64,7 @@ async fn a_request_that_the_turn_refuses_comes_back_with_a_new_key() {
     fixture.store.refuse_requests("no part PS9 differs");
     let (status, page) = submit_as(&fixture, Role::Operate, "/cases/7/accept", fields).await;
     assert_eq!(status, StatusCode::CONFLICT);
-    assert_says(
-        &page,
-        &["No part PS9 differs.", r#"value="PS9""#, r#"value="bought last week""#, r#"href="/cases/7""#],
-    );
+    assert_says(&page, &["No part PS9 differs.", r#"value="PS9""#, r#"value="bought last week""#, "<title>pve2: fan"]);
     assert!(!page.contains("first-key"), "the old key would get the old refusal: {page}");
     // Nothing was typed here, so the case's own page shows the refusal.
     assert_eq!(submit_as(&fixture, Role::Operate, "/cases/7/heal", "key=k").await.0, StatusCode::SEE_OTHER);

@@ -34,6 +34,8 @@ browser='build install python'
 stage real pages         20m "$browser" "$python" tests/pages/walk.py target/sim/pitlane
 # Forms that a browser sends after somebody else has changed their subject.
 stage real old_pages     10m "$browser" "$python" tests/pages/old_pages.py target/sim/pitlane
+# Pages that stay open, and the forms on them.
+stage real open_pages    15m "$browser" "$python" tests/pages/open_pages.py target/sim/pitlane
 # Every form of the demo's pages, sent from an old page.
 stage real forms         15m "$browser" "$python" tests/pages/forms.py target/sim/pitlane
 # The status page during an incident, with the real program, rsync, git, feed readers and a browser.

@@ -367,6 +367,7 @@ impl RoundPlan {
 
 fn describe_plan(plan: &RoundPlan, file: &RoundFile) -> Message {
     let mut out = Message::new();
+    out.extend(file.describe_nodes_left_out().map(|text| message!("{text}\n")));
     if !plan.packages.is_empty() {
         out.push(message!("{}:\n", format_count(plan.packages.len(), "package")));
     }

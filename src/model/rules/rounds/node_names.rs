@@ -13,6 +13,15 @@ impl RoundFile {
         is_selected && find_node(&self.except, node).is_none()
     }
 
+    /// A sentence for the plan; `None` if the round is for all nodes.
+    pub fn describe_nodes_left_out(&self) -> Option<String> {
+        if self.nodes == NodeSelection::default() {
+            return (!self.except.is_empty()).then(|| format!("It leaves out {}.", format_list(&self.except)));
+        }
+        let included = self.listed_nodes().iter().filter(|node| self.includes_node(node));
+        Some(format!("It leaves out all nodes but {}.", format_list(included)))
+    }
+
     /// The node's index in `order`, if it is named there.
     pub fn position_in_order(&self, node: &NodeName) -> Option<usize> {
         find_node(&self.order, node)
@@ -48,7 +57,9 @@ mod tests {
     fn a_name_counts_in_any_case_and_an_unknown_one_gets_the_nearest() {
         let members = ["pve1", "pve2"].map(NodeName::from);
         let mut file = RoundFile::new("may", RoundWork::Upgrade);
+        assert_eq!(file.describe_nodes_left_out(), None);
         file.except = vec!["PVE1".into()];
+        assert_eq!(file.describe_nodes_left_out().as_deref(), Some("It leaves out PVE1."));
         file.order = vec!["Pve2".into()];
         assert!(!file.includes_node(&members[0]) && file.includes_node(&members[1]));
         assert_eq!(file.position_in_order(&members[1]), Some(0));

@@ -78,7 +78,7 @@ impl NodePage<'_> {
 }
 
 fn new_call(mark: StatusMark, title: String, text: &Html, button: Option<Html>) -> NodeCall {
-    let markup = html! { section class={ "call " (mark.css_class()) @if mark == StatusMark::Idle { " calm" } } data-live="call" {
+    let markup = html! { section class={ "call " (mark.css_class()) @if mark == StatusMark::Idle { " calm" } } {
         (mark.render_icon())
         div { h2 { (title) } (text) }
         @if let Some(button) = button { div.row { (button) } }

@@ -13,7 +13,7 @@ impl NodePage<'_> {
     pub(super) fn render_head(&self) -> Html {
         let is_seen = tiles::is_cluster_seen(&self.assessment);
         let state = self.summary.as_ref().map(|summary| tiles::node_state_mark_and_label(summary, is_seen));
-        html! { div.head.name data-live="head" {
+        html! { div.head.name {
             div.row {
                 // The banner of a pause brings its own main heading.
                 @if paused::is_paused(self.last_turn) && self.assessment.lost_quorum.is_none() { p.big { (self.node) } }
@@ -49,7 +49,6 @@ impl NodePage<'_> {
         summary.load.filter(|_| tiles::is_cluster_seen(&self.assessment))
     }
 
-    /// The backups come with the verdict, so their figure is not live.
     pub(super) fn render_figures(&self, cards: &[RecoverabilityCard]) -> Html {
         let load = self.current_load();
         let osds = self.summary.as_ref().and_then(|summary| summary.osds);
@@ -57,18 +56,18 @@ impl NodePage<'_> {
         let software =
             patches.nodes.iter().find(|view| &view.node == self.node).and_then(|view| view.current_software());
         html! { section.card.figures { dl.nums {
-            div data-live="guests" {
+            div {
                 @if let Some(failure) = &self.situation.failure { dt { "guests down" } dd.big { (failure.guests_down) } }
                 @else if let Some(load) = load { dt { "guests run" } dd.big { (load.guests - load.stopped) " of " (load.guests) } }
             }
-            div data-live="memory" { @if let Some(load) = load {
+            div { @if let Some(load) = load {
                 dt { "memory" } dd.big { (formatting::format_memory_usage(load.memory_used, load.memory)) }
             } }
-            div data-live="osds" { @if let Some(osds) = osds.filter(|_| tiles::is_cluster_seen(&self.assessment)) {
+            div { @if let Some(osds) = osds.filter(|_| tiles::is_cluster_seen(&self.assessment)) {
                 dt { "Ceph disks up" } dd.big { (osds.up) " of " (osds.all) }
             } }
             @if !cards.is_empty() { div { dt { "have a backup" } dd.big { (checks::count_good_backups(cards)) " of " (cards.len()) } } }
-            div data-live="updates" { @if let Some(software) = software {
+            div { @if let Some(software) = software {
                 dt { @if software.pending == 1 { "update pending" } @else { "updates pending" } } dd.big { (software.pending) }
             } }
         } } }

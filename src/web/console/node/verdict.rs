@@ -30,7 +30,7 @@ impl NodePage<'_> {
             section class={ "card answer " (mark.css_class()) } { div.cols {
                 section {
                     h2 { "Can " (self.node) " be drained now? " b.judged { (mark.render_icon()) (word) } }
-                    (render_outdated_note(false))
+                    (self.render_outdated_note())
                     p {
                         span.judged { @match outcome {
                             VerdictOutcome::Yes => { @if let Some(duration) = format_drain_duration(judged) { "It takes about " (duration) ". " } }
@@ -64,7 +64,7 @@ impl NodePage<'_> {
         };
         html! { section.card #verdict {
             div.head { h2 { "Can it be drained now?" } span.judged { (answer) } }
-            (render_outdated_note(false))
+            (self.render_outdated_note())
             div.judged.parts { (self.render_reasons_and_plan(judged)) (self.render_tables(&judged.verdict)) }
             p { small { (self.render_check_time(&judged.verdict)) } }
             @if self.offers_drain() { div.rule { (self.render_drain_form(outcome == VerdictOutcome::Yes)) } }
@@ -75,16 +75,20 @@ impl NodePage<'_> {
     pub(super) fn render_checks_card(&self, verdict: &Verdict) -> Html {
         html! { section.card {
             h2 { "Checks" }
-            (render_outdated_note(false))
+            (self.render_outdated_note())
             div.judged.parts { (self.render_tables(verdict)) }
             p { small { (self.render_check_time(verdict)) } }
         } }
     }
 
+    fn render_outdated_note(&self) -> Html {
+        html! { @if self.is_verdict_outdated { p.outdated { (StatusMark::Idle.render_inline("This check is out of date.")) } } }
+    }
+
     fn render_check_time(&self, verdict: &Verdict) -> Html {
         html! {
-            span data-checked=(verdict.at) { "Checked at " (formatting::render_time_with_seconds(self.now, verdict.at)) ". " }
-            a href={ (self.base_path) "/nodes/" (self.node) } { "Check again now" }
+            "Checked at " (formatting::render_time_with_seconds(self.now, verdict.at)) ". "
+            a href={ (self.base_path) "/nodes/" (self.node) } data-check { "Check again now" }
         }
     }
 
@@ -118,7 +122,7 @@ impl NodePage<'_> {
         }
     }
 
-    pub(super) fn render_drain_form(&self, is_clear: bool) -> Html {
+    fn render_drain_form(&self, is_clear: bool) -> Html {
         let node = self.node;
         html! { @if self.offers_drain() {
             (render_decision_form(&format!("{}/drain", self.base_path), &Case::facts_of_node(node, None), html! {
@@ -134,10 +138,6 @@ impl NodePage<'_> {
             }))
         } }
     }
-}
-
-pub(super) fn render_outdated_note(is_outdated: bool) -> Html {
-    html! { p data-live="outdated" { @if is_outdated { span.outdated { (StatusMark::Idle.render_inline("This check is out of date.")) } } } }
 }
 
 fn format_drain_duration(judged: &VerdictWithPlan) -> Option<String> {

@@ -89,7 +89,7 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
             (mark, title, text, action)
         }
     };
-    html! { section class={ "call " (mark.css_class()) } { (mark.render_icon()) div data-live="call" { h2 { (title) } (text) } (action) } }
+    html! { section class={ "call " (mark.css_class()) } { (mark.render_icon()) div { h2 { (title) } (text) } (action) } }
 }
 
 /// How many of the offered guests were off, and are only moved.
@@ -129,7 +129,7 @@ fn render_power_off_forms(page: &OutagePage<'_>) -> Html {
     } };
     html! { div.under.side {
         @if let Some(power) = &plan.power { div.card { h3 { "From here" }
-            p.dim.fill data-live="power" { @match &power.off.refusal {
+            p.dim.fill { @match &power.off.refusal {
                 Some(why) => { "pitlane cannot switch it off: " (messages::format_phrase(page.now, &why.without_full_stop())) "." }
                 None => {
                     @if power.state == Some(OnOff::On) { "Its BMC answers with the right serial number: the power is on. " }
@@ -168,7 +168,6 @@ fn render_approve_form(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Html {
         1 => "Bring this guest back".to_owned(),
         count => format!("Bring these {count} guests back"),
     };
-    // live.js hides a form whose field `plan` is not the current plan's hash.
     let fields =
         html! { input type="hidden" name="plan" value=(offer.hash.as_str()); button.btn.main.wide { (label) } };
     html! { @if page.caller.role.has_right(AccessRight::Approve) { (render_form_with_idempotency_key(&format!("{}/approve", page.forms.path), fields)) } }

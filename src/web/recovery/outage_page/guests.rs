@@ -38,7 +38,7 @@ pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Html {
     let (were_off, ran): (Vec<&GuestRestoreView>, Vec<&GuestRestoreView>) =
         lines.iter().copied().partition(|line| line.was_off);
     let has_begun = !page.approval.given.is_empty() || !page.has_guests_down();
-    html! { section.card data-live="guests" { @if !lines.is_empty() {
+    html! { section.card #guests { @if !lines.is_empty() {
         div.head {
             h2 { (describe_guest_table(page, ran.len())) }
             small { "in this order" @if !has_begun { "; times from your approval" } }
@@ -185,7 +185,7 @@ fn render_guest_for_a_person(page: &OutagePage<'_>, line: &GuestRestoreView) -> 
     // The instruction of such a guest begins with the reason.
     let is_unrecoverable = super::choices::is_unrecoverable(line);
     html! { li class=(mark.css_class()) { (mark.render_icon()) div {
-        div data-live={ "guest-" (line.guest) } {
+        div {
             b { (render_name(line)) ": " (line.way) }
             p {
                 @if let Some(GuestExecutionView::NeedsPerson { why }) = line.execution.as_ref().filter(|_| !is_unrecoverable) { (words::to_sentence(why.trim_end_matches('.'), 1_000)) ". " }

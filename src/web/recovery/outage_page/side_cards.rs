@@ -27,7 +27,7 @@ pub(super) async fn render_side_cards(page: &OutagePage<'_>, step: NextStep<'_>)
     html! {
         @if let Some(proof) = plan.witnesses.iter().find(|source| source.proves).filter(|_| matches!(step, NextStep::Stuck)) {
             (customers)
-            details.fold.card data-live="proof" { summary { "Evidence that " (plan.node) " is off" } (render_proof(page, proof)) }
+            details.fold.card { summary { "Evidence that " (plan.node) " is off" } (render_proof(page, proof)) }
         } @else { (render_evidence(page)) (customers) }
         @if let Some(case) = plan.case { (vendor::render_vendor_deadlines(web_state, case)) }
         (render_case_log(page))
@@ -37,7 +37,7 @@ pub(super) async fn render_side_cards(page: &OutagePage<'_>, step: NextStep<'_>)
 
 fn render_evidence(page: &OutagePage<'_>) -> Html {
     let plan = page.plan;
-    html! { section.card data-live="proof" {
+    html! { section.card {
         @if let Some(proof) = plan.witnesses.iter().find(|source| source.proves) {
             h2 { "Evidence that " (plan.node) " is off" }
             (render_proof(page, proof))
@@ -75,7 +75,7 @@ fn render_begin_card(page: &OutagePage<'_>) -> Html {
 
 fn render_case_log(page: &OutagePage<'_>) -> Html {
     let Some(view) = &page.case else { return html! {} };
-    html! { section.card data-live="log" { details.fold {
+    html! { section.card { details.fold {
         summary { "What happened, " (format_count(view.story.len(), "line")) }
         ol.story { @for line in view.story.iter().rev().take(LOG_LINES_SHOWN) {
             li { (formatting::render_time_with_seconds(page.now, line.at)) span.whole { (words::format_journal_entry(line, page.now)) } }

@@ -32,10 +32,10 @@ pub(super) fn render_stuck_banner(page: &OutagePage<'_>, lines: &[&GuestRestoreV
     html! {
         section class={ "call " (mark.css_class()) } { (mark.render_icon()) @match lines {
             [line] => {
-                div data-live="call" { h2 { (describe_stuck_guest(page, line)) } (render_situation(page, line)) (others) }
+                div { h2 { (describe_stuck_guest(page, line)) } (render_situation(page, line)) (others) }
                 (render_choices(page, line))
             }
-            _ => div data-live="call" {
+            _ => div {
                 h2 { @match down {
                     0 => { (lines.len()) " guests that were off are still on " (page.plan.node) }
                     1 => { "1 guest is still down, and " (lines.len()) " wait for a decision" }
@@ -55,7 +55,7 @@ pub(super) fn render_stuck_list(page: &OutagePage<'_>, title: &str, lines: &[&Gu
     html! { @if !lines.is_empty() { section.card #stuck { h2 { (title) } ul.list.why.does { @for line in lines {
         li.no { (StatusMark::Stop.render_icon())
             div {
-                div data-live={ "guest-" (line.guest) } { b { (describe_stuck_guest(page, line)) } (render_situation(page, line)) }
+                div { b { (describe_stuck_guest(page, line)) } (render_situation(page, line)) }
                 details.fold { summary { "All choices for " (line.name) } (render_choices(page, line)) }
             }
             (render_first_choice(page, line))
@@ -142,7 +142,7 @@ pub(super) fn render_settled_guests(page: &OutagePage<'_>) -> Html {
         html! { @if !lines.is_empty() { details.fold.card { summary { (title) } (render_guest_rows(page, lines, true)) } } }
     };
     let last_back_at = back.iter().filter_map(|line| line.back_at).max();
-    html! { div.cards data-live="guests" {
+    html! { div.cards {
         @if !losing.is_empty() { section.card { h2 { (format_count(losing.len(), "guest")) " lost data" } ul.list.why {
             @for line in &losing { li.you { (StatusMark::Warning.render_icon()) div {
                 b { (render_name(line)) } p { "Lost: " (messages::format_phrase(now, &line.lost)) "." }

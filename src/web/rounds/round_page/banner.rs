@@ -19,28 +19,19 @@ use crate::console::messages;
 use crate::console::roles::render_who_must_act;
 use crate::console::{formatting, words};
 
-pub(super) struct RoundBanner {
-    pub markup: Html,
-    /// Identifies the forms in the banner, so that the page reloads when they change.
-    pub form_set_id: String,
+fn render_banner(mark: StatusMark, title: &str, text: Html) -> Html {
+    render_banner_with_forms(mark, title, text, html! {})
 }
 
-impl RoundBanner {
-    fn without_forms(mark: StatusMark, title: &str, text: Html) -> Self {
-        Self::with_forms(mark, title, text, html! {}, String::new())
-    }
-
-    pub(super) fn with_forms(mark: StatusMark, title: &str, text: Html, forms: Html, form_set_id: String) -> Self {
-        let is_calm = matches!(mark, StatusMark::Idle | StatusMark::Good);
-        let markup = html! { section class={ "call " (mark.css_class()) @if is_calm { " calm" } } {
-            (mark.render_icon()) div data-live="call" { h1 { (title) } (text) } (forms)
-        } };
-        Self { markup, form_set_id }
-    }
+pub(super) fn render_banner_with_forms(mark: StatusMark, title: &str, text: Html, forms: Html) -> Html {
+    let is_calm = matches!(mark, StatusMark::Idle | StatusMark::Good);
+    html! { section class={ "call " (mark.css_class()) @if is_calm { " calm" } } {
+        (mark.render_icon()) div { h1 { (title) } (text) } (forms)
+    } }
 }
 
 impl RoundFacts<'_> {
-    pub(super) fn choose_banner(&self) -> RoundBanner {
+    pub(super) fn choose_banner(&self) -> Html {
         let is_stopping = self.round.status.is_stopping();
         match (&self.view.end, &self.view.to_approve) {
             (Some(end), _) => self.ended_banner(end),
@@ -49,11 +40,11 @@ impl RoundFacts<'_> {
             _ if self.view.needs_a_person => self.blocked_banner(),
             _ if is_stopping => {
                 let text = html! { p { (messages::format_phrase(self.now, &self.view.line)) "." } };
-                RoundBanner::without_forms(StatusMark::Working, "The rolling update is stopping", text)
+                render_banner(StatusMark::Working, "The rolling update is stopping", text)
             }
             _ if self.view.plan.is_none() => {
                 let text = html! { p { "No guest is touched before the plan is approved." } (self.render_wait()) };
-                RoundBanner::without_forms(StatusMark::Working, "pitlane is making the plan", text)
+                render_banner(StatusMark::Working, "pitlane is making the plan", text)
             }
             _ if self.round.is_upcoming() => self.upcoming_banner(),
             _ => self.running_banner(),
@@ -86,7 +77,7 @@ impl RoundFacts<'_> {
                 @if age_at(last.ends, first.begins).as_secs() < 12 * 3600 { (formatting::format_time_of_day(last.ends)) }
                 @else { (formatting::render_time(self.now, last.ends)) }
             }
-            ". " b { (self.summarize_downtime()) }
+            ". " b { @if let Some(text) = self.round.file.describe_nodes_left_out() { (text) " " } (self.summarize_downtime()) }
         }
     }
 
@@ -108,7 +99,7 @@ impl RoundFacts<'_> {
         } } }
     }
 
-    fn approval_banner(&self, hash: &PlanHash) -> RoundBanner {
+    fn approval_banner(&self, hash: &PlanHash) -> Html {
         let letters = self.count_unsent_letters();
         let nodes = format_count(self.count_nodes_with_work(), "node");
         let title = match self.round.file.work {
@@ -145,29 +136,24 @@ impl RoundFacts<'_> {
         } };
         let choices = if self.view.halted { self.list_choices() } else { Vec::new() };
         let forms = html! { (form) @if !choices.is_empty() { div.under.side { @for choice in &choices { (self.render_choice(choice, false)) } } } };
-        let form_set_id = format!("approve {hash} {letters} {choices:?}");
-        RoundBanner::with_forms(StatusMark::ActionNeeded, &title, text, forms, form_set_id)
+        render_banner_with_forms(StatusMark::ActionNeeded, &title, text, forms)
     }
 
     /// The rolling update is not halted, and no node is stuck. Something else has to be done before the next node.
-    fn blocked_banner(&self) -> RoundBanner {
+    fn blocked_banner(&self) -> Html {
         let text = html! { (self.render_wait()) (self.render_customers_to_call()) (render_who_must_act(self.caller, AccessRight::Operate)) };
-        RoundBanner::without_forms(StatusMark::ActionNeeded, "The rolling update needs a person", text)
+        render_banner(StatusMark::ActionNeeded, "The rolling update needs a person", text)
     }
 
-    fn upcoming_banner(&self) -> RoundBanner {
+    fn upcoming_banner(&self) -> Html {
         if self.round.has_nothing_to_do() && self.round.has_kept_back_packages() {
             let text = html! { p { "All newer packages are kept back by apt; the patch state says why. pitlane plans again before that date." } };
             let title = format!("Nothing can be installed{}", self.describe_date());
-            return RoundBanner::without_forms(StatusMark::Warning, &title, text);
+            return render_banner(StatusMark::Warning, &title, text);
         }
         if self.round.has_nothing_to_do() {
             let text = html! { p { "Nothing is to be installed so far, and no reboot is due. pitlane plans again before that date." } };
-            return RoundBanner::without_forms(
-                StatusMark::Good,
-                &format!("Nothing to do{}", self.describe_date()),
-                text,
-            );
+            return render_banner(StatusMark::Good, &format!("Nothing to do{}", self.describe_date()), text);
         }
         let approval = self.round.plan.approved_plan().map(|approved| &approved.approval);
         let schedule = self.round.schedule.as_ref();
@@ -183,16 +169,16 @@ impl RoundFacts<'_> {
         match self.count_customers_to_call() {
             0 => {
                 let title = format!("The rolling update begins{}. Nothing for you to do.", self.describe_date());
-                RoundBanner::without_forms(StatusMark::Idle, &title, text)
+                render_banner(StatusMark::Idle, &title, text)
             }
             _ => {
                 let title = format!("The rolling update is planned{}", self.describe_date());
-                RoundBanner::without_forms(StatusMark::Idle, &title, text)
+                render_banner(StatusMark::Idle, &title, text)
             }
         }
     }
 
-    fn running_banner(&self) -> RoundBanner {
+    fn running_banner(&self) -> Html {
         let progress = html! { p {
             b { (self.round.completion_times().len()) " of " (format_count(self.count_nodes_with_work(), "node")) } " done."
             @if let Some(at) = self.view.over_by { " The last one is back at about " (formatting::render_time(self.now, at)) "." }
@@ -203,11 +189,7 @@ impl RoundFacts<'_> {
             let next = next.filter(|line| self.view.waits_for.is_none() && !line.text.is_empty());
             let text = html! { (progress) (self.render_wait())
             @if let Some(line) = next { p { (line.node) " is next: " (messages::format_phrase(self.now, &line.text)) "." } } };
-            return RoundBanner::without_forms(
-                StatusMark::Working,
-                "The rolling update waits. Nothing for you to do.",
-                text,
-            );
+            return render_banner(StatusMark::Working, "The rolling update waits. Nothing for you to do.", text);
         };
         let in_place = if super::is_updated_in_place(node) { " while its guests run" } else { "" };
         let title = format!("{} is {}{in_place}. Nothing for you to do.", case.node, self.describe_activity(line));
@@ -220,10 +202,10 @@ impl RoundFacts<'_> {
                 button.btn.wide { (label) }
             }
         } } };
-        RoundBanner::with_forms(StatusMark::Working, &title, progress, form, format!("running {}", case.node))
+        render_banner_with_forms(StatusMark::Working, &title, progress, form)
     }
 
-    fn ended_banner(&self, end: &RoundEnd) -> RoundBanner {
+    fn ended_banner(&self, end: &RoundEnd) -> Html {
         let done = self.round.completion_times().len();
         let all = self.round.nodes.len();
         let updated = format!("{done} of {} updated", format_count(all, "node"));
@@ -254,6 +236,6 @@ impl RoundFacts<'_> {
                 p { (messages::format_phrase(self.now, &Message::from_stored(&last.text))) " The date is not made up." }
             }
         };
-        RoundBanner::without_forms(mark, &title, text)
+        render_banner(mark, &title, text)
     }
 }

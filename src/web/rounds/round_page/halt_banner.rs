@@ -9,14 +9,14 @@ use pitlane_model::time::Time;
 use pitlane_model::wait::{AlarmWait, Wait, WorkWait};
 
 use super::RoundFacts;
-use super::banner::RoundBanner;
+use super::banner::render_banner_with_forms;
 use crate::console::marks::StatusMark;
 use crate::console::roles::render_who_must_act;
 use crate::console::{formatting, messages};
 use crate::rounds::cards::render_job_output;
 
 impl RoundFacts<'_> {
-    pub(super) fn halted_banner(&self, headline: &Message) -> RoundBanner {
+    pub(super) fn halted_banner(&self, headline: &Message) -> Html {
         let stuck = self.stuck_case();
         let wait = stuck.and_then(|case| case.wait.as_ref());
         let is_second_failure = matches!(wait, Some(Wait::Alarm(AlarmWait::SecondFailure { .. })));
@@ -35,17 +35,10 @@ impl RoundFacts<'_> {
             (render_who_must_act(self.caller, AccessRight::Operate))
         };
         let choices = self.list_choices();
-        let form_set_id = format!("halted {} {choices:?}", self.view.halts.len());
         let cards = html! { @if !choices.is_empty() { div.under.side {
             @for (position, choice) in choices.iter().enumerate() { (self.render_choice(choice, position == 0)) }
         } } };
-        RoundBanner::with_forms(
-            mark,
-            &messages::format_sentence(headline, self.cluster(), self.now),
-            text,
-            cards,
-            form_set_id,
-        )
+        render_banner_with_forms(mark, &messages::format_sentence(headline, self.cluster(), self.now), text, cards)
     }
 
     pub(super) fn stuck_case(&self) -> Option<&Case> {

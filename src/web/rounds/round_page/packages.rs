@@ -69,6 +69,7 @@ impl RoundFacts<'_> {
                 @if !others.is_empty() { details.fold.rule open[main.is_empty() && others.len() <= 8] { summary { (others_label) }
                     ul.list { @for (name, new) in &others { li.head { span.whole { (name) } (render_version_change(plan.installed.get(*name).map(String::as_str), new)) } } }
                 } }
+                (self.render_other_versions(plan))
                 @if !plan.removals.is_empty() { p.whole { b.say.you { "Removed: " } (plan.removals.iter().map(String::as_str).collect::<Vec<_>>().join(", ")) "." } }
             } @else {
                 h2 { "The work" }
@@ -77,6 +78,18 @@ impl RoundFacts<'_> {
             }
             @if let Some((name, hash)) = file.check.as_ref().zip(plan.check.as_ref()) { p { small { "Your check " (name) " has the SHA-256 " code.whole { (hash) } "." } } }
             p { small { (self.describe_reboots_and_progress(plan)) } }
+        } }
+    }
+
+    /// What the first nodes got before the plan changed.
+    fn render_other_versions(&self, plan: &RoundPlan) -> Html {
+        let mut installed = self.round.nodes_by_installed_package();
+        installed.retain(|(name, version), _| plan.packages.get(*name).is_none_or(|planned| planned != version));
+        html! { @if !installed.is_empty() {
+            h3 { "Installed before the plan changed" }
+            ul.list { @for ((name, version), nodes) in &installed {
+                li.head { span.whole { (name) " on " (format_list(nodes)) } (render_version_change(None, version)) }
+            } }
         } }
     }
 

@@ -38,20 +38,12 @@ impl RoundFacts<'_> {
         } }
     }
 
-    /// Identifies the forms of [`Self::render_actions_card`].
-    pub(super) fn describe_offered_actions(&self) -> String {
-        let is_idle = self.node_under_way().is_none();
-        let date = self.round.date.map(|date| date.begins);
-        let states = [self.round.is_upcoming(), self.round.has_begun(), self.view.halted, is_idle];
-        format!("{states:?} {date:?}")
-    }
-
     pub(super) fn render_actions_card(&self) -> Html {
         let report = self.form_action("report");
         let story = &self.view.story;
         html! { section.card {
             @if self.view.end.is_none() && self.has_right(AccessRight::Operate) { (self.render_controls()) }
-            details.fold { summary { "What happened" } ol.list data-live="story" { @for line in story.iter().rev().take(JOURNAL_ENTRIES_SHOWN) {
+            details.fold { summary { "What happened" } ol.list { @for line in story.iter().rev().take(JOURNAL_ENTRIES_SHOWN) {
                 li { small { (formatting::render_time(self.now, line.at)) } p { (messages::format_log_entry(self.now, line.at, &Message::from_stored(&line.text))) } }
             } } }
             p.rule { "Report: " a href={ (report) "?as=markdown" } { "as Markdown" } ", " a href={ (report) "?as=json" } { "as JSON" } }

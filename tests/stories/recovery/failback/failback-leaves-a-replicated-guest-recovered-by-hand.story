@@ -12,7 +12,9 @@ at 2m dies pve2
 at 6m recovery begin pve2
 at 6m recovery off pve2 X
 at 7m recovery copy 101
-at 7m recovery done 101
+at 7m10s human parks 101
+at 7m30s recovery done 101
+at 7m40s human unparks 101 on pve2
 at 8m recovery paste 101
 at 8m replica 101 on pve2
 at 14m boots pve2

@@ -11,6 +11,7 @@ at 2m dies pve2
 at 5m recovery close pve2
 at 6m recovery begin pve2
 at 7m recovery close pve2
+at 7m30s human parks 101
 at 8m recovery done 101
 at 9m customers acme reads
 at 9m recovery home pve2

@@ -17,7 +17,9 @@ at 5m recovery begin pve2
 at 6m recovery paste 101
 at 6m recovery paste 102 takes 2m
 at 7m recovery power-on pve2
+at 8m30s human parks 103
 at 9m recovery done 103
+at 9m30s human unparks 103 on pve2
 at 10m recovery power-on pve2
 at 11m ask done "a new board"
 at 12m recovery power-on pve2

@@ -18,6 +18,7 @@ at 6m page loads recovery/pve2
 at 7m recovery skip 101
 at 7m recovery failed 102 damaged
 at 470s page sends
+at 475s human parks 101
 at 8m recovery done 101
 at 530s page sends
 at 9m recovery failed 102 damaged

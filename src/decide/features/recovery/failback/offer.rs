@@ -36,7 +36,11 @@ pub(super) fn automatic_failback_advice(
             Some((_, None)) => {}
             None => text.push(" A guest that a backup has locked waits for its end."),
         }
-        advice.push(RecoveryInstruction::new(text, []));
+        text.push(" To stop before the next one:");
+        advice.push(
+            RecoveryInstruction::suggesting(text, [message!("[pitlane recovery stop {node}]")])
+                .with_action(RecoveryAction::Stop { node: node.clone() }),
+        );
         guests.extend(ordered);
     } else if !guests.is_empty() {
         advice.push(describe_offer(&guests, outage, cluster, facts));

@@ -13,6 +13,7 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::time::{Period, Time, age_at};
+use pitlane_model::recovery::RestoreProgress;
 
 use super::OutageTracker;
 use super::chosen_backup::record_backup_choice;
@@ -22,6 +23,7 @@ use super::progress::{reset_unstarted_plans, update_outage_cause, update_restore
 use super::record::link_case;
 use super::revisions::record_decision;
 use super::skipped_guests::{is_skipped, reopen_guest};
+use super::work_by_hand::ensure_guest_may_be_back;
 use super::work_by_hand::ensure_no_second_instance_at_boot;
 use crate::features::case_context::CaseContext;
 use crate::features::recovery::execution::{
@@ -35,6 +37,7 @@ use crate::features::recovery::power::{PowerRequest, accept_power_request};
 use crate::features::recovery::restore_tests::{check_test_request, find_manually_tested_backup};
 use crate::rules::node_off::{ensure_node_is_silent, verified_power_state_or_reason};
 use crate::view::{DecisionView, LastReading};
+use crate::rules::capacity::last_listed_guest;
 
 /// A guest that stopped within this time before the outage may have stopped because of the fault.
 const FAULT_STOP_WINDOW: Period = Period::mins(30);
@@ -366,7 +369,7 @@ impl RecoveryRequestHandler<'_> {
         let (at, outage) = find_guest_in_open_outage(self.outages, guest)?;
         ensure_no_job_runs(&outage.lines[at], outage, Some(result), view)?;
         if result == RestoreResult::Marked {
-            ensure_no_second_instance_at_boot(&outage.lines[at], outage, view)?;
+            ensure_guest_may_be_back(&outage.lines[at], outage, view)?;
         }
 
         let restore = &mut outage.lines[at];
@@ -375,6 +378,10 @@ impl RecoveryRequestHandler<'_> {
             return Ok(outage.case);
         }
 
+        // Its file is only parked, so it lives on somewhere else, with data that the plan says nothing about.
+        if result == RestoreResult::Marked && last_listed_guest(guest, view).is_none() {
+            restore.progress = RestoreProgress::Waiting;
+        }
         let ended_at = restore.progress.running_since().unwrap_or(view.now);
         restore.progress.end_with(result, ended_at);
 

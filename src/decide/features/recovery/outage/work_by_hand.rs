@@ -17,6 +17,29 @@ const RESTORE_TASKS: [&str; 2] = ["qmrestore", "vzrestore"];
 /// For so long after a file has moved, the node's tasks are asked for a restore. Their list forgets old ones.
 const TASKS_TELL_FOR: Duration = Duration::from_secs(600);
 
+/// A guest whose file is on the offline node cannot be back, unless it lives on under another ID.
+pub(super) fn ensure_guest_may_be_back(
+    restore: &GuestRestore,
+    outage: &Outage,
+    view: &DecisionView,
+) -> Result<(), Message> {
+    if is_on_offline_node(restore, outage, view) && ensure_not_restored_under_other_id(restore, outage, view).is_ok() {
+        let guest = restore.recovery_info.guest;
+        return Err(message!(
+            "guest {guest} is still on {}, which is offline. If it stays down: [pitlane recovery skip {guest} --reason \
+             TEXT]. If it runs outside this cluster, first run `{}` on any node, to park its file",
+            outage.node,
+            command_to_park_file(restore, outage)
+        ));
+    }
+    ensure_no_second_instance_at_boot(restore, outage, view)
+}
+
+fn is_on_offline_node(restore: &GuestRestore, outage: &Outage, view: &DecisionView) -> bool {
+    let listed = last_listed_guest(restore.recovery_info.guest, view);
+    outage.is_node_offline() && listed.is_some_and(|listed| listed.node == outage.node)
+}
+
 /// A guest that lives on under another ID is not done while the returning node would start it beside that copy.
 pub(super) fn ensure_no_second_instance_at_boot(
     restore: &GuestRestore,
@@ -24,8 +47,7 @@ pub(super) fn ensure_no_second_instance_at_boot(
     view: &DecisionView,
 ) -> Result<(), Message> {
     let node = &outage.node;
-    let is_on_node = last_listed_guest(restore.recovery_info.guest, view).is_some_and(|listed| &listed.node == node);
-    if !outage.is_node_offline() || !is_on_node || !restore.recovery_info.setup.onboot {
+    if !is_on_offline_node(restore, outage, view) || !restore.recovery_info.setup.onboot {
         return Ok(());
     }
     ensure_not_restored_under_other_id(restore, outage, view).map_err(|copy| {
