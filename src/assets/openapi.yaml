@@ -615,6 +615,33 @@ components:
         refused:
           type: [object, "null"]
           properties: {at: {$ref: "#/components/schemas/Time"}, mistakes: {type: array, items: {type: string}}}
+    Concern:
+      type: object
+      required: [kind, headline, detail, guests_down, actor, choices]
+      properties:
+        kind:
+          enum: [cluster-stopped, lost-quorum, paused, unreadable, may-run-twice, node-failed, down-during-update, question, approval, blocked,
+            guest-down, fault-before-date, not-repaired, overdue, update-stuck, customers-object, node-in-repair, upcoming-update, alert,
+            channel-fails, node-offline, stalled, work, waiting]
+        headline: {type: string}
+        detail: {type: string}
+        since: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
+        guests_down: {type: integer, description: The guests that are down or may be}
+        actor: {enum: [operator, technician, pitlane, nobody]}
+        step:
+          enum: [other, set-date, approve, await-answers, confirm-hands-off, report-done, end-case]
+          description: What the actor has to do next. With `other`, the detail and the choices say it.
+        node: {type: [string, "null"]}
+        case: {type: [integer, "null"]}
+        choices:
+          type: array
+          items:
+            type: object
+            properties:
+              label: {type: string}
+              consequence: {type: string}
+              page: {type: [string, object], description: The page of the web UI}
+              command: {type: [string, "null"]}
     Assessment:
       type: object
       description: What is wrong or under way. The overview, the metrics and `pitlane status` show the same
@@ -623,30 +650,7 @@ components:
         concerns:
           type: array
           description: The worst first
-          items:
-            type: object
-            required: [kind, headline, detail, guests_down, actor, choices]
-            properties:
-              kind:
-                enum: [cluster-stopped, lost-quorum, paused, unreadable, may-run-twice, node-failed, down-during-update, question, approval, blocked,
-                  guest-down, fault-before-date, overdue, update-stuck, customers-object, node-in-repair, upcoming-update, alert,
-                  channel-fails, node-offline, stalled, work, waiting]
-              headline: {type: string}
-              detail: {type: string}
-              since: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
-              guests_down: {type: integer, description: The guests that are down or may be}
-              actor: {enum: [operator, technician, pitlane, nobody]}
-              node: {type: [string, "null"]}
-              case: {type: [integer, "null"]}
-              choices:
-                type: array
-                items:
-                  type: object
-                  properties:
-                    label: {type: string}
-                    consequence: {type: string}
-                    page: {type: [string, object], description: The page of the web UI}
-                    command: {type: [string, "null"]}
+          items: {$ref: "#/components/schemas/Concern"}
         lost_quorum:
           type: object
           properties:
@@ -703,6 +707,7 @@ components:
             left_down: {type: array, items: {type: integer}, description: "The guests that are still down, but were skipped, singly or by closing the recovery"}
             may_run_twice: {type: array, items: {type: integer}, description: "The guests that were taken from the offline node, if it has answered since"}
             caused_by_failback: {type: boolean, description: "The node itself has not failed: a failback has left the guests stopped on it. Omitted if false."}
+            is_starting: {type: boolean, description: An operator has just had the offline node switched on. Omitted if false.}
     Node:
       type: object
       required: [name, state]
@@ -1126,6 +1131,7 @@ components:
         now: {$ref: "#/components/schemas/Time"}
         case: {$ref: "#/components/schemas/Case"}
         situation: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Situation"}]}
+        concern: {$ref: "#/components/schemas/Concern"}
         takes_pitlane_down: {type: boolean, description: The work may switch off the node on which pitlane is installed}
         own_guest: {type: integer, description: The guest in which pitlane is configured to run}
         letters_on_approval: {type: integer, description: How many customers get an email when the plan is approved}

@@ -3,14 +3,20 @@
 use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind};
 use pitlane_model::message::{Message, message};
 
-/// Lists a stop of the whole cluster, and what an operator has to act on, the worst first.
+/// Lists a stop of the whole cluster, and what an operator has to act on or has failed, the worst first.
 pub(crate) fn format_assessment(assessment: &ClusterAssessment) -> Message {
-    format_cluster_stop(assessment) + assessment.operator_concerns().map(format_concern).collect::<Message>()
+    let failed_repairs = assessment.concerns.iter().filter(|concern| concern.kind == ConcernKind::NotRepaired);
+    format_cluster_stop(assessment)
+        + assessment.operator_concerns().map(format_concern).collect::<Message>()
+        + failed_repairs.map(format_headline_and_detail).collect::<Message>()
 }
 
 /// Empty unless a stop is in force.
 fn format_cluster_stop(assessment: &ClusterAssessment) -> Message {
-    let Some(concern) = assessment.find_cluster_stop() else { return Message::new() };
+    assessment.find_cluster_stop().map(format_headline_and_detail).unwrap_or_default()
+}
+
+pub(crate) fn format_headline_and_detail(concern: &Concern) -> Message {
     message!("{}.\n", concern.headline) + format_detail_and_choices(concern)
 }
 
@@ -18,6 +24,7 @@ fn format_concern(concern: &Concern) -> Message {
     use ConcernKind as Kind;
     let headline = message!("OPERATOR NEEDED: {}.\n", concern.headline);
     match concern.kind {
+        _ if concern.step.ends_case() => headline + format_detail_and_choices(concern),
         // The status has lines of its own for these.
         Kind::ClusterStopped | Kind::Paused | Kind::Unreadable | Kind::Stalled => Message::new(),
         // The lines about the node say the rest.

@@ -106,7 +106,9 @@ use printer::Printer;
 pub use rounds::RoundCommand;
 pub use screen::fit_to_terminal;
 use serde_json::json;
+pub use show::format_case_state;
 pub use status_page::StatusPageCopy;
+pub use text::format_status;
 
 /// The most cases that `cases` lists and `owed --offline` examines.
 const CASES_MAX: usize = 1_000;

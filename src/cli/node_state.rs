@@ -10,6 +10,7 @@ use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{format_count, format_guest_ids};
 
 use super::client::ServiceClient;
+use crate::assessment::format_headline_and_detail;
 
 /// Lists the nodes that are offline, have failed, or need somebody.
 pub(crate) fn format_node_lines(status: &ServiceStatus) -> Message {
@@ -63,7 +64,12 @@ pub(crate) fn format_case_situation(view: &CaseView) -> Message {
     let Some(situation) = &view.situation else { return Message::new() };
     let mut out = Message::new();
     out.extend(situation.failure.iter().map(|failure| format_failure(&situation.node, failure)));
-    out.push(format_needs(situation, true));
+    match view.concern.as_ref().filter(|concern| concern.step.ends_case()) {
+        Some(concern) => {
+            out.push(message!("{} needs an operator. {}", situation.node, format_headline_and_detail(concern)))
+        }
+        None => out.push(format_needs(situation, true)),
+    }
     for objection in &view.objections {
         let words = if objection.text.is_empty() { Message::new() } else { message!(": \"{}\"", objection.text) };
         out.push(message!("  {}\n", join_into_one_line(&format!("{}{words}", objection.headline()))));

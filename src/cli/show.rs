@@ -110,7 +110,8 @@ pub(crate) fn format_log_line_with_time(line: &JournalLine, time: &str) -> Messa
     fit_to_terminal(message!("{time}  {}", line.text))
 }
 
-fn format_case_state(view: &CaseView) -> Message {
+/// The lines of `pitlane show` below the log.
+pub fn format_case_state(view: &CaseView) -> Message {
     let case = &view.case;
     let mut out = format_cause_of_work(case);
     if case.is_open() {
@@ -139,7 +140,9 @@ fn format_cause_of_work(case: &Case) -> Message {
     }
 
     let is_at_work = matches!(case.phase, Phase::HandedOver { claim: None, .. });
-    if let Some(order) = case.owed.work_order.as_ref().filter(|order| is_at_work && !order.why.is_empty()) {
+    if let Some(why) = case.describe_failed_repair() {
+        out.push(message!("{} is not repaired: {:stored}.\n", case.node, join_into_one_line(why)));
+    } else if let Some(order) = case.owed.work_order.as_ref().filter(|order| is_at_work && !order.why.is_empty()) {
         out.push(message!("The work is not finished: {:stored}.\n", join_into_one_line(&order.why)));
     }
     out

@@ -35,7 +35,7 @@ pub(crate) fn format_age(now: Time, past_time: Time) -> String {
 }
 
 /// `node_table` stands before the cases.
-pub(crate) fn format_status(status: &ServiceStatus, node_table: &str) -> Message {
+pub fn format_status(status: &ServiceStatus, node_table: &str) -> Message {
     let now = status.now;
     let mut out = message!("pitlane {}, mode {}", status.version, status.mode);
     match status.turn_at {

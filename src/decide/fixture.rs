@@ -231,6 +231,7 @@ pub(crate) fn case_with_work_order(handover: Handover) -> Case {
         why: String::new(),
         warning: None,
         warned: 0,
+        has_repair_failed: false,
         mentioned_faults: Default::default(),
     });
     case

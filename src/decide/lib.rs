@@ -40,7 +40,7 @@ use pitlane_model::wait::Wait;
 pub use rules::capacity::guests_to_read_for_huge_pages;
 pub use rules::cluster_needs;
 use turn::{ClusterTurn, StopTurnScope, decide_stop_turn};
-pub use turn::{CommandScope, DecidedTurn, ReadShortcuts, Rereading, assess_cluster, decide_for_command};
+pub use turn::{CommandScope, DecidedTurn, ReadShortcuts, Rereading, assess_case, assess_cluster, decide_for_command};
 use view::DecisionView;
 pub use view::{
     CEPH_REUSED_FOR, REUSED_GUEST_MAX_AGE, ResolveStep, ResolverCluster, fault_confirmation, map_alert_to_fault,

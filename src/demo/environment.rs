@@ -148,6 +148,7 @@ impl DemoEnvironment {
             jobs: Arc::new(scene::job_sheet_settings(PVE_SECRET, url.clone(), dir.join("photos"), node_count)),
             status_page: Arc::default(),
             needed_rights: &pitlane_decide::REQUIRED_PRIVILEGES,
+            assess_case: pitlane_decide::assess_case,
         };
         let stop = CancellationToken::new();
         let status_page = status_page::serve_status_page(app.clone(), &stop).await?;

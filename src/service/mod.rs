@@ -231,6 +231,7 @@ impl ClusterContext {
             jobs: Arc::new(job_sheet_settings(config, self.cluster.as_ref())),
             status_page: self.status_page.clone(),
             needed_rights: &pitlane_decide::REQUIRED_PRIVILEGES,
+            assess_case: pitlane_decide::assess_case,
         }
     }
 }

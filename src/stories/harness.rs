@@ -30,6 +30,7 @@ use crate::shortcut_judge::ShortcutJudge;
 use crate::store_snapshot::{StoreSnapshot, has_store_snapshot};
 use crate::story_store::{StoryStore, story_runtime};
 use crate::ups::UpsScript;
+use crate::views::ViewsJudge;
 use crate::{customers, restore_script, unreported_guests};
 
 /// A story without a time for its end is considered endless after this long, and fails. The history of a longer one
@@ -99,22 +100,35 @@ pub struct StoryRunner {
 pub struct PlayedStory {
     pub history: String,
     pub facts: Vec<StoryFact>,
-    /// The false claims, and the findings of the final audit.
+    /// The false claims, what the views got wrong, and the findings of the final audit.
     pub failures: Vec<String>,
     pub turns: u64,
     pub simulated: Duration,
 }
 
 pub fn play_story(script: &StoryScript) -> Result<PlayedStory, String> {
+    play_and_judge(script, None)
+}
+
+/// Like [`play_story`], and judges the pages and commands whenever the situation changes.
+pub fn play_story_with_views(script: &StoryScript) -> Result<PlayedStory, String> {
+    play_and_judge(script, Some(ViewsJudge::default()))
+}
+
+fn play_and_judge(script: &StoryScript, mut views: Option<ViewsJudge>) -> Result<PlayedStory, String> {
     let runtime = story_runtime();
     let mut runner = StoryRunner::new(script, CrashInjector::never_crashing())?;
     runtime.block_on(async {
-        let ran = runner.run_until(&script.until).await;
+        let mut wrong_views = Vec::new();
+        let judge_views =
+            |runner: &StoryRunner| wrong_views.extend(views.iter_mut().flat_map(|judge| judge.judge_turn(runner)));
+        let ran = runner.run_and_watch_until(&script.until, Box::new(judge_views)).await;
         let ran = ran.and_then(|()| restore_script::check_that_no_copy_is_left(script, &runner.ports.lock_cluster()));
         let history = runner.render_history().await?;
         ran.map_err(|why| format!("{why}\n{history}"))?;
         let facts = runner.collect_facts().await?;
         let mut failures: Vec<String> = script.claims.iter().filter_map(|claim| claim.check(&facts).err()).collect();
+        failures.extend(wrong_views);
         if matches!(script.until, StoryEnd::Closed) {
             failures.extend(audit_closed_story(&runner.ports.lock_cluster(), &script.claims));
         }

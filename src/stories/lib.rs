@@ -49,6 +49,7 @@ pub mod story_store;
 mod unreported_guests;
 mod update_schedules;
 mod ups;
+pub mod views;
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -293,6 +293,7 @@ fn build_case_view(web_state: &WebState, case: Case, journal: Vec<(u64, JournalE
         now,
         site: web_state.rules.site_features(),
         situation: snapshot.case_situation(&case),
+        concern: (web_state.assess_case)(&snapshot, &case),
         objections: Vec::new(),
         letters_on_approval: snapshot.count_letters_on_approval(&case),
         takes_pitlane_down: case.may_take_pitlane_down(&web_state.rules),

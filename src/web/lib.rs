@@ -54,6 +54,8 @@ pub use client_certificates::CertificateClients;
 use console::kept_form::FormPages;
 pub use fleet::{FleetMember, FleetWebContext, fleet_router};
 use pitlane_model::api::job_sheet::JobSheetSettings;
+use pitlane_model::assessment::Concern;
+use pitlane_model::case::Case;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::roles::AccessRight::{Approve, DeliverAlerts, Operate, View};
 use pitlane_model::rules::Rules;
@@ -106,6 +108,8 @@ pub struct WebContext {
     pub status_page: Arc<status_page::StatusPageState>,
     /// The Proxmox privileges, each with its path, that the checks of the verdict need.
     pub needed_rights: &'static [(&'static str, &'static str)],
+    /// `decide`'s assessment of one case. A stored case may be newer than the last turn's assessment.
+    pub assess_case: fn(&TurnSnapshot, &Case) -> Option<Concern>,
 }
 
 /// The axum state that all handlers share.

@@ -83,6 +83,7 @@ fn build_app(store: &SqlStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Clock
         jobs: Arc::default(),
         status_page: Arc::default(),
         needed_rights: &[],
+        assess_case: pitlane_decide::assess_case,
     }
 }
 

@@ -297,6 +297,7 @@ where
         jobs: Arc::default(),
         status_page: Arc::default(),
         needed_rights: &[],
+        assess_case: pitlane_decide::assess_case,
     };
     app.status_page.settings.send_replace(config.public.as_ref().map(|public| public.to_page_settings(&config.texts)));
     web::cluster_router(app, axum::Router::new())

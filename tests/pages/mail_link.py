@@ -79,8 +79,6 @@ def main() -> None:
     with sync_playwright() as playwright:
         page = playwright.chromium.launch(executable_path=CHROMIUM).new_page()
         page.set_default_timeout(TIMEOUT_SECS * 1000)
-        # A page that reloads itself when its case moves on would end axe-core's run.
-        page.add_init_script("if (location.pathname.startsWith('/cases/')) window.fetch = () => new Promise(() => {})")
         # The link is clicked on a page of another site, as in webmail; cookies then follow stricter rules.
         page.set_content(f'<a href="{link}">the link</a>')
         page.click("a")

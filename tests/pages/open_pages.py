@@ -139,7 +139,7 @@ def repair_a_node(walk: Walk, colleague: Colleague, width: int, node: str, seria
     the_sheet_loses_nothing(page)
     a_message_counts_once(page)
     a_receipt_goes(page)
-    colleague.ask("done", case=number, note="done")
+    colleague.ask("done", case=number, note="done", hands_off=False)
     skip_until(walk, overview, case, "Back in service")
     expect(page.locator("h1")).to_have_text("This job is over")
     overview.close()

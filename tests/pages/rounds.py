@@ -149,8 +149,6 @@ def walk_through_demo(program: str, pictures: Path | None) -> None:
     with demo(program) as (base, token), sync_playwright() as playwright:
         walk = Walk(playwright.chromium.launch(executable_path=CHROMIUM, args=["--no-sandbox"]), base, token, pictures)
         page = walk.visitor(1440, "light", scripts=True)
-        # The demo's clock runs fast, and a page that reloads itself would interrupt the steps.
-        page.add_init_script("window.fetch = () => new Promise(() => {})")
         edit_schedules(walk, page)
         follow_scheduled_update(walk, page)
     print(f"pages: {walk.looked} passed, {len(walk.faults)} failed")

@@ -35,7 +35,7 @@ const LAYERS: [(&str, &[&str]); 15] = [
     ("config", &["model", "files", "planner"]),
     ("web", &["model", "files", "readers", "ports"]),
     ("cli", &["model", "files", "readers", "planner", "ports", "decide", "config", "net"]),
-    ("stories", &["model", "decide", "readers", "ports", "reconcile", "adapters", "sim", "config", "cli"]),
+    ("stories", &["model", "decide", "readers", "ports", "reconcile", "adapters", "sim", "config", "cli", "web"]),
 ];
 
 const PURE_LAYERS: [&str; 3] = ["model", "planner", "decide"];

@@ -4,10 +4,12 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::Case;
+use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, NodeDetail, PowerState, PveTask};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::proof::EmptyObservation;
+use pitlane_model::recovery::Outage;
 use pitlane_model::recovery::{TestCopy, TestCopyPhase};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, ReadingSource, Wait};
@@ -110,6 +112,18 @@ pub(crate) fn active_guests_on(snapshot: &ClusterSnapshot, node: &NodeName) -> B
         .filter(|(_, guest)| guest.power != PowerState::Stopped && !guest.template)
         .map(|(id, _)| *id)
         .collect()
+}
+
+/// A failed node that is back before its hand-over waits to be drained, which an empty one does not need.
+pub(crate) fn is_back_empty_after_failure(case: &Case, cluster: &ClusterSnapshot, outages: &[Outage]) -> bool {
+    if !matches!(case.phase, Phase::Preparing { .. }) || case.owed.work_order.is_none() || case.in_place.is_some() {
+        return false;
+    }
+    let mut still_down = outages.iter().flat_map(Outage::guests_still_down);
+    let is_on_node = |id| cluster.guests.get(&id).is_some_and(|guest| guest.node == case.node);
+    cluster.is_online(&case.node)
+        && stranded_guests(cluster, case).is_empty()
+        && !still_down.any(|restore| is_on_node(restore.recovery_info.guest))
 }
 
 /// The guests that went down with the case's node. After an orderly shutdown of the node, Proxmox shows its guests as

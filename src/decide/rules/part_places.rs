@@ -218,6 +218,7 @@ mod tests {
             why: String::new(),
             warning: None,
             warned: 0,
+            has_repair_failed: false,
             mentioned_faults: case.faults.clone(),
         });
         (case, fault)

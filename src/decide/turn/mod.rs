@@ -12,7 +12,7 @@ mod requests;
 mod stop_turn;
 mod turn_interval;
 
-pub use assessment::assess_cluster;
+pub use assessment::{assess_case, assess_cluster};
 pub(crate) use cluster_turn::ClusterTurn;
 pub use cluster_turn::DecidedTurn;
 pub use command_turn::{CommandScope, decide_for_command};

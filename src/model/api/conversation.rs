@@ -83,9 +83,10 @@ impl ConversationView {
         Self { case: case.id, node: case.node.clone(), messages, newest: state.newest, hold, photos }
     }
 
-    /// The messages that wait for an operator, oldest first.
+    /// The messages that wait for an operator, oldest first. Reports come before all others, because they stop the work.
     pub fn open_messages(&self) -> impl DoubleEndedIterator<Item = &ConversationMessage> {
-        self.messages.iter().filter(|message| message.open)
+        let open = self.messages.iter().filter(|message| message.open);
+        open.clone().filter(|message| message.report.is_some()).chain(open.filter(|message| message.report.is_none()))
     }
 }
 

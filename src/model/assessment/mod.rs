@@ -3,6 +3,7 @@
 //! `decide` makes it after each turn. The banner, `pitlane status` and the metrics show it and judge nothing themselves.
 
 mod lost_quorum;
+mod round_step;
 mod work;
 
 use std::cmp::Reverse;
@@ -38,6 +39,8 @@ pub struct Concern {
     /// The guests that are down, or may be.
     pub guests_down: usize,
     pub actor: NextActor,
+    #[serde(default)]
+    pub step: NextStep,
     /// The first one is the main choice.
     pub choices: Vec<ConcernChoice>,
     pub node: Option<NodeName>,
@@ -68,6 +71,8 @@ pub enum ConcernKind {
     /// A case goes on only when an operator acts.
     Blocked,
     GuestDown,
+    /// The health checks have failed after the work, which has to be done again.
+    NotRepaired,
     /// An operator was paged about a case or an outage, and no worse concern stands for that need.
     Overdue,
     /// The running rolling update needs a person.
@@ -108,6 +113,26 @@ pub enum NextActor {
     /// The case goes on by itself.
     Pitlane,
     Nobody,
+}
+
+/// What the next actor has to do. A page offers the form for it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NextStep {
+    /// The concern's detail and choices say what to do, if anything.
+    #[default]
+    Other,
+    /// Customers must be told of the work, so it needs a date before its approval.
+    SetDate,
+    Approve,
+    /// The work begins only if customers answer.
+    AwaitAnswers,
+    /// The work was cancelled, and somebody has to say that nobody works on the server.
+    ConfirmHandsOff,
+    /// A failed node is back and empty, so its case ends with the health checks.
+    ReportDone,
+    /// A failed node is back with guests on it, so its case is cancelled unless the node needs a repair.
+    EndCase,
 }
 
 impl ClusterAssessment {
@@ -160,6 +185,7 @@ impl Concern {
             since: None,
             guests_down: 0,
             actor: NextActor::Operator,
+            step: NextStep::Other,
             choices: Vec::new(),
             node: None,
             case: None,
@@ -214,6 +240,13 @@ impl ConcernKind {
     /// Whether this is part of pitlane's ordinary work.
     pub fn is_routine(self) -> bool {
         matches!(self, Self::Work | Self::Waiting)
+    }
+}
+
+impl NextStep {
+    /// Whether it ends the case of a failed node that is back.
+    pub fn ends_case(self) -> bool {
+        matches!(self, Self::ReportDone | Self::EndCase)
     }
 }
 

@@ -1,9 +1,27 @@
-//! What a case is doing while nobody has to act.
+//! What a case is doing while no operator has to act.
 
 use crate::case::{Case, Phase, Worker};
 use crate::wait::{DrainWait, Wait};
 
 impl Case {
+    /// Why the health checks have failed, while the technician has the node again because of that.
+    pub fn describe_failed_repair(&self) -> Option<&str> {
+        let order = self.owed.work_order.as_ref().filter(|order| order.has_repair_failed)?;
+        matches!(self.phase, Phase::HandedOver { claim: None, cancelled: None, .. }).then_some(&order.why)
+    }
+
+    /// A headline such as `pve2 waits for its date`, for a case that has not begun.
+    pub fn describe_waiting(&self) -> String {
+        let node = &self.node;
+        match self.in_place_kind() {
+            _ if matches!(self.phase, Phase::Confirming { .. }) => format!("pitlane confirms an alert of {node}"),
+            _ if self.schedule.pending_date().is_some() => format!("{node} waits for its date"),
+            _ if self.is_updated_in_place() => format!("{node} waits until it can be updated in place"),
+            Some(kind) => format!("{node} waits until its {kind} can be replaced"),
+            None => format!("{node} waits until it can be drained"),
+        }
+    }
+
     /// A headline such as `The guests of pve2 are moving`.
     pub fn describe_current_work(&self) -> String {
         let node = &self.node;

@@ -1,7 +1,7 @@
 //! Whether a case needs an operator, judged by its phase and by who resolves its wait.
 
 use super::{Case, Phase};
-use crate::wait::Wait;
+use crate::wait::{CustomerWait, Wait};
 
 impl Case {
     /// Whether the case goes on only when an operator acts. Front ends show the wider
@@ -15,6 +15,14 @@ impl Case {
             Phase::Stranded { .. } | Phase::HandedOver { cancelled: Some(_), claim: None, .. } => true,
             _ => self.wait.as_ref().is_some_and(Wait::needs_operator_action),
         }
+    }
+
+    /// Whether the work cannot begin before it has a date that customers are told.
+    pub fn needs_date(&self) -> bool {
+        matches!(
+            self.wait,
+            Some(Wait::Customer(CustomerWait::WorkNotAnnounced { .. } | CustomerWait::DateMissed { .. }))
+        )
     }
 
     /// Whether the technician has asked something, or the work is stopped until an operator lets it go on.

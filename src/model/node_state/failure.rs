@@ -35,6 +35,9 @@ pub struct NodeFailure {
     /// The node itself has not failed: a failback has left the guests stopped on it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub caused_by_failback: bool,
+    /// An operator has just had the offline node switched on.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_starting: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,9 +93,11 @@ impl NodeFailure {
         let begun = outage.response.was_begun();
         let takeover = turn.state.takeover_of_answering_node(outage);
         let may_run_twice: Vec<GuestId> = takeover.into_iter().flat_map(|one| &one.guests).copied().collect();
+        let is_starting = may_run_twice.is_empty() && outage.is_node_starting(turn.observed.at);
         let next_step = match cause {
             _ if !may_run_twice.is_empty() => RecoveryStep::ProveOff,
             _ if guests_down == 0 => RecoveryStep::Repair,
+            _ if is_starting => RecoveryStep::RestoreGuests,
             FailureCause::Offline if !proved_off => RecoveryStep::ProveOff,
             FailureCause::Offline | FailureCause::StorageLost if !begun => RecoveryStep::Begin,
             _ => RecoveryStep::RestoreGuests,
@@ -118,6 +123,7 @@ impl NodeFailure {
             left_down,
             may_run_twice,
             caused_by_failback: outage.is_caused_by_failback(),
+            is_starting,
         }
     }
 
@@ -147,6 +153,7 @@ impl NodeFailure {
             left_down: Vec::new(),
             may_run_twice: Vec::new(),
             caused_by_failback: false,
+            is_starting: false,
         })
     }
 
@@ -163,6 +170,7 @@ impl NodeFailure {
     /// A headline such as `pve3 has failed: 10 guests are down`.
     pub fn headline(&self, node: &NodeName) -> String {
         let cause = match self.cause {
+            _ if self.is_starting => "is starting",
             FailureCause::Offline => "has failed",
             FailureCause::StorageLost => "has lost a storage",
             FailureCause::Gone if self.caused_by_failback => "works, but a failback went wrong",
@@ -188,6 +196,9 @@ impl NodeFailure {
                 "It has answered although it counted as off, so {guests} may run twice. Unless you know that it has \
                  rebooted, switch it off at once, and read its serial number"
             );
+        }
+        if self.is_starting {
+            return "It was switched on. Wait until it has joined the cluster".to_owned();
         }
         if self.left_down.is_empty() || !self.only_repair_remains() {
             return self.automatic.map_or_else(|| self.describe_manual_step(), describe_automatic_stage).to_owned();

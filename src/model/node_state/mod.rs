@@ -125,7 +125,8 @@ impl TurnSnapshot {
     /// How many customers get a letter when the case's plan is approved; `None` if there is no plan to approve, or no
     /// customer list.
     pub fn count_letters_on_approval(&self, case: &Case) -> Option<usize> {
-        case.approvable_plan().and(self.display.outlooks.get(&case.id)).map(|outlook| outlook.drafts.len())
+        let plan = case.approvable_plan().filter(|_| !case.needs_date());
+        plan.and(self.display.outlooks.get(&case.id)).map(|outlook| outlook.drafts.len())
     }
 
     /// The situation of `node`, whose open case is `case`.

@@ -193,6 +193,9 @@ pub struct WorkOrderDebt {
     /// Why the work order was last reopened.
     #[serde(default)]
     pub why: String,
+    /// The work went back to the technician last because the repair had failed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_repair_failed: bool,
     /// The last warning added to the work order, unless it was withdrawn. `warned` counts all warnings.
     #[serde(default)]
     pub warning: Option<String>,
@@ -208,6 +211,7 @@ impl WorkOrderDebt {
     pub fn record_reopening(&mut self, reason: &str) {
         self.round += 1;
         reason.clone_into(&mut self.why);
+        self.has_repair_failed = false;
     }
 }
 

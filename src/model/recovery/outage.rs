@@ -256,6 +256,16 @@ impl Outage {
         self.lines.iter().find(|restore| restore.recovery_info.guest == guest)
     }
 
+    /// Whether the node is offline, and an operator has just had it switched on.
+    pub fn is_node_starting(&self, now: Time) -> bool {
+        self.is_node_offline() && self.power_order.as_ref().is_some_and(|order| order.is_starting_node(now))
+    }
+
+    /// The reason of the outage's case, which stays true when the node is back.
+    pub fn describe_failure(&self) -> String {
+        if self.is_node_offline() { format!("{} has failed", self.node) } else { self.describe_cause() }
+    }
+
     pub fn describe_cause(&self) -> String {
         match (self.is_node_offline(), self.storages.is_empty()) {
             (true, _) => format!("{} is offline", self.node),

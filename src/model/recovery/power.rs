@@ -2,6 +2,7 @@
 //! reports.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -11,6 +12,10 @@ use crate::on_off::OnOff;
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_guest_ids;
 use crate::time::Time;
+use crate::time::age_at;
+
+/// A server with much memory needs this long until it has joined the cluster.
+const BOOT_TIME: Duration = Duration::from_secs(600);
 
 /// An operator's order to switch a node off or on. An outage holds its latest order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,6 +63,12 @@ impl PowerOrder {
     /// Whether the command is about to be sent, or its result is not known yet.
     pub fn is_running(&self) -> bool {
         matches!(self.state, PowerOrderState::Accepted | PowerOrderState::Sent { .. })
+    }
+
+    /// Whether the order has switched the server on so recently that it may still be booting.
+    pub fn is_starting_node(&self, now: Time) -> bool {
+        let is_on = matches!(self.state, PowerOrderState::Confirmed { ended_at } if age_at(now, ended_at) < BOOT_TIME);
+        self.to == OnOff::On && (self.is_running() || is_on)
     }
 
     pub fn has_ended(&self) -> bool {

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::ResolvedBy;
 use super::reason::{CaseArgument, Reason};
 use super::shared_texts::NOTHING_TO_DO;
 use super::{BackupWait, CephWait, GuestDownCause, TargetWait, Wait};
@@ -26,7 +27,12 @@ pub enum GuestWait {
     #[says("guest {guest} is locked ({lock})")]
     #[remedy(guest_lock_remedy(*guest, lock, *kind, node.as_ref(), *has_no_task))]
     #[prevents(HARM_TO_OTHER_WORK)]
-    #[wait(by = Operator, obstacle = Temporary, warning = MustEndFirst, key = "{guest}")]
+    #[wait(
+        by = if is_unlocked_by_task(lock, *has_no_task) { ResolvedBy::Time } else { ResolvedBy::Operator },
+        obstacle = Temporary,
+        warning = MustEndFirst,
+        key = "{guest}"
+    )]
     GuestLocked {
         guest: GuestId,
         lock: String,
@@ -283,6 +289,11 @@ fn format_retry_command(case: CaseArgument, guest: GuestId) -> Message {
 }
 
 /// The remedy for a locked guest. A migration's task may run on another node, so `has_no_task` does not settle its lock.
+/// No task ends a hibernation, and a migration that was killed leaves its lock behind.
+fn is_unlocked_by_task(lock: &str, has_no_task: bool) -> bool {
+    !has_no_task && !matches!(lock, "migrate" | "suspended")
+}
+
 fn guest_lock_remedy(
     guest: GuestId,
     lock: &str,
@@ -293,7 +304,7 @@ fn guest_lock_remedy(
     if lock == "suspended" {
         return message!("it is hibernated: resume guest {guest} in Proxmox; then pitlane continues");
     }
-    if lock != "migrate" && !has_no_task {
+    if is_unlocked_by_task(lock, has_no_task) {
         return message!("wait until it is done");
     }
 

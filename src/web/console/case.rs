@@ -4,16 +4,20 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Html, html};
+use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::conversation::SHEET_USER;
 use pitlane_model::ids::CaseId;
+use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::PersonEvent;
 use pitlane_model::plan::Plan;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 
+use super::case_banner::CaseBanner;
 use super::case_timeline::render_case_timeline;
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
-use super::marks::StatusMark;
 use super::request_result::{RequestQuery, render_request_result};
 use super::{
     case_actions, case_banner, case_work, date, error_page, fault_evidence, formatting, node, paused, plan, words,
@@ -59,14 +63,16 @@ async fn render_case_page(
     let undecided = matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. });
     let conversation =
         CaseConversation { base_path: &base, caller, case, view: build_conversation(web_state, &case_view), now };
+    let banner = CaseBanner { base_path: &base, caller, view: &case_view, plan, snapshot: &last, now };
     let main = html! {
-        p { a href={ (base) "/cases" } { "Cases" } " " span.dim { "/ Case " (id) } }
+        p { a href={ (base) "/cases" } { "Cases" } " " span.dim { "/ Case " (id) " of " } a href={ (base) "/nodes/" (case.node) } { (case.node) } }
         (render_request_result(web_state, query.request).await?)
         div.head { h1 { (words::case_heading(case)) }
             span.dim { @if case.schedule.date.is_some() { "opened " } @else { "began " } (formatting::render_time_and_age(now, case.opened_at)) @if let CaseOrigin::Person { by, .. } = &case.origin { ", asked for by " (by) }
                 @if let Some(took) = case.drain_timer.filter(|timer| timer.until.is_some()) { ". Drain " (took) } } }
-        @if let Some(banner) = &paused { (banner) } @else if !conversation.replaces_case_banner(case_view.situation.as_ref()) { (case_banner::render_case_banner(&base, caller, &case_view, plan, &last, now)) }
+        @if let Some(paused) = &paused { (paused) } @else if !conversation.replaces_case_banner(case_view.situation.as_ref()) { (banner.render()) }
         (conversation.render_banner())
+        (render_newest_note(&case_view))
         @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_reported_or_in_recovery() && outage.only_failback_remains()) {
             section.card { h2 { a href={ (base) "/recovery/" (case.node) } { (last.state.outage_headline(outage)) } } }
         }
@@ -82,7 +88,7 @@ async fn render_case_page(
             }
             div {
                 @if undecided { (evidence) }
-                (date::render_date_card(web_state, caller, case, now))
+                @if !case.needs_date() { (date::render_date_card(web_state, caller, case, now)) }
                 (customers::pages::render_customers_card(web_state, caller, id).await)
                 @if approval { (case_actions::render_decline_card(&base, caller, case)) }
                 (case_work::render_technician_card(web_state, caller, &case_view, now))
@@ -96,14 +102,25 @@ async fn render_case_page(
     };
     // A tab in the background shows only its title, so the title says when somebody is needed.
     let heading = words::truncate_line(&words::case_heading(case), 70);
-    let title = match case_banner::banner_mark_title_and_text(caller, &case_view, plan, now) {
-        _ if let Some(call) = conversation.banner_title() => format!("{} · {heading}", words::truncate_line(&call, 70)),
-        (StatusMark::ActionNeeded | StatusMark::Stop, call, _) if case.is_open() && call != heading => {
-            format!("{} · {heading}", words::truncate_line(&call, 70))
-        }
+    let title = match conversation.banner_title().or_else(|| banner.urgent_title()) {
+        Some(call) if call != heading => format!("{} · {heading}", words::truncate_line(&call, 70)),
         _ => heading,
     };
     Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::Cases }, main))
+}
+
+/// What a colleague has left for the next one who opens the case.
+fn render_newest_note(view: &CaseView) -> Html {
+    let newest = view.story.iter().rev().find_map(|line| match &line.note.what {
+        JournalEvent::Person(PersonEvent::Remark { by, text, .. }) if by.as_str() != SHEET_USER => {
+            Some((by, text, line.at))
+        }
+        _ => None,
+    });
+    html! { @if let Some((by, text, at)) = newest.filter(|_| view.case.is_open()) { section.card #note {
+        div.head { h2 { "Note by " (by) } small { (formatting::render_time_and_age(view.now, at)) } }
+        p.whole { (words::render_lines(text)) }
+    } } }
 }
 
 /// Returns the node's current plan if it is the one that awaits approval. The hashes are compared, so that no other

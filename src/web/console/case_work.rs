@@ -13,6 +13,7 @@ use pitlane_model::time::{Time, age_at};
 
 use super::case_actions::{render_case_decision_form, render_case_form};
 use super::job_journal::{checklist_steps, work_order_title};
+use super::job_journal::{completed_steps, is_technician_at_right_machine};
 use super::job_paper::render_qr_code;
 use super::marks::StatusMark;
 use super::messages;
@@ -44,7 +45,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
             @if matches!(case.phase, Phase::HandedOver { .. }) { div.parts { (render_power_off_status(case_view, now)) } }
             @if let Some(claim) = claim { (render_done_claim(claim, now)) }
             @else if matches!(case.phase, Phase::Stranded { .. }) { p { "The repair begins when no guest is down any more." } }
-            @else if ordered && !matches!(case.phase, Phase::GivingBack { .. }) { ol.list { @for step in checklist_steps(web_state, case_view) { li { (step) } } } }
+            @else if ordered && !matches!(case.phase, Phase::GivingBack { .. }) { (render_progress_of_work(web_state, case_view)) }
             @if ordered && reports && case_view.site.technicians { (render_job_sheet_link(web_state, caller, case)) }
             @if matches!(case.phase, Phase::HandedOver { claim: None, .. }) && with_technician && reports && (case.conversation.hold().is_none() || case.pending_cancellation().is_some()) {
                 details.fold { summary { @if case_view.site.technicians { "The technician told you that it is done?" } @else { "The work is done?" } }
@@ -56,6 +57,21 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
                     }))
                 }
             }
+        } }
+    }
+}
+
+/// What the technician has ticked, and whether the serial number was right.
+fn render_progress_of_work(web_state: &WebState, case_view: &CaseView) -> Html {
+    let done = completed_steps(&case_view.story);
+    html! {
+        @match is_technician_at_right_machine(&case_view.story) {
+            Some(true) => p { (StatusMark::Good.render_inline("The technician is at the right server.")) },
+            Some(false) => p { (StatusMark::Stop.render_inline("The technician was last at the wrong server.")) },
+            None => {}
+        }
+        ol.list { @for step in checklist_steps(web_state, case_view) {
+            li { (step) @if done.contains(&step) { " " (StatusMark::Good.render_inline("done")) } }
         } }
     }
 }

@@ -2,9 +2,11 @@
 
 use jiff::tz::TimeZone;
 use maud::{Html, html};
+use pitlane_model::api::views::CaseView;
 use pitlane_model::assessment::Concern;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::roles::AccessRight;
+use pitlane_model::rules::SiteFeatures;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 
@@ -31,10 +33,8 @@ pub(crate) fn render_date_card(web_state: &WebState, caller: &Caller, case: &Cas
     let customers = web_state.rules.customers.is_some();
     let operates = caller.role.has_right(AccessRight::Operate);
     let waits = matches!(case.phase, Phase::Preparing { .. }) && case.in_place.is_none() && !case.is_updated_in_place();
-    let facts = case.facts().with_objections(case.id, &web_state.last_turn.borrow().state.answers);
-    let reason =
-        html! { (render_revision_field(&facts)) label { "Reason" input name="text" required maxlength="400"; } };
-    let node_facts = Case::facts_of_node(&case.node, Some(case));
+    let snapshot = web_state.last_turn.borrow().clone();
+    let site = web_state.rules.site_features();
     html! {
         @if waits && (operates || date.is_some()) { section.card {
             h2 { "Date" }
@@ -43,23 +43,57 @@ pub(crate) fn render_date_card(web_state: &WebState, caller: &Caller, case: &Cas
                 None => "As soon as the checks pass.",
             } }
             @if operates {
-                @if case.owed.is_settled() { details.fold { summary { "Choose a date" } (render_decision_form(&format!("{base}/drain"), &node_facts, html! {
-                    input type="hidden" name="node" value=(case.node);
-                    (render_date_fields(true, now))
-                    button.btn.wide { "Plan the work for this date" }
-                })) } }
+                @if case.owed.is_settled() { details.fold { summary { "Choose a date" } (render_date_form(&base, case, now)) } }
                 @if customers && date.is_some() { details.fold { summary { "Answers are missing" } (render_case_form(&base, case.id, "proceed", "", html! {
                     p { "It begins at its date without them, where the policy allows that. An objection still stops it." }
-                    (reason) button.btn.wide { "Go on without the answers" }
+                    (render_reason_fields(case, &snapshot)) button.btn.wide { "Go on without the answers" }
                 })) } }
-                @if customers || date.is_some() { details.fold { summary { "It cannot wait" } (render_case_form(&base, case.id, "proceed", "", html! {
-                    input type="hidden" name="emergency" value="yes";
-                    p { "It does not wait for a date" @if customers { " or for customers" } ". Checks and approval are still required." }
-                    (reason) button.btn.danger.wide { @if web_state.rules.site_features().has_audience() { "Declare an emergency" } @else { "Begin now" } }
-                })) } }
+                @if customers || date.is_some() { details.fold { summary { "It cannot wait" } (render_emergency_form(&base, case, &snapshot, site)) } }
             }
         } }
     }
+}
+
+/// Renders the choices for work that customers must be told of, as cards within a banner.
+pub(crate) fn render_date_choices(
+    base_path: &str,
+    caller: &Caller,
+    view: &CaseView,
+    snapshot: &TurnSnapshot,
+    now: Time,
+) -> Html {
+    let case = &view.case;
+    html! { @if caller.role.has_right(AccessRight::Operate) { div.under.side {
+        div.card { h2 { "Choose a date" } @match &case.work {
+            Some(work) => { a.btn.main.wide href={ (base_path) "/rounds/" (work.round) } { "Open the rolling update" } }
+            None => (render_date_form(base_path, case, now)),
+        } }
+        div.card { h2 { "It cannot wait" } (render_emergency_form(base_path, case, snapshot, view.site)) }
+    } } }
+}
+
+fn render_date_form(base_path: &str, case: &Case, now: Time) -> Html {
+    let fields = html! {
+        input type="hidden" name="node" value=(case.node);
+        (render_date_fields(true, now))
+        button.btn.wide.main[case.needs_date()] { "Plan the work for this date" }
+    };
+    render_decision_form(&format!("{base_path}/drain"), &Case::facts_of_node(&case.node, Some(case)), fields)
+}
+
+fn render_emergency_form(base_path: &str, case: &Case, snapshot: &TurnSnapshot, site: SiteFeatures) -> Html {
+    let fields = html! {
+        input type="hidden" name="emergency" value="yes";
+        p { "It does not wait for a date" @if site.customers { " or for customers" } ". Checks and approval are still required." }
+        (render_reason_fields(case, snapshot))
+        button.btn.danger.wide { @if site.has_audience() { "Declare an emergency" } @else { "Begin now" } }
+    };
+    render_case_form(base_path, case.id, "proceed", "", fields)
+}
+
+fn render_reason_fields(case: &Case, snapshot: &TurnSnapshot) -> Html {
+    let facts = case.facts().with_objections(case.id, &snapshot.state.answers);
+    html! { (render_revision_field(&facts)) label { "Reason" input name="text" required maxlength="400"; } }
 }
 
 /// Renders the choices about a fault beside planned work, as cards within a banner.

@@ -179,6 +179,7 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
     };
     let board =
         board.with_open_conditions(case, &sheet.machine.place, conversation.board_while_held(), sheet.lacks_serial);
+    let board = if is_wrong_machine { board } else { board.with_failed_repair(case) };
     let board = board.render_banner(&sheet.address, now, &quotes);
     let failed = FailedNodeSheet::for_case(web_state, code, case_view);
     let content = match &failed {

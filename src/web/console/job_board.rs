@@ -203,6 +203,19 @@ impl JobBanner {
         }
     }
 
+    /// Puts a failed repair first. What may be done to the server follows, and the banner is not green.
+    pub(crate) fn with_failed_repair(self, case: &Case) -> Self {
+        let Some(why) = case.describe_failed_repair().filter(|_| case.conversation.hold().is_none()) else {
+            return self;
+        };
+        let text = html! {
+            (words::to_sentence(why, 400)) ". Check the part and its cables, then say again that the work is done."
+            br; br; b { (self.title) ". " } (self.text)
+        };
+        let mark = if self.mark == StatusMark::Stop { self.mark } else { StatusMark::ActionNeeded };
+        Self { mark, title: "NOT REPAIRED", text, ..self }
+    }
+
     /// `quotes` are the messages that the technician must see first.
     pub(crate) fn render_banner(&self, address: &str, now: Time, quotes: &Html) -> Html {
         html! {

@@ -79,8 +79,8 @@ fn render_chip(base_path: &str, node: &NodeSummary, prefix: &str, is_seen: bool)
     let name = node.name.as_str();
     let load = current_load(node).filter(|_| is_seen && node.situation.condition != NodeCondition::Failed);
     let label = format!("{name}: {state}");
-    html! { li { a class=(mark.css_class()) href={ (base_path) "/nodes/" (name) } title=(label) aria-label=(label) {
-        (mark.render_icon()) span.m { (prefix) } (name.strip_prefix(prefix).unwrap_or(name))
+    html! { li { a class=(mark.css_class()) href={ (base_path) "/nodes/" (name) } title=(label) {
+        (mark.render_icon()) span.m { (prefix) } (name.strip_prefix(prefix).unwrap_or(name)) span.hide { ": " (state) }
         @match load {
             Some(load) => { (tiles::render_stacked_bar(&[(load.memory_used, "")], load.memory)) }
             None => { (tiles::render_stacked_bar(&[], 0)) }

@@ -4,7 +4,7 @@
 
 mod case;
 mod case_actions;
-mod case_banner;
+pub(crate) mod case_banner;
 mod case_timeline;
 mod case_work;
 mod cases;

@@ -3,6 +3,7 @@
 
 use maud::{Html, html};
 use pitlane_model::api::views::NodeSummary;
+use pitlane_model::assessment::NextStep;
 use pitlane_model::assessment::{Concern, ConcernKind};
 use pitlane_model::case::Case;
 use pitlane_model::console_page::ConsolePage;
@@ -67,6 +68,20 @@ pub(super) fn mark_of_concern(concern: &Concern) -> StatusMark {
     }
 }
 
+/// The headline, with what it means for this reader.
+pub(super) fn title_of_concern(concern: &Concern, caller: &Caller) -> String {
+    let needs = if caller.role.has_right(AccessRight::Operate) { "needs you" } else { "needs an operator" };
+    match (concern.kind, &concern.node) {
+        _ if concern.step != NextStep::Other => concern.headline.clone(),
+        (ConcernKind::Blocked | ConcernKind::GuestDown, Some(node)) if concern.needs_operator() => {
+            format!("{node} {needs}")
+        }
+        (ConcernKind::CustomersObject, Some(node)) => format!("{node} {needs}: {}", concern.headline),
+        (ConcernKind::Work, _) => format!("{}. Nothing for you to do.", concern.headline),
+        _ => concern.headline.clone(),
+    }
+}
+
 impl OverviewFacts<'_> {
     pub(super) fn choose_banner(&self) -> OverviewBanner {
         let assessment = self.snapshot.assessment_at(self.now);
@@ -103,17 +118,12 @@ impl OverviewFacts<'_> {
 
     fn plain_banner(&self, concern: &Concern, case: Option<&Case>) -> OverviewBanner {
         let now = self.now;
-        let needs = case_banner::needs_whom(self.caller);
-        let title = match (concern.kind, &concern.node) {
-            (ConcernKind::Blocked | ConcernKind::GuestDown, Some(node)) => format!("{node} {needs}"),
-            (ConcernKind::CustomersObject, Some(node)) => format!("{node} {needs}: {}", concern.headline),
-            _ => concern.headline.clone(),
-        };
+        let title = title_of_concern(concern, self.caller);
         let page = concern.main_choice().map(|choice| &choice.page);
         let mut rounds = self.snapshot.state.unfinished_rounds();
         let round = rounds.find(|round| matches!(page, Some(ConsolePage::Round(name)) if name == round.name()));
-        let asks_approval = round.is_some_and(|round| round.plan.pending_offer().is_some());
-        let blocked = case.filter(|case| concern.kind == ConcernKind::Blocked && case.pending_cancellation().is_none());
+        let asks_approval = concern.step == NextStep::Approve;
+        let blocked = case.filter(|_| concern.kind == ConcernKind::Blocked && concern.step == NextStep::Other);
         let last_seen = self.snapshot.last_seen.as_ref().filter(|_| concern.kind == ConcernKind::Unreadable);
         let text = html! {
             p {
@@ -222,10 +232,8 @@ impl OverviewFacts<'_> {
         let now = self.now;
         let time_limit =
             self.snapshot.display.time_boxes.get(&case.id).filter(|limit| limit.ends > now && !limit.is_suspended());
-        // The reason of a recovery's case says that the node is offline, which it no longer is.
-        let is_recovery = self.snapshot.state.outages.iter().any(|outage| outage.case == Some(case.id));
         let text = html! { p {
-            @if !is_recovery { (words::to_sentence(&words::describe_case_reason(case), 200)) ". " }
+            (words::to_sentence(&words::describe_case_reason(case), 200)) ". "
             (lane::case_phase_label(case, case.phase.name())) " since " (formatting::render_time_and_age(now, case.phase.since())) ". "
             (self.render_detail(concern))
             @if case.belongs_to_round() {
@@ -234,8 +242,7 @@ impl OverviewFacts<'_> {
                 @if limit.back_by().is_some() { "Back by " } @else { "The work is due by " } (formatting::render_time(now, limit.ends)) " at the latest."
             }
         } };
-        let title = format!("{}. Nothing for you to do.", concern.headline);
-        new_banner(StatusMark::Working, title, text, self.main_link(concern))
+        new_banner(StatusMark::Working, title_of_concern(concern, self.caller), text, self.main_link(concern))
     }
 
     /// The banner while no work is under way and nobody has to act.

@@ -11,15 +11,15 @@ use super::kept_form::TypedFields;
 /// The hidden fields that tie a form to what its page showed. A form that comes back has the new page's.
 pub(super) const TIE_FIELDS: [&str; 3] = ["key", "revision", "seen"];
 
-pub(crate) struct Tag {
+struct Tag {
     /// The name of an end tag begins with a slash.
-    pub name: String,
-    pub attributes: BTreeMap<String, String>,
+    name: String,
+    attributes: BTreeMap<String, String>,
     span: Range<usize>,
 }
 
 impl Tag {
-    pub(crate) fn get(&self, attribute: &str) -> &str {
+    fn get(&self, attribute: &str) -> &str {
         self.attributes.get(attribute).map_or("", String::as_str)
     }
 
@@ -37,7 +37,7 @@ impl Tag {
     }
 }
 
-pub(crate) fn read_tags(page: &str) -> Vec<Tag> {
+fn read_tags(page: &str) -> Vec<Tag> {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let tokens = Tokenizer::new_with_emitter(page, DefaultEmitter::<usize>::new_with_span()).flatten();
     let tags = tokens.filter_map(|token| match token {
@@ -57,7 +57,7 @@ pub(crate) fn read_tags(page: &str) -> Vec<Tag> {
 }
 
 /// The positions of each form's tags.
-pub(crate) fn list_forms(tags: &[Tag]) -> impl Iterator<Item = Range<usize>> {
+fn list_forms(tags: &[Tag]) -> impl Iterator<Item = Range<usize>> {
     let positions =
         |name| tags.iter().enumerate().filter(move |(_, tag)| tag.name == name).map(|(position, _)| position);
     positions("form").zip(positions("/form")).map(|(start, end)| start..end)

@@ -97,7 +97,7 @@ pub(crate) fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
             "call them: the case lists them under “Emails and answers”".into()
         }
         Wait::Customer(CustomerWait::WorkNotAnnounced { .. } | CustomerWait::DateMissed { .. }) => {
-            "choose a date on the page of the case".into()
+            "choose a date".into()
         }
         _ => case.map_or_else(|| wait.remedy(), |case| wait.remedy_for_case(case.id)),
     };

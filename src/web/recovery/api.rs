@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::response::Response;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::roles::AccessRight;
+use pitlane_model::seen::PortError;
 
 use crate::WebState;
 use crate::auth::Caller;
@@ -45,7 +46,11 @@ pub(crate) async fn load_recovery_view(
     if !caller.role.has_right(AccessRight::Approve) {
         view.hide_owners();
     }
+    let has_outage = view.plan.as_ref().is_some_and(|plan| plan.since.is_some());
     match (&query.node, &view.plan) {
+        (Some(_), _) if view.read_at.is_none() && !has_outage => {
+            Err(PortError::Unreachable("the guests are not read yet; try again in a minute".into()).into())
+        }
         (Some(node), None) => Err(HttpRefusal::Missing(format!("node {node}"))),
         _ => Ok(view),
     }

@@ -37,7 +37,9 @@ struct OutagePage<'a> {
 
 /// The one thing that happens next, most urgent first.
 #[derive(Clone, Copy)]
-enum NextStep<'a> {
+enum RecoveryStage<'a> {
+    /// The node was just switched on.
+    AwaitBoot,
     ConfirmPowerOff,
     Approve(&'a RecoveryOffer),
     /// Nothing can be approved or begun, for this reason.
@@ -67,7 +69,7 @@ pub(super) async fn render_outage_page(
     let page = OutagePage { web_state, caller, plan, approval, case, forms, now };
     let step = page.next_step();
     let side = side_cards::render_side_cards(&page, step).await;
-    let is_stuck = matches!(step, NextStep::Stuck);
+    let is_stuck = matches!(step, RecoveryStage::Stuck);
     // The banner of a stuck recovery has all guests but those that still wait for something.
     let is_listed = |line: &&GuestRestoreView| !is_stuck || line.state == GuestRestoreState::Waits;
     let by_hand: Vec<_> = page.guests_for_a_person().filter(is_listed).collect();
@@ -94,11 +96,11 @@ pub(super) async fn render_outage_page(
             div {
                 (page.render_instructions("first", "Before you go on", &first))
                 (stuck::render_stuck_list(&page, "Guests that did not come back", &failed))
-                @if matches!(step, NextStep::Failback) { (failback) }
-                @if matches!(step, NextStep::ConfirmPowerOff | NextStep::Approve(_)) { (guests::render_guest_table(&page)) (by_hand) }
+                @if matches!(step, RecoveryStage::Failback) { (failback) }
+                @if matches!(step, RecoveryStage::ConfirmPowerOff | RecoveryStage::Approve(_)) { (guests::render_guest_table(&page)) (by_hand) }
                 @else if is_stuck && page.are_other_guests_settled() { (by_hand) (stuck::render_settled_guests(&page)) }
                 @else { (by_hand) (guests::render_guest_table(&page)) }
-                @if !matches!(step, NextStep::Failback) && !home.is_empty() {
+                @if !matches!(step, RecoveryStage::Failback) && !home.is_empty() {
                     // While the node is offline, the way back must not compete with the next step.
                     details.fold.card open[!plan.offline] { summary { "When " (plan.node) " is back" } (page.render_instruction_list(&home)) }
                 }
@@ -111,21 +113,24 @@ pub(super) async fn render_outage_page(
 }
 
 impl<'a> OutagePage<'a> {
-    fn next_step(&self) -> NextStep<'a> {
+    fn next_step(&self) -> RecoveryStage<'a> {
         let plan = self.plan;
         let approval = self.approval;
-        if self.has_action(&RecoveryAction::ConfirmPowerOff { node: plan.node.clone() }) {
-            NextStep::ConfirmPowerOff
+        let order = plan.power.as_ref().and_then(|power| power.order.as_ref());
+        if plan.offline && order.is_some_and(|order| order.is_starting_node(plan.at)) {
+            RecoveryStage::AwaitBoot
+        } else if self.has_action(&RecoveryAction::ConfirmPowerOff { node: plan.node.clone() }) {
+            RecoveryStage::ConfirmPowerOff
         } else if let Some(offer) = &approval.offer {
-            NextStep::Approve(offer)
+            RecoveryStage::Approve(offer)
         } else if let Some(why) = approval.held_back.as_ref().or(approval.why_no_offer.as_ref()) {
-            NextStep::Blocked(why)
+            RecoveryStage::Blocked(why)
         } else if self.stuck_guests().next().is_some() {
-            NextStep::Stuck
+            RecoveryStage::Stuck
         } else if self.has_guests_down() || self.open_guests().any(|line| line.execution.is_some()) {
-            NextStep::Wait
+            RecoveryStage::Wait
         } else {
-            NextStep::Failback
+            RecoveryStage::Failback
         }
     }
 
@@ -165,19 +170,19 @@ impl<'a> OutagePage<'a> {
     }
 
     /// Whether the banner or a card at the side stands for this instruction.
-    fn is_shown_elsewhere(&self, instruction: &RecoveryInstruction, step: NextStep<'_>) -> bool {
+    fn is_shown_elsewhere(&self, instruction: &RecoveryInstruction, step: RecoveryStage<'_>) -> bool {
         match (&instruction.action, step) {
             (Some(RecoveryAction::Begin { node } | RecoveryAction::ConfirmPowerOff { node }), _)
-            | (Some(RecoveryAction::PowerOff { node }), NextStep::ConfirmPowerOff) => *node == self.plan.node,
+            | (Some(RecoveryAction::PowerOff { node }), RecoveryStage::ConfirmPowerOff) => *node == self.plan.node,
             (Some(RecoveryAction::Approve { .. }), _) => true,
             (Some(RecoveryAction::Stop { .. }), _) => self.plan.first.contains(instruction),
-            (Some(RecoveryAction::PowerOn { .. }), NextStep::Stuck) => {
+            (Some(RecoveryAction::PowerOn { .. }), RecoveryStage::Stuck) => {
                 choices::may_start_node(self) && self.stuck_guests().any(choices::is_unrecoverable)
             }
-            (None, NextStep::Stuck) => {
+            (None, RecoveryStage::Stuck) => {
                 RecoveryInstruction::for_unowned_guests(&self.plan.unowned).as_ref() == Some(instruction)
             }
-            (None, NextStep::Blocked(why)) => {
+            (None, RecoveryStage::Blocked(why)) => {
                 instruction.commands.is_empty() && instruction.text.contains(why.as_str())
             }
             _ => false,

@@ -81,7 +81,7 @@ fn render_patch_table(base_path: &str, nodes: &[&NodePatchView], now: Time) -> H
                     " " small { "since " (formatting::render_short_date(now, due.since)) ", for " (words::truncate_line(&due.reason, 60)) }
                 }
             }
-            td data-of="Pending" { (view.describe_pending()) }
+            td data-of="Pending" { (view.describe_pending()) @if let Some(at) = view.read_at { " " small { "read " (formatting::format_time_ago(now, at)) } } }
             td data-of="Kernel" { (software.map_or_else(|| "unknown".to_owned(), |own| words::truncate_line(&own.kernel, 60))) }
         } } }
     } }

@@ -17,6 +17,7 @@ use axum::extract::State;
 use maud::{Html, html};
 use pitlane_model::api::customers::CustomerLedger;
 use pitlane_model::api::rounds::RoundView;
+use pitlane_model::assessment::NextStep;
 use pitlane_model::calendar::Calendar;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::message::Message;
@@ -51,6 +52,7 @@ struct RoundFacts<'a> {
     caller: &'a Caller,
     round: &'a Round,
     view: RoundView,
+    step: NextStep,
     /// Why the rolling update stands still, if it does.
     headline: Option<Message>,
     snapshot: Arc<TurnSnapshot>,
@@ -122,6 +124,7 @@ impl<'a> RoundFacts<'a> {
             caller,
             round,
             view: api::build_round_view(web_state, round),
+            step: snapshot.next_step_of_round(round),
             headline: round.halt_headline(&snapshot.state.cases),
             calendar: web_state.rules.rounds.calendar_for(&round.file).ok().flatten(),
             guests: collect_round_guests(round, snapshot.observed.pve.first.last_value()),

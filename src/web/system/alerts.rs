@@ -12,6 +12,7 @@ use crate::WebState;
 use crate::api::build_status;
 use crate::console::login::ConsoleUser;
 use crate::console::marks::StatusMark;
+use crate::console::messages;
 use crate::console::{formatting, words};
 
 const FAULTS_SHOWN: usize = 200;
@@ -65,6 +66,7 @@ fn render_alerts_banner(status: &ServiceStatus, firing: usize) -> Html {
     let (mark, title) = match (firing, unplaced) {
         _ if !doubts.is_empty() => (StatusMark::Unknown, "Not all alerts are known".to_owned()),
         (0, 0) if status.lacks_alert_source => (StatusMark::Unknown, "The hardware is not watched".to_owned()),
+        (0, 0) if !status.watch_warnings.is_empty() => (StatusMark::Unknown, "Not all hardware is watched".to_owned()),
         (0, 0) => (StatusMark::Good, "No hardware faults".to_owned()),
         (0, 1) => (StatusMark::Warning, "1 alert leads nowhere".to_owned()),
         (0, _) => (StatusMark::Warning, format!("{unplaced} alerts lead nowhere")),
@@ -73,7 +75,10 @@ fn render_alerts_banner(status: &ServiceStatus, firing: usize) -> Html {
     };
     html! { section class={ "call " (mark.css_class()) @if mark == StatusMark::Good { " calm" } } {
         (mark.render_icon())
-        div { h1 { (title) } @for doubt in &doubts { p { (words::to_sentence(doubt, 600)) "." } } }
+        div { h1 { (title) }
+            @for doubt in &doubts { p { (words::to_sentence(doubt, 600)) "." } }
+            @for warning in &status.watch_warnings { p { (messages::format_sentence(warning, None, status.now)) "." } }
+        }
     } }
 }
 

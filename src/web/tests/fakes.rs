@@ -349,6 +349,7 @@ pub(crate) fn web_fixture() -> WebFixture {
         jobs: Arc::new(JobSheetSettings::new("secret", None)),
         status_page: Arc::default(),
         needed_rights: &[("VM.Audit", "/vms")],
+        assess_case: pitlane_decide::assess_case,
     };
     WebFixture { app, store, clock, snapshot_sender: sender }
 }

@@ -137,6 +137,7 @@ impl ServedTurn {
             jobs: Arc::new(jobs),
             status_page: Arc::default(),
             needed_rights: &[],
+            assess_case: pitlane_decide::assess_case,
         };
         let provider =
             json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});

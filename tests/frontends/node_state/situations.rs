@@ -57,6 +57,7 @@ fn add_case(turn: &mut TurnSnapshot, node: &str, reason: &str, phase: Phase, wai
         since: noon(),
         round: 1,
         ticket: None,
+        has_repair_failed: false,
         mentioned_faults: Default::default(),
         why: Default::default(),
     });

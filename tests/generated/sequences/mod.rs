@@ -75,6 +75,7 @@ enum SequenceProperty {
     AdviceParses,
     AdviceIsAccepted,
     StatusIsTrue,
+    ViewsAgree,
     PageIsShown,
     DownGuestIsShown,
     FiringFaultIsShown,
@@ -95,7 +96,7 @@ enum SequenceProperty {
 }
 
 impl SequenceProperty {
-    const ALL: [Self; 20] = [
+    const ALL: [Self; 21] = [
         Self::LoopAgreesWithCheck,
         Self::PlanCanBeApproved,
         Self::PagesAgreeWithCheck,
@@ -110,6 +111,7 @@ impl SequenceProperty {
         Self::AdviceParses,
         Self::AdviceIsAccepted,
         Self::StatusIsTrue,
+        Self::ViewsAgree,
         Self::PageIsShown,
         Self::DownGuestIsShown,
         Self::FiringFaultIsShown,

@@ -15,7 +15,9 @@ use pitlane_sim::world::{SimNode, SimNodeState};
 use pitlane_stories::crash_injection::CrashInjector;
 use pitlane_stories::harness::StoryRunner;
 use pitlane_stories::script::{self, StoryEnd};
+use pitlane_stories::views::ViewsJudge;
 
+use super::SequenceProperty;
 use super::assessment::AssessmentWatch;
 use super::damage::{NodeDamage, check_damaged_node_stays_out};
 use super::old_approvals::OldApprovalWatch;
@@ -48,6 +50,7 @@ pub(super) struct SequenceRun<'a> {
     pub old_approval_watch: OldApprovalWatch,
     assessment_watch: AssessmentWatch,
     part_watch: parts::PartWatch,
+    views: ViewsJudge,
 }
 
 /// Plays the sequence up to its first violation.
@@ -69,6 +72,7 @@ pub(super) fn run_sequence(plan: &SequencePlan) -> SequenceFindings {
         old_approval_watch: OldApprovalWatch::default(),
         assessment_watch: AssessmentWatch::default(),
         part_watch: parts::PartWatch::default(),
+        views: ViewsJudge::default(),
     };
     // The simulated cluster panics when something unsafe is done to it.
     let played = catch_unwind(AssertUnwindSafe(|| runtime.block_on(run.play_all_events())));
@@ -195,11 +199,13 @@ impl SequenceRun<'_> {
         let end = self.elapsed_time() + Duration::from_secs(secs);
         loop {
             let until = StoryEnd::At(end.min(self.elapsed_time() + JUDGE_EVERY));
-            let Self { teller, assessment_watch, old_approval_watch, part_watch, findings, .. } = self;
+            let Self { teller, assessment_watch, old_approval_watch, part_watch, views, findings, .. } = self;
             let judge_turn = |teller: &StoryRunner| {
                 old_approval_watch.judge_turn(&teller.ports.lock_cluster(), findings);
                 assessment_watch.judge_turn(teller, findings);
                 part_watch.judge_turn(teller, findings);
+                let wrong = views.judge_turn(teller);
+                findings.record_check(SequenceProperty::ViewsAgree, wrong.is_empty(), || wrong.join("\n"));
             };
             teller.run_and_watch_until(&until, Box::new(judge_turn)).await?;
             self.findings.simulated = self.elapsed_time();

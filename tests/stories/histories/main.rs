@@ -16,7 +16,7 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Instant;
 
-use pitlane_stories::harness::{PlayedStory, play_story};
+use pitlane_stories::harness::{PlayedStory, play_story_with_views};
 use pitlane_stories::script::parse_story_script;
 use pitlane_stories::{StoryFiles, check_in_parallel, list_stories, story_store};
 
@@ -75,7 +75,7 @@ fn history_diff(story: &StoryFiles, changed_lines: &Mutex<ChangedLines>) -> Opti
     let name = &story.name;
     let script = parse_story_script(&read_file(&story.script_file())).unwrap_or_else(|why| panic!("{name}: {why}"));
     let began = Instant::now();
-    let PlayedStory { history, facts, failures, turns, simulated } = match play_story(&script) {
+    let PlayedStory { history, facts, failures, turns, simulated } = match play_story_with_views(&script) {
         Ok(played) => played,
         Err(why) => return Some(format!("{name}: {why}")),
     };

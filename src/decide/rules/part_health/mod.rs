@@ -217,7 +217,7 @@ fn reading_from_inventory(parts: &PartInventory, fault: &FaultKey) -> Option<Sen
         match part.good {
             Some(good) if kinds.contains(&key.kind) && meant => {
                 if !good {
-                    return Some(SensorReading { good: false, text: format!("{key} reads {}", part.text) });
+                    return Some(SensorReading { good: false, text: part.text.clone() });
                 }
                 good_parts += 1;
             }

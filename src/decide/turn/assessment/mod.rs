@@ -7,6 +7,7 @@ mod paged_needs;
 mod rounds;
 
 use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind, LostQuorum, NextActor};
+use pitlane_model::case::Case;
 use pitlane_model::message::{JoinMessages, message};
 use pitlane_model::need::PageCause;
 use pitlane_model::recovery::Outage;
@@ -38,13 +39,26 @@ pub fn assess_cluster(turn: &TurnSnapshot) -> ClusterAssessment {
 
     concerns.extend(assess_pause(turn));
     for situation in turn.node_situations() {
-        concerns.extend(nodes::assess_node(&situation, turn));
+        let case = turn.state.cases.iter().find(|case| Some(case.id) == situation.case);
+        concerns.extend(nodes::assess_node(&situation, case, turn));
     }
     concerns.extend(turn.state.outages.iter().filter_map(assess_unreported_outage));
-    rounds::add_round_concerns(&turn.state, &mut concerns);
+    rounds::add_round_concerns(turn, &mut concerns);
     paged_needs::add_paged_needs(turn, &mut concerns);
 
     ClusterAssessment::from_concerns(concerns, lost_quorum)
+}
+
+/// The concern of an open case, which may be newer than the turn: the worst that needs an operator, or else the worst.
+pub fn assess_case(turn: &TurnSnapshot, case: &Case) -> Option<Concern> {
+    let situation = turn.case_situation(case)?;
+    let mut concerns = nodes::assess_node(&situation, Some(case), turn);
+    paged_needs::add_paged_needs(turn, &mut concerns);
+    concerns.extend(turn.display.lost_quorum.as_ref().map(LostQuorum::to_concern));
+    let down = turn.display.assessment.concerns.iter().filter(|concern| concern.kind == ConcernKind::DownDuringUpdate);
+    concerns.extend(down.cloned());
+    let assessment = ClusterAssessment::from_concerns(concerns, None);
+    assessment.concerns_of_node(&case.node).min_by_key(|concern| !concern.needs_operator()).cloned()
 }
 
 /// Guests get some minutes to start after a reboot before anybody is paged. The cluster is not calm meanwhile.

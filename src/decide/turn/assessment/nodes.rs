@@ -1,5 +1,6 @@
 //! The concerns about one node: one for each thing that it needs of an operator, or else what its case is doing.
 
+use pitlane_model::assessment::NextStep;
 use pitlane_model::assessment::{Concern, ConcernKind, NextActor};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::console_page::ConsolePage;
@@ -15,10 +16,11 @@ use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::Wait;
 
 use super::fault_before_date::assess_fault_before_date;
+use crate::rules::emptiness::is_back_empty_after_failure;
 use crate::view::LastReading;
 
-pub(super) fn assess_node(situation: &NodeSituation, turn: &TurnSnapshot) -> Vec<Concern> {
-    let case = turn.state.cases.iter().find(|case| Some(case.id) == situation.case);
+/// `case` is the one that `situation` names.
+pub(super) fn assess_node(situation: &NodeSituation, case: Option<&Case>, turn: &TurnSnapshot) -> Vec<Concern> {
     let needs = situation.needs.iter().filter_map(|need| assess_need(*need, situation, case, turn));
     let mut concerns: Vec<Concern> = needs.collect();
 
@@ -35,6 +37,7 @@ pub(super) fn assess_node(situation: &NodeSituation, turn: &TurnSnapshot) -> Vec
         concerns.push(Concern { actor: NextActor::Nobody, ..Concern::new(ConcernKind::NodeOffline, headline, detail) });
     }
 
+    concerns.extend(case.and_then(assess_failed_repair));
     if situation.needs.is_empty() && situation.failure.is_none() {
         concerns.extend(case.map(|case| assess_routine(case, situation.actor)));
     }
@@ -61,10 +64,15 @@ fn assess_need(
         OperatorNeed::Reboot => Concern::new(ConcernKind::MayRunTwice, format!("{node} must be rebooted"), sentence()),
         OperatorNeed::Recovery => assess_failure(situation.failure.as_ref()?, situation),
         OperatorNeed::Answer => assess_question(case?),
+        OperatorNeed::Approval | OperatorNeed::Blocked
+            if let Some(concern) = assess_return_after_failure(case?, turn) =>
+        {
+            concern
+        }
         OperatorNeed::Approval => {
             let case = case?;
             let concern = Concern::new(ConcernKind::Approval, format!("{node} waits for an approval"), Message::new());
-            let concern = Concern { since: Some(case.phase.since()), ..concern };
+            let concern = Concern { since: Some(case.phase.since()), step: NextStep::Approve, ..concern };
             concern.with_link("Look at the plan", ConsolePage::Case(case.id), Some(message!("[pitlane check {node}]")))
         }
         OperatorNeed::Blocked => assess_blocked_case(case?),
@@ -115,29 +123,64 @@ fn assess_question(case: &Case) -> Concern {
 }
 
 fn assess_blocked_case(case: &Case) -> Concern {
-    let detail = match case.pending_cancellation() {
-        Some(_) => message!("It was aborted. The changes are undone as soon as nobody works on the server."),
-        None => describe_wait(case),
+    let node = &case.node;
+    let is_left_open = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
+    let (headline, step) = match &case.wait {
+        _ if is_left_open && case.active_helper_work().is_none() => {
+            (format!("Does somebody still work on {node}?"), NextStep::ConfirmHandsOff)
+        }
+        _ if case.needs_date() => (format!("The work on {node} needs a date"), NextStep::SetDate),
+        Some(Wait::DiskStep(_)) => (format!("The disk replacement in {node} needs its next step"), NextStep::Other),
+        _ => (format!("The work on {node} cannot go on"), NextStep::Other),
     };
-    let headline = match &case.wait {
-        Some(Wait::DiskStep(_)) => format!("The disk replacement in {} needs its next step", case.node),
-        _ => format!("The work on {} cannot go on", case.node),
+    let detail = match step {
+        NextStep::ConfirmHandsOff => message!("The changes are undone as soon as nobody works on the server."),
+        _ => describe_wait(case),
     };
-    let concern = Concern::new(ConcernKind::Blocked, headline, detail);
+    let concern = Concern { step, ..Concern::new(ConcernKind::Blocked, headline, detail) };
     with_guests_off(concern, case).linked_to(ConsolePage::Case(case.id))
+}
+
+fn assess_failed_repair(case: &Case) -> Option<Concern> {
+    let why = case.describe_failed_repair()?;
+    let detail = message!("{:stored}. The work has to be done again.", capitalize_first(&join_into_one_line(why)));
+    let concern = Concern::new(ConcernKind::NotRepaired, format!("{} is not repaired", case.node), detail);
+    let concern = Concern { actor: NextActor::Technician, since: Some(case.phase.since()), ..concern };
+    Some(with_guests_off(concern, case).linked_to(ConsolePage::Case(case.id)))
+}
+
+/// The case of a failed node that has come back by itself. A drain is only for a node that still needs its repair.
+fn assess_return_after_failure(case: &Case, turn: &TurnSnapshot) -> Option<Concern> {
+    let Case { id, node, owed, .. } = case;
+    let cluster = turn.observed.pve.first.last_value().filter(|cluster| cluster.is_online(node))?;
+    let is_only_for_failure = owed.work_order.is_some()
+        && owed.is_settled_except_work_order()
+        && case.faults.is_empty()
+        && case.work.is_none()
+        && case.schedule.is_empty();
+    if !is_only_for_failure || !matches!(case.phase, Phase::Preparing { .. }) {
+        return None;
+    }
+
+    let (step, detail, command) = if is_back_empty_after_failure(case, cluster, &turn.state.outages) {
+        let detail = "If it is repaired, report that. Its health checks then begin.";
+        (NextStep::ReportDone, detail, message!("[pitlane done {id}]"))
+    } else {
+        let detail = "If it needs no repair, end its case. For a repair, its guests have to leave it first.";
+        (NextStep::EndCase, detail, message!("[pitlane cancel {id} --hands-off]"))
+    };
+    let concern = Concern::new(ConcernKind::Blocked, format!("{node} is back"), detail);
+    let concern = Concern { step, since: Some(case.phase.since()), ..concern };
+    Some(concern.with_link("End its case", ConsolePage::Case(*id), Some(command)))
 }
 
 /// A case for which no operator has to act.
 fn assess_routine(case: &Case, actor: NextActor) -> Concern {
-    let node = &case.node;
-    let concern = match &case.phase {
-        _ if case.is_holding_node() || case.is_changing_part_without_flags() => {
-            with_guests_off(Concern::new(ConcernKind::Work, case.describe_current_work(), Message::new()), case)
-        }
-        Phase::Confirming { .. } => {
-            Concern::new(ConcernKind::Waiting, format!("pitlane confirms an alert of {node}"), Message::new())
-        }
-        _ => Concern::new(ConcernKind::Waiting, format!("The work on {node} waits"), describe_wait(case)),
+    let has_begun = !matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. });
+    let concern = if has_begun || case.is_holding_node() {
+        with_guests_off(Concern::new(ConcernKind::Work, case.describe_current_work(), Message::new()), case)
+    } else {
+        Concern::new(ConcernKind::Waiting, case.describe_waiting(), describe_wait(case))
     };
     let concern = Concern { actor, since: Some(case.phase.since()), ..concern };
     concern.with_link("Watch the case", ConsolePage::Case(case.id), Some(message!("[pitlane show {}]", case.id)))

@@ -6,7 +6,6 @@ use pitlane_model::case::{Case, CaseCancellation, CaseEnding, ClaimSource, DoneC
 use pitlane_model::journal::{HoldEvent, JournalEvent, RepairEvent, ReturnEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::plan::PlanApproval;
-use pitlane_model::recovery::Outage;
 use pitlane_model::request::{OperatorRequest, RequestKind};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::wait::{RepairWait, Wait};
@@ -19,7 +18,7 @@ use crate::features::cases::{
     abort_case, accept_parts_difference, approve_plan, approve_repair_in_place, begin_proof_of_unplanned_repair,
     try_abandon_locate_leds, try_accept_failed_returns, update_vendor_entry,
 };
-use crate::rules::emptiness::stranded_guests;
+use crate::rules::emptiness::is_back_empty_after_failure;
 use crate::view::{DecisionView, Reading};
 
 pub(super) fn apply_request_to_case(
@@ -54,7 +53,7 @@ pub(super) fn apply_request_to_case(
             context.case.guest_choices.containers_left_by = Some(by);
             Ok(())
         }
-        RequestKind::Done { hands_off: false, .. } if is_back_empty_after_failure(context) => {
+        RequestKind::Done { hands_off: false, .. } if is_back_empty(context) => {
             let died = Handover::Died { at: context.case.phase.since() };
             context.case.phase = context.handed_over_phase(died, None);
             apply_request_to_case(request, context, decision)
@@ -174,19 +173,10 @@ pub(super) fn apply_request_to_case(
     }
 }
 
-/// A failed node that is back before its hand-over waits to be drained, which an empty one does not need.
-fn is_back_empty_after_failure(context: &CaseContext) -> bool {
-    let case = &context.case;
-    if !matches!(case.phase, Phase::Preparing { .. }) || case.owed.work_order.is_none() || case.in_place.is_some() {
-        return false;
-    }
-    let Some(cluster) = context.view.cluster().if_known("done is refused") else { return false };
-
-    let mut still_down = context.view.state.outages.iter().flat_map(Outage::guests_still_down);
-    let is_on_node = |id| cluster.guests.get(&id).is_some_and(|guest| guest.node == case.node);
-    cluster.is_online(&case.node)
-        && stranded_guests(cluster, case).is_empty()
-        && !still_down.any(|restore| is_on_node(restore.recovery_info.guest))
+fn is_back_empty(context: &CaseContext) -> bool {
+    let outages = &context.view.state.outages;
+    let cluster = context.view.cluster();
+    cluster.is_known_and("done is refused", |cluster| is_back_empty_after_failure(&context.case, cluster, outages))
 }
 
 /// An operator who accepts what the technician was called back for needs no second report of the work.

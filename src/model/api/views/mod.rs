@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use super::recovery::RunningRestoreTest;
 use super::rights::TokenRights;
 use crate::assessment::ClusterAssessment;
+use crate::assessment::Concern;
 use crate::case::time_box::TimeBox;
 use crate::case::{Case, PhaseName};
 use crate::fault::{Fault, UnmappedAlert};
@@ -283,6 +284,9 @@ pub struct CaseView {
     /// The state of the case's node, and who has to act; `None` once the case is closed.
     #[serde(default)]
     pub situation: Option<NodeSituation>,
+    /// What is true of the case, who must act, and the next step; `None` once the case is closed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub concern: Option<Concern>,
     /// What customers object to, in their words. Empty for callers who may not see customer data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objections: Vec<CustomerObjection>,

@@ -51,7 +51,7 @@ pub(super) fn render_backup_table(node: &str, cards: &[RecoverabilityCard], now:
     let good = count_good_backups(cards);
     html! {
         details.fold {
-            summary { "If " (node) " were lost now: " (good) " of " (format_count(cards.len(), "guest")) " have a good backup elsewhere" }
+            summary { "If " (node) " were lost now: " (good) " of " (format_count(cards.len(), "guest")) @if cards.len() == 1 { " has" } @else { " have" } " a good backup elsewhere" }
             table.stack {
                 thead { tr { th scope="col" { "Guest" } th scope="col" { "Last good backup" } th scope="col" { "Replication" } th scope="col" { "Restore" } } }
                 tbody { @for card in cards {

@@ -6,7 +6,8 @@ use pitlane_model::on_off::OnOff;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{format_count, format_list};
 
-use super::{NextStep, OutagePage, stuck};
+use super::{OutagePage, RecoveryStage, stuck};
+use crate::console::case_banner::render_ending_form;
 use crate::console::forms::render_form_with_idempotency_key;
 use crate::console::marks::StatusMark;
 use crate::console::messages;
@@ -17,7 +18,7 @@ use crate::recovery::power::{render_power_form, render_power_order};
 
 const NAMES_SHOWN: usize = 3;
 
-pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
+pub(super) fn render_banner(page: &OutagePage<'_>, step: RecoveryStage<'_>) -> Html {
     let link = |to: &str, label: &str| html! { div.row { a.btn.main href=(to) { (label) } } };
     let node = &page.plan.node;
     let back = page.plan.count_guests_back();
@@ -27,7 +28,13 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
         _ => format!("{back} guests are back. "),
     };
     let (mark, title, text, action) = match step {
-        NextStep::ConfirmPowerOff => (
+        RecoveryStage::AwaitBoot => (
+            StatusMark::Working,
+            format!("{so_far}{node} is starting"),
+            render_power_order(page.plan, page.now),
+            html! {},
+        ),
+        RecoveryStage::ConfirmPowerOff => (
             StatusMark::ActionNeeded,
             format!("First, make sure that {node} is off"),
             html! {
@@ -36,13 +43,13 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
             },
             render_power_off_forms(page),
         ),
-        NextStep::Approve(offer) => {
+        RecoveryStage::Approve(offer) => {
             let is_first = page.plan.offline && page.approval.given.is_empty();
             let known = if is_first { format!("{node} is off. ") } else { so_far };
             let title = format!("{known}May pitlane {}?", describe_offered_work(page, offer));
             (StatusMark::ActionNeeded, title, render_offer(page, offer), render_approve_form(page, offer))
         }
-        NextStep::Blocked(why) => {
+        RecoveryStage::Blocked(why) => {
             let why = messages::format_sentence(why, None, page.now);
             (
                 StatusMark::Warning,
@@ -51,12 +58,12 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
                 html! {},
             )
         }
-        NextStep::Stuck => return stuck::render_stuck_banner(page, &page.stuck_guests().collect::<Vec<_>>()),
-        NextStep::Wait => {
+        RecoveryStage::Stuck => return stuck::render_stuck_banner(page, &page.stuck_guests().collect::<Vec<_>>()),
+        RecoveryStage::Wait => {
             let title = format!("{so_far}Waiting for {}", list_names(page.open_guests()));
             (StatusMark::Working, title, render_work_in_progress(page), html! {})
         }
-        NextStep::Failback => {
+        RecoveryStage::Failback => {
             let left_out: Vec<_> =
                 page.plan.guests_that_ran().filter(|line| line.state == GuestRestoreState::Skipped).collect();
             let title = match left_out.as_slice() {
@@ -64,15 +71,21 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
                 lines => format!("{so_far}Left out: {}", list_names(lines.iter().copied())),
             };
             let next = if page.plan.offline { format!("Repair {node} next.") } else { format!("{node} is online.") };
+            let ending =
+                page.case.as_ref().and_then(|view| render_ending_form(&page.web_state.base_path(), page.caller, view));
             let text = html! {
                 p { (next) @if !page.plan.away.is_empty() { " On other nodes: " (format_count(page.plan.away.len(), "guest")) "." } }
                 @if let Some(why) = page.plan.power.as_ref().and_then(|power| power.on.refusal.as_ref()).filter(|_| page.plan.offline) {
                     p { "pitlane cannot switch it on yet: " (messages::format_phrase(page.now, &why.without_full_stop())) "." }
                 }
-                @if let Some(case) = page.plan.case { p { "The repair is reported in " a href={ (page.web_state.base_path()) "/cases/" (case) } { "case " (case) } "." } }
+                @if let Some(case) = page.plan.case { p {
+                    @if ending.is_some() { "The failback waits for the end of " } @else { "The repair is reported in " }
+                    a href={ (page.web_state.base_path()) "/cases/" (case) } { "case " (case) } "."
+                } }
                 (render_power_order(page.plan, page.now))
             };
             let main = match page.plan.case {
+                _ if let Some(form) = ending => form,
                 Some(case) if page.plan.offline => {
                     link(&format!("{}/cases/{case}", page.web_state.base_path()), "Open the case")
                 }
@@ -191,33 +204,33 @@ pub(super) fn render_work_in_progress(page: &OutagePage<'_>) -> Html {
 }
 
 /// A step that this outage does not need is left out, so that none is shown as done although nobody did it.
-pub(super) fn render_step_strip(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
+pub(super) fn render_step_strip(page: &OutagePage<'_>, step: RecoveryStage<'_>) -> Html {
     let plan = page.plan;
     let now = page.now;
     let proof = plan.witnesses.iter().find(|source| source.proves);
     let given = page.approval.given.last();
     let has_offered = plan.lines.iter().any(|line| matches!(line.execution, Some(GuestExecutionView::Offered)));
     let is_restoring = match step {
-        NextStep::Stuck | NextStep::Wait => true,
-        NextStep::Blocked(_) => given.is_some(),
-        NextStep::ConfirmPowerOff | NextStep::Approve(_) | NextStep::Failback => false,
+        RecoveryStage::Stuck | RecoveryStage::Wait | RecoveryStage::AwaitBoot => true,
+        RecoveryStage::Blocked(_) => given.is_some(),
+        RecoveryStage::ConfirmPowerOff | RecoveryStage::Approve(_) | RecoveryStage::Failback => false,
     };
     let progress =
         html! { "Guests come back " small { (page.plan.count_guests_back()) " of " (plan.guests_that_ran().count()) } };
     html! { ol.five {
         li.no { "Failed " @if let Some(since) = plan.since { small { (formatting::render_time(now, since)) } } }
-        @if matches!(step, NextStep::ConfirmPowerOff) { li.here.you aria-current="step" { "Confirm it is off " small { "now" } } }
+        @if matches!(step, RecoveryStage::ConfirmPowerOff) { li.here.you aria-current="step" { "Confirm it is off " small { "now" } } }
         @else if let Some(proof) = proof { li.past { "Confirm it is off " small { "by " (proof.witness) } } }
-        @if matches!(step, NextStep::Approve(_)) { li.here.you aria-current="step" { "Approve the plan " small { "now" } } }
+        @if matches!(step, RecoveryStage::Approve(_)) { li.here.you aria-current="step" { "Approve the plan " small { "now" } } }
         @else if let Some(given) = given { li.past { "Approve the plan " small {
             (formatting::render_time(now, given.at)) ", by " (given.by) @if let Some(second) = &given.second { " and " (second) }
         } } }
         @else if has_offered { li { "Approve the plan" } }
-        @if matches!(step, NextStep::Failback) {
+        @if matches!(step, RecoveryStage::Failback) {
             li.past { (progress) }
             li.here aria-current="step" { @if plan.offline { "Repair " (plan.node) } @else { "Failback" } " " small { "now" } }
         } @else {
-            @if matches!(step, NextStep::Stuck) { li.here.you aria-current="step" {
+            @if matches!(step, RecoveryStage::Stuck) { li.here.you aria-current="step" {
                 (plan.count_guests_back()) " of " (plan.guests_that_ran().count()) " guests back "
                 small { "waits for a person" @if let Some(since) = stuck::find_start_of_wait(page) { " since " (formatting::render_time(now, since)) } }
             } }

@@ -7,7 +7,7 @@ use pitlane_model::recovery::Outage;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{capitalize_first, format_count};
 
-use super::{NextStep, OutagePage, is_queued};
+use super::{OutagePage, RecoveryStage, is_queued};
 use crate::console::forms::render_form_with_idempotency_key;
 use crate::console::marks::StatusMark;
 use crate::console::{formatting, words};
@@ -17,7 +17,7 @@ use crate::recovery::{forms, vendor};
 /// The case's page has the earlier entries.
 const LOG_LINES_SHOWN: usize = 30;
 
-pub(super) async fn render_side_cards(page: &OutagePage<'_>, step: NextStep<'_>) -> Html {
+pub(super) async fn render_side_cards(page: &OutagePage<'_>, step: RecoveryStage<'_>) -> Html {
     let web_state = page.web_state;
     let plan = page.plan;
     let customers = match plan.case.filter(|_| plan.begun) {
@@ -25,7 +25,7 @@ pub(super) async fn render_side_cards(page: &OutagePage<'_>, step: NextStep<'_>)
         None => render_begin_card(page),
     };
     html! {
-        @if let Some(proof) = plan.witnesses.iter().find(|source| source.proves).filter(|_| matches!(step, NextStep::Stuck)) {
+        @if let Some(proof) = plan.witnesses.iter().find(|source| source.proves).filter(|_| matches!(step, RecoveryStage::Stuck)) {
             (customers)
             details.fold.card { summary { "Evidence that " (plan.node) " is off" } (render_proof(page, proof)) }
         } @else { (render_evidence(page)) (customers) }

@@ -2,6 +2,7 @@
 
 use maud::{Html, html};
 use pitlane_model::api::rounds::NodeProgressState;
+use pitlane_model::assessment::NextStep;
 use pitlane_model::customers::ContactStatus;
 use pitlane_model::ids::{NodeName, PlanHash};
 use pitlane_model::message::Message;
@@ -18,6 +19,7 @@ use crate::console::marks::StatusMark;
 use crate::console::messages;
 use crate::console::roles::render_who_must_act;
 use crate::console::{formatting, words};
+use crate::rounds::round_fields::render_begin_field;
 
 fn render_banner(mark: StatusMark, title: &str, text: Html) -> Html {
     render_banner_with_forms(mark, title, text, html! {})
@@ -35,6 +37,7 @@ impl RoundFacts<'_> {
         let is_stopping = self.round.status.is_stopping();
         match (&self.view.end, &self.view.to_approve) {
             (Some(end), _) => self.ended_banner(end),
+            _ if self.step == NextStep::SetDate => self.date_banner(),
             (None, Some(hash)) if !is_stopping => self.approval_banner(hash),
             _ if let Some(headline) = &self.headline => self.halted_banner(headline),
             _ if self.view.needs_a_person => self.blocked_banner(),
@@ -53,9 +56,13 @@ impl RoundFacts<'_> {
 
     fn render_wait(&self) -> Html {
         html! {
-            @if let Some(wait) = &self.view.waits_for { p { (messages::format_sentence(wait, self.cluster(), self.now)) "." } }
+            (self.render_wait_without_remedy())
             @if let Some(remedy) = &self.view.remedy { p { small { (messages::format_advice(remedy)) } } }
         }
+    }
+
+    fn render_wait_without_remedy(&self) -> Html {
+        html! { @if let Some(wait) = &self.view.waits_for { p { (messages::format_sentence(wait, self.cluster(), self.now)) "." } } }
     }
 
     /// Such as ` on Tuesday 12 January`; empty if the rolling update has no date.
@@ -81,13 +88,21 @@ impl RoundFacts<'_> {
         }
     }
 
-    fn count_unsent_letters(&self) -> usize {
+    /// Without a date, customers get their emails when their node's work begins.
+    fn count_letters_on_approval(&self) -> usize {
+        if self.round.date.is_none() {
+            return 0;
+        }
         let rows = self.ledger.iter().flatten().flat_map(|ledger| &ledger.customers);
         rows.filter(|row| row.standing == ContactStatus::Draft).count()
     }
 
     fn count_customers_to_call(&self) -> usize {
-        self.ledger.iter().flatten().flat_map(|ledger| &ledger.customers).filter(|row| row.to_call).count()
+        let rows = self.ledger.iter().flatten().flat_map(|ledger| &ledger.customers);
+        match self.step {
+            NextStep::AwaitAnswers => self.snapshot.count_awaited_answers(self.round),
+            _ => rows.filter(|row| row.to_call).count(),
+        }
     }
 
     /// Leads to the page on which answers are recorded, or waived.
@@ -95,12 +110,13 @@ impl RoundFacts<'_> {
         let count = self.count_customers_to_call();
         html! { @if count > 0 { p {
             b { (format_count(count, "customer")) @if count == 1 { " has" } @else { " have" } " not agreed yet." }
+            @if self.step == NextStep::AwaitAnswers { " The work does not begin without that." }
             @if self.has_right(AccessRight::Approve) { " " a href=(self.form_action("customers")) { "See whom to call" } }
         } } }
     }
 
     fn approval_banner(&self, hash: &PlanHash) -> Html {
-        let letters = self.count_unsent_letters();
+        let letters = self.count_letters_on_approval();
         let nodes = format_count(self.count_nodes_with_work(), "node");
         let title = match self.round.file.work {
             _ if self.is_plan_changed() => "May pitlane go on with a changed plan?".to_owned(),
@@ -129,14 +145,45 @@ impl RoundFacts<'_> {
             0 => "Approve the rolling update".to_owned(),
             _ => format!("Approve and send {}", format_count(letters, "email")),
         };
-        let form = html! { @if self.has_right(AccessRight::Approve) {
-            (render_decision_form(&self.form_action("approve"), &self.round.facts(), html! {
-                input type="hidden" name="plan" value=(hash);
-                button.btn.main.wide { (button) } }))
-        } };
+        let form = self.render_approval_form(hash, "btn main wide", &button);
         let choices = if self.view.halted { self.list_choices() } else { Vec::new() };
         let forms = html! { (form) @if !choices.is_empty() { div.under.side { @for choice in &choices { (self.render_choice(choice, false)) } } } };
         render_banner_with_forms(StatusMark::ActionNeeded, &title, text, forms)
+    }
+
+    fn render_approval_form(&self, hash: &PlanHash, button_class: &str, label: &str) -> Html {
+        html! { @if self.has_right(AccessRight::Approve) {
+            (render_decision_form(&self.form_action("approve"), &self.round.facts(), html! {
+                input type="hidden" name="plan" value=(hash);
+                button class=(button_class) { (label) }
+            }))
+        } }
+    }
+
+    fn date_banner(&self) -> Html {
+        let stuck = self.stuck_case();
+        let nodes = format_list(self.round.nodes_needing_date());
+        let text = html! {
+            @if stuck.is_some() { (self.render_wait_without_remedy()) }
+            @else { p { "Customers must be told before the work on " (nodes) ". " b { (self.summarize_downtime()) } } }
+            (render_who_must_act(self.caller, AccessRight::Operate))
+        };
+        let forms = html! { div.under.side {
+            @if self.has_right(AccessRight::Operate) { div.card { h2 { "Choose a date" }
+                (render_decision_form(&self.form_action("reschedule"), &self.round.facts(), html! {
+                    (render_begin_field(self.now)) button.btn.main.wide { "Plan it for that date" }
+                }))
+            } }
+            @if let Some(case) = stuck { div.card { h2 { "It cannot wait" }
+                p.dim.fill { "Declare an emergency for " (case.node) " on the page of its case." }
+                a.btn.wide href={ (self.base) "/cases/" (case.id) } { "Open the case" }
+            } } @else if let Some(hash) = self.view.to_approve.as_ref().filter(|_| self.has_right(AccessRight::Approve)) { div.card {
+                h2 { "Without a date" }
+                p.dim.fill { "No email is sent now. The rolling update stops before the work on " (nodes) "." }
+                (self.render_approval_form(hash, "btn wide", "Approve it without a date"))
+            } }
+        } };
+        render_banner_with_forms(StatusMark::ActionNeeded, "The rolling update needs a date", text, forms)
     }
 
     /// The rolling update is not halted, and no node is stuck. Something else has to be done before the next node.

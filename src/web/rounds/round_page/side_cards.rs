@@ -1,6 +1,7 @@
 //! The side column of a rolling update's page: the customer emails, the journal, and the forms that steer it.
 
 use maud::{Html, html};
+use pitlane_model::assessment::NextStep;
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::Message;
 use pitlane_model::roles::AccessRight;
@@ -77,7 +78,7 @@ impl RoundFacts<'_> {
         let about_new_date = format!("An approval stays valid, unless it takes two people.{letters}");
         let skips_date = round.schedule.is_some() && !round.has_begun();
         html! {
-            @if is_idle {
+            @if is_idle && self.step != NextStep::SetDate {
                 @let summary = if round.date.is_some() && !round.has_begun() { "Not on this date?" } else { "At a later date?" };
                 (fold("reschedule", summary, &about_new_date, html! { (revision) (render_begin_field(self.now)) }, "Plan it for that date"))
             }

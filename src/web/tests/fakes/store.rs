@@ -127,6 +127,7 @@ pub(super) fn handed_over_case() -> Case {
         since: time_after_noon(0),
         round: 1,
         ticket: None,
+        has_repair_failed: false,
         mentioned_faults: Default::default(),
         why: Default::default(),
     };

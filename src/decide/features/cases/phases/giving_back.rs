@@ -196,7 +196,11 @@ fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase
     if all_held {
         return Ok(return_to_technician(context, &why));
     }
-    prepare_new_drain(context, &why).map(Some)
+    let phase = prepare_new_drain(context, &why)?;
+    if let Some(order) = &mut context.case.owed.work_order {
+        order.has_repair_failed = true;
+    }
+    Ok(Some(phase))
 }
 
 /// Returns the phase in which a node is judged again after some of its guests have come back. The work order is

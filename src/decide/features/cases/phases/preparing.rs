@@ -12,6 +12,7 @@ use pitlane_model::proof::DrainClearance;
 use pitlane_model::rules::{AutomationMode, Policy};
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::CustomerWait;
 use pitlane_model::wait::{
     AccessWait, AlarmWait, AlarmingNodes, ApprovalWait, BudgetWait, CheckWait, ReadingSource, Wait,
 };
@@ -103,6 +104,10 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     journal_new_plan(context, &plan);
     if context.view.rules.effective_mode(policy) == AutomationMode::Observe {
         return Err(ApprovalWait::ObserveOnly.into());
+    }
+    // An approval would begin nothing, so the date is asked for first.
+    if let Err(wait @ Wait::Customer(CustomerWait::WorkNotAnnounced { .. })) = check_customer_consent(context, &plan) {
+        return Err(wait);
     }
     if !may_start_without_approval(context, policy) || needs_consent(&plan, policy) {
         ensure_fully_approved(context, approval.as_ref(), &plan)?;

@@ -239,6 +239,9 @@ fn handle_withdrawn_claim(context: &mut CaseContext) -> Option<Phase> {
     let handover = handover.clone();
     let cancelled = cancelled.clone();
     context.record_event(RepairEvent::WorkResumed);
+    if let Some(order) = &mut context.case.owed.work_order {
+        order.has_repair_failed = false;
+    }
     Some(context.handed_over_phase(handover, cancelled))
 }
 
@@ -379,6 +382,7 @@ pub(crate) fn return_to_technician(context: &mut CaseContext, reason: &str) -> O
     }
     if let Some(order) = &mut context.case.owed.work_order {
         order.record_reopening(reason);
+        order.has_repair_failed = true;
     }
     if let Some(work) = &mut context.case.work {
         work.result.failure = Some(reason.to_owned());

@@ -17,6 +17,9 @@ impl InstructionBuilder<'_> {
             return vec![advice];
         } else if !outage.is_cause_present() {
             return vec![RecoveryInstruction::new("The plan has stopped. Paste nothing from an older copy of it.", [])];
+        } else if outage.is_node_starting(self.facts.view.now) {
+            let text = format!("{node} is starting. Recover no guest until it has joined the cluster.");
+            return vec![RecoveryInstruction::new(text, [])];
         }
 
         let mut all = Vec::new();

@@ -6,6 +6,7 @@ use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::message::{Message, message};
 use pitlane_model::observed::PowerState;
 use pitlane_model::on_off::OnOff;
+use pitlane_model::recovery::RestoreProgress;
 use pitlane_model::recovery::{GuestRecoveryInfo, Outage, OutageResponse, RecoveryRequest, RestoreResult, RestoreTest};
 use pitlane_model::revision::LastDecision;
 use pitlane_model::rules::MANUAL_POLICY;
@@ -13,7 +14,6 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::recovery::RestoreProgress;
 
 use super::OutageTracker;
 use super::chosen_backup::record_backup_choice;
@@ -35,9 +35,9 @@ use crate::features::recovery::notices::record_outage_event;
 use crate::features::recovery::plan::RecoveryFacts;
 use crate::features::recovery::power::{PowerRequest, accept_power_request};
 use crate::features::recovery::restore_tests::{check_test_request, find_manually_tested_backup};
+use crate::rules::capacity::last_listed_guest;
 use crate::rules::node_off::{ensure_node_is_silent, verified_power_state_or_reason};
 use crate::view::{DecisionView, LastReading};
-use crate::rules::capacity::last_listed_guest;
 
 /// A guest that stopped within this time before the outage may have stopped because of the fault.
 const FAULT_STOP_WINDOW: Period = Period::mins(30);
@@ -203,7 +203,7 @@ fn open_or_strand_case<'t, 'a>(
             .rules
             .find_policy(&MANUAL_POLICY.into())
             .ok_or("there is no policy manual; put policies/manual.yaml back")?;
-        let origin = CaseOrigin::Person { by: operator.clone(), reason: outage.describe_cause(), yes: false };
+        let origin = CaseOrigin::Person { by: operator.clone(), reason: outage.describe_failure(), yes: false };
         contexts.push(CaseContext::new(
             view,
             Case::new(CaseId(*next_case_id), outage.node.clone(), policy.name.clone(), origin, stranded, view.now),

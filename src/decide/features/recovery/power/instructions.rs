@@ -24,7 +24,8 @@ pub(crate) fn add_power_control(mut plan: RecoveryPlan, facts: &RecoveryFacts) -
     let mut first = Vec::from_iter(order_instruction(&control));
     if !outage.has_running_power_order() {
         let may_guests_hang = !plan.offline && plan.begun && outage.guests_still_down().next().is_some();
-        let may_run_guests = plan.offline && may_run_taken_guests(&outage.node, facts.view);
+        let is_starting = outage.is_node_starting(facts.view.now);
+        let may_run_guests = plan.offline && !is_starting && may_run_taken_guests(&outage.node, facts.view);
         first.extend(
             (place.is_some() || may_guests_hang || may_run_guests).then(|| power_off_instruction(outage, &control.off)),
         );
@@ -50,6 +51,8 @@ fn build_power_control(outage: &Outage, facts: &RecoveryFacts) -> PowerControl {
         conditions.ensure_no_order_is_running().and_then(|()| conditions.ensure_allowed(to, may_stop.as_ref())).err()
     };
 
+    let is_outcome_of_interest = outage.is_cause_present() && !outage.response.is_closed();
+
     PowerControl {
         state: verified_power_state_or_reason(&outage.node, facts.view).for_display(),
         off: PowerOffer {
@@ -62,7 +65,7 @@ fn build_power_control(outage: &Outage, facts: &RecoveryFacts) -> PowerControl {
             guests: conditions.guests_started_at_boot(),
             even_if_online: false,
         },
-        order: outage.power_order.clone(),
+        order: outage.power_order.clone().filter(|order| !order.has_ended() || is_outcome_of_interest),
     }
 }
 

@@ -41,6 +41,7 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
             why: String::new(),
             warning: None,
             warned: 0,
+            has_repair_failed: false,
             mentioned_faults: context.case.faults.clone(),
         });
         context.case.conversation.link.get_or_insert(SheetLink { renewals: 0, since: context.view.now });
@@ -252,6 +253,7 @@ mod tests {
             why: String::new(),
             warning: None,
             warned: 0,
+            has_repair_failed: false,
             mentioned_faults: case.faults.clone(),
         });
         let done = || StepAttempt { tries: 1, at, outcome: StepOutcome::Done { ticket: None } };
