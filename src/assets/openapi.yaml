@@ -410,6 +410,7 @@ paths:
                   result: {type: string, enum: [passed, skipped, waiting, failed]}
                   text: {type: string}
                   not_checked: {type: boolean, description: The link is skipped because pitlane cannot read it}
+                  would_wait: {type: boolean, description: "The link has passed, but a repair could not begin today. Omitted if false."}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/reload:
     post:

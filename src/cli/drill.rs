@@ -90,7 +90,7 @@ fn has_failed(result: &DrillResult) -> bool {
 fn format_line(name: &str, result: &DrillResult) -> Option<String> {
     let (word, text) = match result {
         DrillResult::Skipped(_) => return None,
-        DrillResult::Passed(text) => ("passed", text),
+        DrillResult::Passed(text) | DrillResult::WouldWait(text) => ("passed", text),
         DrillResult::NotChecked(text) => ("not checked", text),
         DrillResult::Waiting(text) | DrillResult::Failed(text) => ("FAILED", text),
     };
@@ -98,7 +98,7 @@ fn format_line(name: &str, result: &DrillResult) -> Option<String> {
 }
 
 fn link_to_json(name: &str, result: &DrillResult) -> Value {
-    let DrillAnswer { result, text, not_checked } = result.clone().into();
+    let DrillAnswer { result, text, not_checked, .. } = result.clone().into();
     json!({"link": name, "result": result, "text": text, "not_checked": not_checked})
 }
 
@@ -110,13 +110,16 @@ fn format_last_line(results: &[(DrillLink, &str, DrillResult)]) -> String {
     }
 
     let unchecked = results.iter().filter(|(.., result)| matches!(result, DrillResult::NotChecked(_)));
-    let gaps: Vec<String> = unchecked
+    let mut gaps: Vec<String> = unchecked
         .map(|(link, name, _)| match link {
             DrillLink::Sensor => "the sensor was not tested".to_owned(),
             DrillLink::Rules => "the hardware rules were not checked".to_owned(),
             _ => format!("the link {name} was not checked"),
         })
         .collect();
+    if results.iter().any(|(.., result)| matches!(result, DrillResult::WouldWait(_))) {
+        gaps.push("a repair could not begin today".to_owned());
+    }
     if gaps.is_empty() {
         return "The drill has passed.\n".to_owned();
     }

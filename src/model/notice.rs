@@ -80,7 +80,7 @@ pub struct Notice {
     pub urgency: NoticeUrgency,
     /// A single line that begins with the node's name.
     pub title: String,
-    /// The situation, what pitlane is doing, and what the reader should do.
+    /// The title, what the reader should do, the facts, and what pitlane is doing. Each is a paragraph.
     pub body: String,
     pub node: Option<NodeName>,
     pub case: Option<CaseId>,

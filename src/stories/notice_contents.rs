@@ -4,7 +4,7 @@
 use pitlane_model::notice::Notice;
 
 /// # Panics
-/// The notice links to the wrong page, or does not say what it is about.
+/// The notice links to the wrong page, or does not say what to do and what it is about.
 pub(crate) fn assert_linked_and_explained(notice: &Notice) {
     let id = notice.id.0.as_str();
     let link = notice.link(Some("")).unwrap_or_default();
@@ -27,7 +27,17 @@ pub(crate) fn assert_linked_and_explained(notice: &Notice) {
     };
     assert_eq!(link, expected, "the link of {id}");
 
-    let mut labels = vec!["What pitlane does", "What to do"];
+    let is_hash = |word: &str| word.len() == 12 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let after_plan = notice.title.split("plan ").skip(1);
+    assert!(
+        !after_plan.filter_map(|rest| rest.get(..12)).any(is_hash),
+        "{id} has a hash in its title: {}",
+        notice.title
+    );
+    let start = format!("{}\n\nWhat to do: ", notice.title);
+    assert!(notice.body.starts_with(&start), "{id} does not begin with what to do:\n{}", notice.body);
+
+    let mut labels = Vec::new();
     if notice.case.is_some() || parts[0] == "round" {
         labels.push("Reason");
     }

@@ -110,7 +110,7 @@ async fn every_channel_links_to_the_case_and_everybody_reads_the_same_pause() {
         site.wait_until(&url, EVENT_TIMEOUT, async || open_page(&url, &cookie).await, Option::is_some).await;
     }
 
-    run(&["approve", "1", "--plan", text_between(&notice, "approve plan ", "?")]).await;
+    run(&["approve", "1", "--plan", &text_between(&notice, "--plan ", "\n")[..12]]).await;
     // The second relay is used at once, although `give_way_after` is five minutes.
     let (mail, letter) = wait_for_mail(&site, &relay, "it@xn--bcker-gra.example").await;
     assert_eq!(text_between(&letter, "for about ", " each"), pause);

@@ -87,7 +87,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
 fn unknown_while_awaiting_first_read<T>(elapsed: Duration) -> Seen<T> {
     let span = Period::secs(elapsed.as_secs());
     if elapsed < FIRST_RESULT_WAIT {
-        return PortError::NotYet(format!("its first answer has taken {span} so far")).into();
+        return PortError::NotYet("its first answer has not come yet".to_owned()).into();
     }
     PortError::TooSlow(format!("the BMC has been read for {span} and is not done")).into()
 }

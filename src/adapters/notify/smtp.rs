@@ -36,12 +36,14 @@ impl MailChannel {
         let key = format!("{cluster}\n{}\n{}", notice.at, notice.id);
         let thread = notice.case.map(|case| format!("{cluster}\ncase-{case}/notices"));
         let sender = format!("pitlane {cluster}").trim_end().to_owned();
+        let whole_subject = format!("[{sender}] {}", notice.title);
+        let subject = shorten_line(&whole_subject, SHORT_SUBJECT_MAX);
         let mail = OutgoingMail {
             key: &key,
             thread: thread.as_deref(),
             sender: &sender,
-            subject: &shorten_line(&format!("[{sender}] {}", notice.title), SHORT_SUBJECT_MAX),
-            body: &render_mail_body(notice, pages_url.as_deref()),
+            subject: &subject,
+            body: &render_mail_body(notice, subject != whole_subject, pages_url.as_deref()),
             at: notice.at,
             important: notice.urgency == NoticeUrgency::Page,
             is_marked_automatic: true,
@@ -50,12 +52,14 @@ impl MailChannel {
     }
 }
 
-/// Puts the whole title first, because the subject may be cut. The link follows, where a phone shows it without
-/// scrolling.
-fn render_mail_body(notice: &Notice, pages_url: Option<&str>) -> String {
+/// The link follows what to do, where a phone shows it without scrolling. The title is repeated only if the subject
+/// is cut.
+fn render_mail_body(notice: &Notice, is_subject_cut: bool, pages_url: Option<&str>) -> String {
     let rest = notice.body.strip_prefix(&format!("{}\n\n", notice.title)).unwrap_or(&notice.body);
+    let (action, reasons) = rest.split_once("\n\n").unwrap_or((rest.trim_end(), ""));
+    let title = if is_subject_cut { format!("{}\n\n", notice.title) } else { String::new() };
     let link = notice.link(pages_url).map(|link| format!("{link}\n")).unwrap_or_default();
-    format!("{}\n{link}\n{rest}", notice.title)
+    format!("{title}{action}\n{link}\n{reasons}")
 }
 
 #[async_trait]

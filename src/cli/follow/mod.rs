@@ -129,7 +129,7 @@ impl<'a> CaseFollower<'a> {
     async fn poll_case(&mut self, needs_caller: impl Fn(&Case) -> bool) -> Result<Option<CaseView>, CliError> {
         let mut seen_at = Instant::now();
         let mut reported: Option<String> = None;
-        let display = ProgressDisplay::new(self.printer);
+        let display = ProgressDisplay::new(self.printer, self.client.has_service());
         let deadline = self.deadline;
         loop {
             match deadline.run_before_deadline(self.read_case()).await {

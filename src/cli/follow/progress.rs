@@ -27,17 +27,18 @@ const PLAIN_TEMPLATE: &str = "{prefix}\n{msg}";
 pub(crate) struct ProgressDisplay {
     bar: Option<ProgressBar>,
     printer: Printer,
+    has_service: bool,
     /// The end of the soak that was last announced.
     announced_soak: Cell<Option<Time>>,
 }
 
 impl ProgressDisplay {
-    pub(crate) fn new(printer: Printer) -> Self {
+    pub(crate) fn new(printer: Printer, has_service: bool) -> Self {
         let shown = !printer.json && std::io::stderr().is_terminal();
         let bar = shown.then(|| ProgressBar::new(0).with_style(bar_style(PLAIN_TEMPLATE)));
         // The bar is hidden if the terminal cannot move its cursor. Do not use it then, because lines printed through a
         // hidden bar are lost.
-        Self { bar: bar.filter(|bar| !bar.is_hidden()), printer, announced_soak: Cell::default() }
+        Self { bar: bar.filter(|bar| !bar.is_hidden()), printer, has_service, announced_soak: Cell::default() }
     }
 
     fn print_entry(&self, line: &JournalLine) {
@@ -61,7 +62,7 @@ impl ProgressDisplay {
     fn announce_soak(&self, view: &CaseView) {
         let Some(Wait::Repair(RepairWait::Soaking { until })) = &view.case.wait else { return };
         if self.printer.is_interactive() && self.announced_soak.replace(Some(*until)) != Some(*until) {
-            self.print_hint(describe_soak(&view.case).unwrap_or_default());
+            self.print_hint(describe_soak(&view.case, self.has_service).unwrap_or_default());
         }
     }
 

@@ -20,13 +20,11 @@ pub(crate) fn format_progress_line(line: &JournalLine) -> Option<Message> {
 }
 
 /// `None` unless the case is in its soak.
-pub(crate) fn describe_soak(case: &Case) -> Option<Message> {
+pub(crate) fn describe_soak(case: &Case, has_service: bool) -> Option<Message> {
     let Some(Wait::Repair(RepairWait::Soaking { until })) = &case.wait else { return None };
     let until = until.to_zoned_datetime(TimeZone::system()).strftime("%H:%M").to_string();
-    Some(message!(
-        "{} is healthy, and must stay so until {until}. Without the service, Ctrl-C restarts this wait.",
-        case.node
-    ))
+    let caveat = if has_service { "" } else { " Without the service, Ctrl-C restarts this wait." };
+    Some(message!("{} is healthy, and must stay so until {until}.{caveat}", case.node))
 }
 
 /// The question has shown the plan, a wait is shown with its remedy, and the last lines give the result.

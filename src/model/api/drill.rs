@@ -47,6 +47,8 @@ pub struct DrillRequest {
 #[serde(from = "DrillAnswer", into = "DrillAnswer")]
 pub enum DrillResult {
     Passed(String),
+    /// The link works, but a repair could not begin today.
+    WouldWait(String),
     /// The site does not have this link.
     Skipped(String),
     /// The site has this link, and pitlane cannot read it.
@@ -56,13 +58,15 @@ pub enum DrillResult {
     Failed(String),
 }
 
-/// A result in JSON. Scripts know four results, so a link that is not checked is a skipped one with a flag.
+/// A result in JSON. Scripts know four results, so the other two are flags.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DrillAnswer {
     pub result: DrillOutcome,
     pub text: String,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub not_checked: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub would_wait: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,19 +81,21 @@ pub enum DrillOutcome {
 impl From<DrillResult> for DrillAnswer {
     fn from(result: DrillResult) -> Self {
         let not_checked = matches!(result, DrillResult::NotChecked(_));
+        let would_wait = matches!(result, DrillResult::WouldWait(_));
         let (result, text) = match result {
-            DrillResult::Passed(text) => (DrillOutcome::Passed, text),
+            DrillResult::Passed(text) | DrillResult::WouldWait(text) => (DrillOutcome::Passed, text),
             DrillResult::Skipped(text) | DrillResult::NotChecked(text) => (DrillOutcome::Skipped, text),
             DrillResult::Waiting(text) => (DrillOutcome::Waiting, text),
             DrillResult::Failed(text) => (DrillOutcome::Failed, text),
         };
-        Self { result, text, not_checked }
+        Self { result, text, not_checked, would_wait }
     }
 }
 
 impl From<DrillAnswer> for DrillResult {
-    fn from(DrillAnswer { result, text, not_checked }: DrillAnswer) -> Self {
+    fn from(DrillAnswer { result, text, not_checked, would_wait }: DrillAnswer) -> Self {
         match result {
+            DrillOutcome::Passed if would_wait => Self::WouldWait(text),
             DrillOutcome::Passed => Self::Passed(text),
             DrillOutcome::Skipped if not_checked => Self::NotChecked(text),
             DrillOutcome::Skipped => Self::Skipped(text),

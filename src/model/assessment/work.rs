@@ -10,6 +10,16 @@ impl Case {
         matches!(self.phase, Phase::HandedOver { claim: None, cancelled: None, .. }).then_some(&order.why)
     }
 
+    /// Whether the case was opened for its node's failure, and has no other work.
+    pub fn is_only_for_failure(&self) -> bool {
+        matches!(self.phase, Phase::Preparing { .. })
+            && self.owed.work_order.is_some()
+            && self.owed.is_settled_except_work_order()
+            && self.faults.is_empty()
+            && self.work.is_none()
+            && self.schedule.is_empty()
+    }
+
     /// A headline such as `pve2 waits for its date`, for a case that has not begun.
     pub fn describe_waiting(&self) -> String {
         let node = &self.node;

@@ -28,7 +28,24 @@ pub struct FaultKey {
     pub component: String,
 }
 
+/// The noun for a class of the shipped policies, such as `power supply` for `psu`. Any other class is its own noun.
+pub fn noun_of_class(class: &str) -> &str {
+    match class {
+        "psu" => "power supply",
+        "nic" => "network port",
+        "ecc" | "ecc-correctable" => "memory",
+        "storage-controller" => "storage controller",
+        "bmc" => "BMC",
+        other => other,
+    }
+}
+
 impl FaultKey {
+    /// `power supply PS2`
+    pub fn name_part(&self) -> String {
+        join_into_one_line(&format!("{} {}", noun_of_class(&self.class), self.component)).trim_end().to_owned()
+    }
+
     /// `disk sdb (bay 2, serial S1) of pve2`
     pub fn describe_with_place(&self, place: &PartPlace) -> String {
         Self { component: place.describe_part(&self.component), ..self.clone() }.to_string()

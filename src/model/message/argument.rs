@@ -96,7 +96,7 @@ pub fn name_guests(ids: &[GuestId]) -> Message {
     match ids {
         [] => Message::from("guests none"),
         [only] => Message::from("guest ") + only,
-        [first @ .., last] if ids.len() <= LISTED_MAX => {
+        [first @ .., last] if first.len() <= LISTED_MAX => {
             Message::from("guests ") + first.iter().join_messages(", ") + " and " + last
         }
         _ => {

@@ -8,7 +8,7 @@ use crate::ids::{GuestId, OsdId};
 /// The most items that a list in a sentence names.
 pub(crate) const LISTED_MAX: usize = 8;
 
-/// Formats `101, 102 and 103`. Items after the eighth are only counted.
+/// Formats `101, 102 and 103`. Of ten or more items, those after the eighth are only counted.
 pub fn format_list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
     format_start_of_list(items, 0)
 }
@@ -16,9 +16,13 @@ pub fn format_list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> Strin
 /// Like [`format_list`], for a list that has `omitted` further items.
 pub(crate) fn format_start_of_list<T: fmt::Display>(items: impl IntoIterator<Item = T>, omitted: usize) -> String {
     let mut items = items.into_iter().fuse();
-    let named: Vec<String> = items.by_ref().take(LISTED_MAX).map(|item| item.to_string()).collect();
-    let more = items.count().saturating_add(omitted);
-    if more > 0 { format!("{} and {more} more", named.join(", ")) } else { join_all_names(&named) }
+    let named: Vec<String> = items.by_ref().take(LISTED_MAX + 1).map(|item| item.to_string()).collect();
+    let unnamed = items.count().saturating_add(omitted);
+    if unnamed == 0 {
+        return join_all_names(&named);
+    }
+    let (shown, hidden) = named.split_at(named.len().min(LISTED_MAX));
+    format!("{} and {} more", shown.join(", "), unnamed.saturating_add(hidden.len()))
 }
 
 fn join_all_names(names: &[String]) -> String {

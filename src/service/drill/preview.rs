@@ -37,6 +37,7 @@ impl Drill {
 
         let snapshot = self.leadership.subscribe_snapshot().borrow().clone();
         let mode = rules.effective_mode(policy);
+        let mut to_result: fn(String) -> DrillResult = DrillResult::Passed;
         let response = match policy.respond.action {
             _ if mode == AutomationMode::Observe => "only log the fault, because the mode is observe".to_owned(),
             FaultResponse::Record => "only record the fault".to_owned(),
@@ -49,6 +50,9 @@ impl Drill {
                 let reconciler = self.leadership.reconciler_for_queries();
                 let (observed, _) = reconciler.observe_and_assess_node(node, &BTreeSet::new(), &snapshot.state).await?;
                 let (judged, needs_approval) = preview_drain_by_policy(node, policy, &snapshot.state, &observed, rules);
+                if !judged.verdict.is_clear() || judged.plan.is_none() {
+                    to_result = DrillResult::WouldWait;
+                }
                 describe_drain(policy, needs_approval, &judged)
             }
         };
@@ -56,7 +60,7 @@ impl Drill {
         let is_paused = snapshot.state.paused.is_some() || snapshot.observed.kill_file;
         let pause = if is_paused { ". No work starts until the pause is ended" } else { "" };
         let delay = policy.confirm.steady_for;
-        Ok(DrillResult::Passed(format!("after {delay}, the policy {} would {response}{pause}", policy.name)))
+        Ok(to_result(format!("after {delay}, the policy {} would {response}{pause}", policy.name)))
     }
 
     /// Stands in for the alert of a real fan, where pitlane cannot see what that would be.

@@ -9,7 +9,7 @@ use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::assessment::{ConcernKind, NextStep};
 use pitlane_model::case::Phase;
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::ids::CaseId;
 use pitlane_model::journal::{JournalEvent, RepairEvent};
 use pitlane_model::node_state::OperatorNeed;
 use pitlane_model::on_off::OnOff;
@@ -26,6 +26,9 @@ use super::site::Site;
 
 /// A date that is typed lies so far ahead that every customer can be told in time.
 const DATE_AHEAD: Duration = Duration::from_secs(30 * 24 * 3600);
+
+/// A longer list of guests is cut.
+const NAMED_GUESTS_MIN: usize = 4;
 
 struct Comparison<'a> {
     site: &'a Site,
@@ -177,13 +180,13 @@ impl Comparison<'_> {
     async fn compare_closed_case(&mut self, id: CaseId) -> Result<(), String> {
         let view: CaseView = self.site.read_json(&format!("/api/v1/cases/{id}")).await?;
         let banners = self.open(&format!("/cases/{id}")).await?;
-        let left_away: Vec<NodeName> = {
+        let left_away: Vec<&str> = {
             let cluster = self.site.cluster.lock_cluster();
             let debts = view.case.owed.guests.iter().filter(|(_, debt)| matches!(debt.at, GuestLocation::Stays { .. }));
-            let places = debts.filter_map(|(id, debt)| Some((&cluster.guests.get(id)?.node, &debt.home)));
-            places.filter(|(node, home)| node != home).map(|(node, _)| node.clone()).collect()
+            let away = debts.filter(|(id, debt)| cluster.guests.get(id).is_some_and(|guest| guest.node != debt.home));
+            away.map(|(_, debt)| debt.name.as_str()).take(NAMED_GUESTS_MIN).collect()
         };
-        let is_told = |node: &NodeName| banners.iter().any(|banner| banner.text.contains(&format!(" on {node}")));
+        let is_told = |name: &&str| banners.iter().any(|banner| banner.text.contains(name));
         self.require(left_away.iter().all(is_told), "a closed case hides guests that stayed away", &banners);
         Ok(())
     }

@@ -12,8 +12,10 @@ use pitlane_model::api::cluster_stop::StopPreview;
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::cluster_stop::StopOptions;
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::roles::Role;
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::Rules;
@@ -39,6 +41,7 @@ pub(super) struct Moment<'a> {
     store: &'a StoryStore,
     rules: &'a Rules,
     customers: &'a MockCustomers,
+    crashes: &'a CrashInjector,
     kill_file: Option<&'a std::path::PathBuf>,
     snapshot: Arc<TurnSnapshot>,
 }
@@ -53,15 +56,19 @@ pub(super) struct Site {
 
 impl<'a> Moment<'a> {
     pub(super) fn of(runner: &'a StoryRunner, snapshot: Arc<TurnSnapshot>) -> Self {
-        let StoryRunner { ports, store, rules, customers, kill_file, .. } = runner;
-        Self { ports, store, rules, customers, kill_file: kill_file.as_ref(), snapshot }
+        let StoryRunner { ports, store, rules, customers, crashes, kill_file, .. } = runner;
+        Self { ports, store, rules, customers, crashes, kill_file: kill_file.as_ref(), snapshot }
     }
 
     /// `None` unless the story's store is in memory.
     pub(super) fn open_site(&self) -> Option<Site> {
         let cluster = SimulatedPorts::new(self.ports.lock_cluster().clone());
+        // The story knows nothing of what is approved or resumed here.
+        cluster.lock_cluster().safety.permissions = None;
+        cluster.lock_cluster().kill_switch = false;
         let store = self.store.copy_if_in_memory(&cluster)?;
         let crashes = CrashInjector::never_crashing();
+        crashes.opened_tickets.lock_ignoring_poison().clone_from(&self.crashes.opened_tickets.lock_ignoring_poison());
         let ports = build_ports(&cluster, &store, &crashes, self.rules, &Arc::default(), self.customers);
         let ports = Ports { kill_files: self.kill_file.into_iter().cloned().collect(), ..ports };
         let clock = Arc::clone(&ports.clock);
@@ -131,8 +138,15 @@ impl Site {
         let _ = self.reconciler.run_turn().await;
     }
 
+    /// Somebody who counts as a second person. Accounts of different kinds may belong to the same one.
+    fn name_colleague(&self) -> &'static str {
+        let is_from_proxmox =
+            |case: &Case| matches!(&case.origin, CaseOrigin::Person { by, .. } if by.as_str().starts_with("proxmox:"));
+        if self.snapshot().state.cases.iter().any(is_from_proxmox) { "proxmox:colleague@pve" } else { "colleague" }
+    }
+
     async fn send(&self, request: request::Builder, body: String) -> Response<Body> {
-        let operator = KnownClient { name: "colleague".to_owned(), role: Role::Operate };
+        let operator = KnownClient { name: self.name_colleague().to_owned(), role: Role::Operate };
         let request = request.header("sec-fetch-site", "same-origin").extension(operator).body(Body::from(body));
         let Ok(response) = self.router.clone().oneshot(request.expect("a valid request")).await;
         response

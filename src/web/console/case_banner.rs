@@ -8,6 +8,7 @@ use pitlane_model::node_state::NodeSituation;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
 use pitlane_model::roles::AccessRight;
+use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
@@ -182,11 +183,11 @@ impl CaseBanner<'_> {
         let case = &self.view.case;
         let Phase::Closed { ending, at, .. } = &case.phase else { return html! {} };
         let (mark, title) = case_ending_mark_and_label(ending);
-        let cluster = self.snapshot.observed.pve.first.last_value();
-        let stayed = case.owed.guests.iter().filter_map(|(id, debt)| match &debt.at {
+        let stayed = case.owed.guests.values().filter_map(|debt| match &debt.at {
             GuestLocation::Stays { node: Some(node), .. } if *node != debt.home => {
-                Some(format!("{} on {node}", words::guest_display_name(*id, cluster)))
+                Some(format!("{} on {node}", sanitize_name(&debt.name)))
             }
+            GuestLocation::Stays { node: None, .. } => Some(sanitize_name(&debt.name).to_string()),
             _ => None,
         });
         let stayed: Vec<String> = stayed.collect();

@@ -232,8 +232,10 @@ impl OverviewFacts<'_> {
         let now = self.now;
         let time_limit =
             self.snapshot.display.time_boxes.get(&case.id).filter(|limit| limit.ends > now && !limit.is_suspended());
+        // The reason of a recovery's case is the node's failure, which may be over.
+        let is_recovery = self.snapshot.state.outages.iter().any(|outage| outage.case == Some(case.id));
         let text = html! { p {
-            (words::to_sentence(&words::describe_case_reason(case), 200)) ". "
+            @if !is_recovery { (words::to_sentence(&words::describe_case_reason(case), 200)) ". " }
             (lane::case_phase_label(case, case.phase.name())) " since " (formatting::render_time_and_age(now, case.phase.since())) ". "
             (self.render_detail(concern))
             @if case.belongs_to_round() {

@@ -7,6 +7,7 @@ use pitlane_model::api::views::{JournalLine, OwedView};
 use pitlane_model::case::parts::CaseHardware;
 use pitlane_model::case::{Case, CaseOrigin, Worker};
 use pitlane_model::fault::FaultKey;
+use pitlane_model::fault::noun_of_class;
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent, PersonEvent, RepairEvent};
 use pitlane_model::observed::ClusterSnapshot;
@@ -24,7 +25,7 @@ use super::{formatting, messages};
 /// The most characters of an operator's reason in a list.
 const REASON_MAX: usize = 160;
 /// The classes of the shipped policies that are nouns with a plural in `s`.
-const COUNTABLE_CLASSES: [&str; 5] = ["disk", "fan", "nic", "psu", "storage-controller"];
+const COUNTABLE_CLASSES: [&str; 4] = ["disk", "fan", "nic", "storage-controller"];
 
 /// The faulty parts, such as `fans FAN3 and FAN4`, or the reason that an operator gave.
 pub(crate) fn describe_case_reason(case: &Case) -> String {
@@ -44,9 +45,10 @@ fn describe_faulty_parts<'a>(faults: impl Iterator<Item = &'a FaultKey>, hardwar
         parts_by_class.entry(fault.class.as_str()).or_default().extend(part);
     }
     let describe = |(class, parts): (&str, Vec<String>)| match parts.len() {
-        0 => class.to_owned(),
-        2.. if COUNTABLE_CLASSES.contains(&class) => format!("{class}s {}", format_list(parts)),
-        _ => format!("{class} {}", format_list(parts)),
+        0 => noun_of_class(class).to_owned(),
+        2.. if class == "psu" => format!("power supplies {}", format_list(parts)),
+        2.. if COUNTABLE_CLASSES.contains(&class) => format!("{}s {}", noun_of_class(class), format_list(parts)),
+        _ => format!("{} {}", noun_of_class(class), format_list(parts)),
     };
     join_into_one_line(&parts_by_class.into_iter().map(describe).collect::<Vec<_>>().join("; "))
 }

@@ -8,6 +8,7 @@ use pitlane_model::api::recovery::{
     GuestRestoreView, RecoveryAction, RecoveryInstruction, RecoveryPlan, RestoreTestPlan,
 };
 use pitlane_model::ids::{GuestId, NodeName, PlanHash};
+use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{Outage, RecoveryRequest, power_state_name};
 use pitlane_model::request::RequestKind;
@@ -37,6 +38,7 @@ pub(crate) struct RecoveryForms<'a> {
     /// They must be read before the plan, so that no form vouches for a change that its page does not show.
     pub outages: &'a [Outage],
     pub blind_since: Option<Time>,
+    pub cluster: Option<&'a ClusterSnapshot>,
 }
 
 impl RecoveryForms<'_> {
@@ -51,6 +53,17 @@ impl RecoveryForms<'_> {
     /// For `begin` and `close`.
     pub(crate) fn render_outage_form(&self, name: &str, fields: Html) -> Html {
         self.render_form(name, &Outage::facts_of_node(self.node, self.outages), fields)
+    }
+
+    fn is_on_offline_node(&self, guest: GuestId) -> bool {
+        self.cluster
+            .is_some_and(|cluster| cluster.guests.get(&guest).is_some_and(|listed| !cluster.is_online(&listed.node)))
+    }
+
+    /// A guest that has failed again has lines in two outages, and the job may be that of the other one.
+    fn has_job_in_other_outage(&self, guest: GuestId) -> bool {
+        let others = self.outages.iter().filter(|outage| &outage.node != self.node);
+        others.filter_map(|outage| outage.find_restore(guest)).any(|restore| restore.execution.run.is_some())
     }
 
     pub(super) fn render_guest_form(&self, name: &str, guest: GuestId, fields: Html) -> Html {
@@ -231,11 +244,14 @@ pub(crate) fn render_confirm_power_off_form(forms: &RecoveryForms<'_>) -> Html {
 }
 
 pub(crate) fn render_guest_restore_outcome_form(forms: &RecoveryForms<'_>, restore: &GuestRestoreView) -> Html {
+    if forms.has_job_in_other_outage(restore.guest) {
+        return html! {};
+    }
     let has_copy = restore.way_back.as_ref().is_some_and(|way| way.attempt_id().is_some());
     let fields = html! {
         label { "Why, if it failed or is skipped" textarea name="text" rows="1" maxlength="400" {} }
         div.row {
-            button.btn { "It is back" }
+            @if !forms.is_on_offline_node(restore.guest) { button.btn { "It is back" } }
             @if has_copy { button.btn formaction={ (forms.path) "/failed" } { "This copy failed" } }
             button.btn formaction={ (forms.path) "/skip" } { "Skip it" }
         }

@@ -64,6 +64,7 @@ pub(crate) async fn show_restore_plan(
         node: &node,
         outages: &last_turn.state.outages,
         blind_since: last_turn.observed.blind_since,
+        cluster: last_turn.observed.pve.first.last_value(),
     };
     if let (Some(approval), None) = (&plan.approval, &query.format) {
         return Ok(render_outage_page(&web_state, &caller, plan, approval, all_forms, request_result).await);

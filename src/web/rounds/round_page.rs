@@ -25,6 +25,7 @@ use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::report::RoundReport;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::rounds::{NodeSlot, Round, RoundNode, RoundPlanState};
+use pitlane_model::rules::AutomationMode;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Period, Time};
 use pitlane_model::turn_snapshot::TurnSnapshot;
@@ -53,6 +54,8 @@ struct RoundFacts<'a> {
     round: &'a Round,
     view: RoundView,
     step: NextStep,
+    /// Nothing can be approved in the mode `observe`.
+    only_observes: bool,
     /// Why the rolling update stands still, if it does.
     headline: Option<Message>,
     snapshot: Arc<TurnSnapshot>,
@@ -124,6 +127,7 @@ impl<'a> RoundFacts<'a> {
             caller,
             round,
             view: api::build_round_view(web_state, round),
+            only_observes: web_state.rules.mode == AutomationMode::Observe,
             step: snapshot.next_step_of_round(round),
             headline: round.halt_headline(&snapshot.state.cases),
             calendar: web_state.rules.rounds.calendar_for(&round.file).ok().flatten(),

@@ -16,6 +16,7 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Instant;
 
+use pitlane_stories::harness::play_story;
 use pitlane_stories::harness::{PlayedStory, play_story_with_views};
 use pitlane_stories::script::parse_story_script;
 use pitlane_stories::{StoryFiles, check_in_parallel, list_stories, story_store};
@@ -70,12 +71,20 @@ fn recorded_minutes(story: &StoryFiles) -> u64 {
     minutes.max().unwrap_or(u64::MAX)
 }
 
+/// The judge of the views takes longer than the story itself. So it sees only every fourth story, unless
+/// `PITLANE_VIEWS` or `STORY` is set.
+fn are_views_judged(name: &str) -> bool {
+    let is_asked_for = ["PITLANE_VIEWS", "STORY"].iter().any(|variable| std::env::var_os(variable).is_some());
+    is_asked_for || name.bytes().map(usize::from).sum::<usize>() % 4 == 0
+}
+
 /// Plays the story. Returns a failure message if it fails or its history differs from the expected one.
 fn history_diff(story: &StoryFiles, changed_lines: &Mutex<ChangedLines>) -> Option<String> {
     let name = &story.name;
     let script = parse_story_script(&read_file(&story.script_file())).unwrap_or_else(|why| panic!("{name}: {why}"));
+    let play = if are_views_judged(name) { play_story_with_views } else { play_story };
     let began = Instant::now();
-    let PlayedStory { history, facts, failures, turns, simulated } = match play_story_with_views(&script) {
+    let PlayedStory { history, facts, failures, turns, simulated } = match play(&script) {
         Ok(played) => played,
         Err(why) => return Some(format!("{name}: {why}")),
     };

@@ -21,7 +21,7 @@ fn play(events: &str) -> Messages {
         let mut runner = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("a scene");
         runner.run_until(&script.until).await.expect("it is played");
 
-        let notices = runner.store.recorded_notices().into_iter();
+        let notices = runner.store.recorded_notices().into_iter().filter(|notice| !notice.to.is_empty());
         let world = runner.ports.lock_cluster();
         let orders = world.board.orders.values();
         Messages {
@@ -29,6 +29,48 @@ fn play(events: &str) -> Messages {
             tickets: orders.map(|order| order.asked.to_text(None) + &order.comments.join("\n")).collect(),
         }
     })
+}
+
+fn list_titles(events: &str) -> Vec<String> {
+    let mut titles: Vec<String> =
+        play(events).notices.iter().filter_map(|text| text.lines().next()).map(str::to_owned).collect();
+    titles.sort();
+    titles
+}
+
+#[test]
+fn a_repair_that_goes_well_sends_three_messages_that_name_the_part() {
+    let titles = list_titles(
+        "mode approve\nvm 102 on pve2\nct 103 on pve2\nat 1m hardware pve2 fan Fan2 critical\nat 15m ask approve\n\
+         after handed-over 1m hardware pve2 fan Fan2 good\nafter handed-over 2m ask done \"a new fan\"\nuntil 50m\n",
+    );
+    let expected = [
+        "pve2 is handed over for the work on fan Fan2",
+        "pve2: closed, the node is back in service (fan Fan2)",
+        "pve2: fan Fan2 fails; approve the drain",
+    ];
+    assert_eq!(titles, expected);
+}
+
+#[test]
+fn an_update_that_goes_well_sends_two_messages() {
+    let titles = list_titles(
+        "mode approve\nrounds\nwhen any\nsystem all publishes openssl 3.5.4-1\nat 10s round start \"refresh: true\"\n\
+         at 5m round approve\nuntil 3h\n",
+    );
+    let expected =
+        ["Rolling update december is over: 3 of 3 nodes done", "Rolling update december: its plan needs an approval"];
+    assert_eq!(titles, expected);
+}
+
+#[test]
+fn a_retired_node_sends_one_message_for_all_its_guests() {
+    let titles = list_titles(
+        "vm 102 on pve2\nat 1m ask drain pve2 yes\nafter handed-over 1m dies pve2\n\
+         after handed-over 3m ask abort \"gone\"\nafter handed-over 4m ask hands-off\nafter handed-over 5m ask retire \"gone\"\nuntil 30m\n",
+    );
+    assert!(titles.iter().any(|title| title.contains("retired")), "{titles:#?}");
+    assert!(!titles.iter().any(|title| title.contains("guest")), "{titles:#?}");
 }
 
 #[test]
@@ -60,7 +102,7 @@ fn a_supply_that_is_swapped_before_the_approval_sends_no_refusal() {
     let Messages { notices, .. } =
         play("mode approve\nat 1m hardware pve2 psu PS2 critical\nat 10m hardware pve2 psu PS2 good\nuntil 20m\n");
     let [request, closing] = &notices[..] else { panic!("{notices:#?}") };
-    assert!(request.contains("approve plan") && closing.contains("repaired"), "{notices:#?}");
+    assert!(request.contains("; approve its replacement") && closing.contains("repaired"), "{notices:#?}");
 }
 
 #[test]
@@ -76,7 +118,7 @@ const BOOT_MIRROR: &str = "at 1s hardware pve2 disk B1 arrives as /dev/sdv\nat 1
 #[test]
 fn a_restart_before_the_approval_sends_no_refusal() {
     let Messages { notices, .. } = play(&format!("mode approve\n{BOOT_MIRROR}at 10m restart\nuntil 15m\n"));
-    assert!(matches!(&notices[..], [request] if request.contains("approve plan")), "{notices:#?}");
+    assert!(matches!(&notices[..], [request] if request.contains("; approve its replacement")), "{notices:#?}");
 }
 
 #[test]

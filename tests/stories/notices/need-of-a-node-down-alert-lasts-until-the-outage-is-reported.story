@@ -11,5 +11,5 @@ at 4m dies pve2
 at 320s concerns
 at 8m concerns
 until 9m
-expect says "concern Alert for an operator: pve2: node-down" before journal outage-seen
+expect says "concern Alert for an operator: pve2 is down" before journal outage-seen
 expect says "for an operator" 1 after journal outage-seen

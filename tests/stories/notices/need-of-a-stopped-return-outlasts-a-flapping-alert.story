@@ -14,4 +14,4 @@ after giving-back 1s flaps pve2 FAN4 times 3 every 2
 after giving-back 15s concerns
 until 6m
 expect paged about return-stopped 1
-expect says "concern Overdue for whoever does the work: pve2: the return to service stops"
+expect says "concern NotRepaired for whoever does the work: pve2 is not repaired"

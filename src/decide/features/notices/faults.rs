@@ -3,13 +3,13 @@
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::case::Worker;
 use pitlane_model::case::rounds::WorkStage;
+use pitlane_model::fault::noun_of_class;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::NoticeEvent;
 use pitlane_model::monitor::labels::{AlertOrigin, BMC_REFUSAL_LABEL, is_about_silent_bmc};
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
-use pitlane_model::notice::NoticeRecipients;
 use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
@@ -96,22 +96,27 @@ fn add_fault_notice(
     let FaultKey { node, class, component } = &fault.key;
     let part = find_part_place(&fault.key, None, view.seen).describe_part(component);
     let since = latest_period_start(fault, policy, view.now);
+    let what = format!("{} {part}", noun_of_class(class));
+    let title = if class == NODE_DOWN {
+        format!("{node} is down; look at it")
+    } else {
+        format!("{node}: {}; look at the node", what.trim_end())
+    };
     let text = notice_text(
         if response == FaultResponse::Page { Page(PageCause::Alert) } else { Tell },
         &format!("{}{component}/{since}", notice_id_prefix(&fault.key)),
-        format!("{node}: {class} {part}").trim_end().to_owned(),
+        title,
         "moves nothing: the policy pages the on-call person for this.",
         format!("look at {node}; it fires since {since}"),
     );
     let draft = NoticeDraft::new(text, view).under_policy(Some(policy), view);
-    let draft = NoticeDraft { node: Some(node.clone()), ..draft };
+    let mut draft = NoticeDraft { node: Some(node.clone()), ..draft };
 
     let fault = fault.key.clone();
     if response == FaultResponse::Record {
-        // The notice reaches nobody. Its stored id prevents a second record.
-        let recipients = NoticeRecipients { page: Some(Vec::new()), tell: Some(Vec::new()) };
         let event = |_| NoticeEvent::FaultRecorded { fault };
-        add_journaled_notice(NoticeDraft { recipients, ..draft }, event, view, decision);
+        draft.remove_recipients();
+        add_journaled_notice(draft, event, view, decision);
     } else {
         add_journaled_notice(draft, |nobody| NoticeEvent::Paged { fault, nobody }, view, decision);
     }
@@ -142,10 +147,7 @@ fn add_unread_bmc_notice(episode: &AlertEpisode, view: &DecisionView, decision: 
     let text = notice_text(
         Tell,
         &id,
-        format!(
-            "{node}: The BMC of {node} is not read: {}",
-            join_into_one_line(refusal.unwrap_or("it does not answer"))
-        ),
+        format!("The BMC of {node} is not read: {}", join_into_one_line(refusal.unwrap_or("it does not answer"))),
         "takes no readings from this BMC.",
         format!("check the BMC; pitlane hardware {node} says why it is not read"),
     );

@@ -1,5 +1,5 @@
 //! Notices to operators, and how urgent each is. They are written for a person who is woken at night: which node, what
-//! happened, what pitlane does, and what to do.
+//! happened, what to do, and what pitlane does.
 //!
 //! Each event causes one notice. An event that repeats within a case is sent again, up to [`REPEATS_MAX`] times in all.
 
@@ -22,7 +22,7 @@ use pitlane_model::notice::{Notice, NoticeId, NoticeRecipients};
 use pitlane_model::rules::{AutomationMode, Policy};
 use pitlane_model::state::TurnDecision;
 pub(crate) use self_health::add_self_health_notices;
-pub(super) use text::{NoticeText, format_line, format_warnings, notice_text, short_hash};
+pub(super) use text::{NoticeText, format_line, format_warnings, notice_text, short_hash, summarize_wait};
 
 use crate::view::DecisionView;
 
@@ -45,6 +45,11 @@ impl NoticeDraft {
     pub(crate) fn new(text: NoticeText, view: &DecisionView) -> Self {
         let recipients = NoticeRecipients::default();
         Self { text, node: None, case: None, recipients, mode: view.rules.mode, over: false }
+    }
+
+    /// The notice reaches nobody. It is stored, so that it counts as sent.
+    pub(crate) fn remove_recipients(&mut self) {
+        self.recipients = NoticeRecipients { page: Some(Vec::new()), tell: Some(Vec::new()) };
     }
 
     /// Takes the channels and the mode of the policy, if there is one.
@@ -95,9 +100,7 @@ pub(crate) fn add_notice(
             what: NoticeEvent::WouldNotify { urgency, title: title.clone() }.into(),
         });
     }
-    let NoticeText { does, todo, facts, links_to, .. } = text;
-    let facts = if facts.is_empty() { String::new() } else { facts.join("\n") + "\n\n" };
-    let body = format!("{title}\n\n{facts}What pitlane does: {does}\n\nWhat to do: {todo}\n");
+    let body = text.render_body();
     decision.notices.push(Notice {
         id,
         at: view.now,
@@ -108,7 +111,7 @@ pub(crate) fn add_notice(
         case,
         to,
         ends,
-        links_to,
+        links_to: text.links_to,
         downtime: None,
     });
     added

@@ -3,6 +3,7 @@
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::need::NoticeKind;
 use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::wait::{ApprovalWait, RoundWait, Wait};
 use sha2::{Digest as _, Sha256};
 
 /// The maximum length of a notice's title. An alert's label may be 5,000 characters long, which is too much for a
@@ -20,6 +21,8 @@ pub(crate) struct NoticeText {
     pub todo: String,
     /// Lines that say what the work is about, such as its reason and its date.
     pub facts: Vec<String>,
+    /// Paragraphs that few readers need, such as the commands that undo a drain.
+    pub appendix: Vec<String>,
     /// The page on which the reader acts, unless that is the page of the notice's case or node.
     pub links_to: Option<ConsolePage>,
 }
@@ -27,6 +30,13 @@ pub(crate) struct NoticeText {
 impl NoticeText {
     pub(crate) fn one_line_title(&self) -> String {
         self.title.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TITLE_MAX).collect()
+    }
+
+    /// The action follows the title at once, because a locked phone shows little more.
+    pub(super) fn render_body(&self) -> String {
+        let first = [self.one_line_title(), format!("What to do: {}", self.todo), self.facts.join("\n")];
+        let paragraphs = first.into_iter().chain([format!("pitlane {}", self.does)]).chain(self.appendix.clone());
+        paragraphs.filter(|text| !text.is_empty()).collect::<Vec<_>>().join("\n\n") + "\n"
     }
 
     pub(crate) fn linking_to(self, page: ConsolePage) -> Self {
@@ -48,7 +58,21 @@ pub(crate) fn notice_text(
         does: pitlane_action.to_owned(),
         todo: operator_action,
         facts: Vec::new(),
+        appendix: Vec::new(),
         links_to: None,
+    }
+}
+
+/// A wait for a title. It leaves out a plan's hash, which the command in the body has.
+pub(crate) fn summarize_wait(wait: &Wait) -> String {
+    match wait {
+        Wait::Approval(ApprovalWait::Approval { .. }) | Wait::Round(RoundWait::RoundApproval { second: false, .. }) => {
+            "its plan needs an approval".to_owned()
+        }
+        Wait::Approval(ApprovalWait::SecondPerson { .. }) | Wait::Round(RoundWait::RoundApproval { .. }) => {
+            "its plan needs a second person's approval".to_owned()
+        }
+        _ => wait.to_string(),
     }
 }
 
@@ -57,7 +81,7 @@ pub(crate) fn short_hash(text: &str) -> String {
     hex::encode(&Sha256::digest(text)[..4])
 }
 
-/// The most characters of one line. Chats cut a long notice, and what to do stands at its end.
+/// The most characters of one line. Chats cut a long notice.
 const LINE_MAX: usize = 400;
 
 /// The most warnings in one notice; the rest are counted.

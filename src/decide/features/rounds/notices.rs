@@ -13,6 +13,7 @@ use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, format_timestamp};
 use pitlane_model::wait::{PrecedentObstacle, RoundWait, RoundWaitReason, Wait};
 
+use crate::features::notices::summarize_wait;
 use crate::features::notices::{
     NoticeDraft, NoticeText, add_notice, format_line, format_warnings, notice_text, short_hash,
 };
@@ -96,10 +97,31 @@ fn notice_for_round_event(event: &JournalEvent) -> Option<NoticeText> {
         _ => return None,
     };
 
-    let title = event.to_string().trim_end_matches('.').to_owned();
+    let whole = event.to_string().trim_end_matches('.').to_owned();
+    let (title, facts) = match summarize_event(event) {
+        Some(title) => (title, vec![format_line("In full", &whole)]),
+        None => (whole, Vec::new()),
+    };
     let subject = notification_subject(event)?;
     let urgency = if is_about_harmed_node(event) { Page(PageCause::UpdateDisturbed) } else { Tell };
-    Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
+    Some(NoticeText { facts, ..notice_text(urgency, &short_hash(&subject), title, does, todo) })
+}
+
+/// A title for an event whose own words may have a plan's hash.
+fn summarize_event(event: &JournalEvent) -> Option<String> {
+    let JournalEvent::Update(event) = event else { return None };
+    Some(match event {
+        UpdateEvent::RoundWaits { wait: wait @ Wait::Round(RoundWait::RoundApproval { round, .. }), .. } => {
+            format!("Rolling update {round}: {}", summarize_wait(wait))
+        }
+        UpdateEvent::RoundNoted { round, what: RoundEvent::ApprovedBySchedule { .. } } => {
+            format!("Rolling update {round} is covered by the standing approval")
+        }
+        UpdateEvent::RoundNoted { round, what: RoundEvent::DateMissed { .. } } => {
+            format!("Rolling update {round} has missed its date")
+        }
+        _ => return None,
+    })
 }
 
 fn is_about_harmed_node(event: &JournalEvent) -> bool {
@@ -197,7 +219,8 @@ pub(crate) fn add_round_notice(round: &Round, event: &JournalEvent, view: &Decis
     let calendar = view.rules.rounds.calendar_for(&round.file).for_display();
     let expected_end = calendar.and_then(|calendar| round.expected_end(calendar, &view.state.cases, view.now));
     let subject = format!("round/{}/{}", round.key(), text.subject);
-    let text = NoticeText { subject, facts: describe_round(round, expected_end), ..text };
+    let facts = [text.facts, describe_round(round, expected_end)].concat();
+    let text = NoticeText { subject, facts, ..text };
     let draft = NoticeDraft::new(text.linking_to(ConsolePage::Round(round.key())), view);
 
     // A round that is resumed can halt again for the same reason.

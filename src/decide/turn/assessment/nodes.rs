@@ -37,8 +37,9 @@ pub(super) fn assess_node(situation: &NodeSituation, case: Option<&Case>, turn: 
         concerns.push(Concern { actor: NextActor::Nobody, ..Concern::new(ConcernKind::NodeOffline, headline, detail) });
     }
 
-    concerns.extend(case.and_then(assess_failed_repair));
-    if situation.needs.is_empty() && situation.failure.is_none() {
+    if let Some(concern) = case.and_then(assess_failed_repair) {
+        concerns.push(concern);
+    } else if situation.needs.is_empty() && situation.failure.is_none() {
         concerns.extend(case.map(|case| assess_routine(case, situation.actor)));
     }
 
@@ -151,14 +152,9 @@ fn assess_failed_repair(case: &Case) -> Option<Concern> {
 
 /// The case of a failed node that has come back by itself. A drain is only for a node that still needs its repair.
 fn assess_return_after_failure(case: &Case, turn: &TurnSnapshot) -> Option<Concern> {
-    let Case { id, node, owed, .. } = case;
+    let Case { id, node, .. } = case;
     let cluster = turn.observed.pve.first.last_value().filter(|cluster| cluster.is_online(node))?;
-    let is_only_for_failure = owed.work_order.is_some()
-        && owed.is_settled_except_work_order()
-        && case.faults.is_empty()
-        && case.work.is_none()
-        && case.schedule.is_empty();
-    if !is_only_for_failure || !matches!(case.phase, Phase::Preparing { .. }) {
+    if !case.is_only_for_failure() {
         return None;
     }
 

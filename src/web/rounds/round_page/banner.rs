@@ -152,7 +152,8 @@ impl RoundFacts<'_> {
     }
 
     fn render_approval_form(&self, hash: &PlanHash, button_class: &str, label: &str) -> Html {
-        html! { @if self.has_right(AccessRight::Approve) {
+        html! { @if self.only_observes { p { "Nothing can be approved while the mode is observe." } }
+        @else if self.has_right(AccessRight::Approve) {
             (render_decision_form(&self.form_action("approve"), &self.round.facts(), html! {
                 input type="hidden" name="plan" value=(hash);
                 button class=(button_class) { (label) }

@@ -19,7 +19,7 @@ until closed
 expect never paged
 expect never did start
 expect told about stays-off-101 within 2m of "101 crashes"
-expect told about stays-off-201
+expect says "stays off. The same holds for guest 201"
 expect guest 101 is stopped on pve2
 expect guest 201 is stopped on pve2
 expect guest 102 runs on pve2

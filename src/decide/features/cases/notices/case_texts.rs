@@ -12,6 +12,8 @@ use pitlane_model::text::words::{format_count, format_guest_ids};
 use pitlane_model::time::format_timestamp;
 
 use super::conversation::conversation_notice;
+use super::facts::name_faulty_part;
+use super::gathering::STAYS_AWAY;
 use super::wait_texts::notice_for_wait;
 use crate::features::notices::{NoticeText, notice_text, short_hash};
 
@@ -151,14 +153,14 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         ),
         JournalEvent::Return(ReturnEvent::StaysAway { guest, name, why }) => notice_text(
             Tell,
-            &format!("stays-away-{guest}"),
+            &format!("{STAYS_AWAY}{guest}"),
             format!("{node}: guest {guest} ({name}) cannot be moved back"),
-            &format!("leaves it where it is and goes on: {why}."),
+            &format!("goes on without it. {show} names every guest that stays away."),
             match case.owed.guests.get(guest) {
                 Some(debt) => {
-                    format!("when the reason is gone: {}", undo_commands::command_to_return_guest(*guest, debt))
+                    format!("{why}. When that is fixed: {}", undo_commands::command_to_return_guest(*guest, debt))
                 }
-                None => "move it by hand when the reason is gone".to_owned(),
+                None => format!("{why}. When that is fixed, move guest {guest} by hand"),
             },
         ),
         // Whoever has cancelled is awake, and is asked for "hands off" at once.
@@ -170,9 +172,13 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         JournalEvent::Case(CaseEvent::Closed { ending, stay, .. }) => notice_text(
             Tell,
             "closed",
-            format!("{node}: closed, {ending}"),
+            format!(
+                "{node}: closed, {ending}{}",
+                name_faulty_part(case).map(|part| format!(" ({part})")).unwrap_or_default()
+            ),
             describe_closing(ending),
             match stay {
+                _ if matches!(ending, CaseEnding::Retired { .. }) => "nothing".to_owned(),
                 0 => describe_steps_to_undo(ending, case).unwrap_or_else(|| "nothing".to_owned()),
                 1 => format!("nothing, unless you want the guest back that stays on another node; {show} names it"),
                 n => {

@@ -9,6 +9,7 @@ use pitlane_model::case::{Case, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, 
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::{GuestFate, Plan, PlanEffect, RestartPause};
 use pitlane_model::text::sanitize::sanitize_name;
+use pitlane_model::text::sanitize::truncate_line;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::{ApprovalWait, Wait, WarningKind};
@@ -17,6 +18,31 @@ use crate::features::case_context::CaseContext;
 use crate::features::customers::count_letter_recipients;
 use crate::features::notices::{format_line, format_warnings};
 use crate::view::{DecisionView, Reading};
+
+/// The most characters of a part or a reason in a title, so that the action still fits into a mail's subject.
+const TITLE_PART_MAX: usize = 32;
+
+/// The case's faulty part for a title, such as `fan FAN3`; `None` if it has no fault.
+pub(super) fn name_faulty_part(case: &Case) -> Option<String> {
+    let first = truncate_line(&case.faults.first()?.name_part(), TITLE_PART_MAX);
+    Some(match case.faults.len() - 1 {
+        0 => first,
+        more => format!("{first} and {more} more"),
+    })
+}
+
+/// The node and why it needs work, for the start of a title: `pve2: fan FAN3 fails`.
+pub(super) fn summarize_cause(case: &Case) -> String {
+    let node = &case.node;
+    match (case.name_part_in_place().or_else(|| name_faulty_part(case)), &case.origin) {
+        (Some(part), _) if case.faults.len() > 1 && case.in_place.is_none() => format!("{node}: {part} fail"),
+        (Some(part), _) => format!("{node}: {part} fails"),
+        (None, CaseOrigin::Person { reason, .. }) if !reason.trim().is_empty() => {
+            format!("{node}: {}", truncate_line(reason, TITLE_PART_MAX))
+        }
+        (None, _) => format!("{node}: maintenance"),
+    }
+}
 
 pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
     let case = &context.case;

@@ -8,7 +8,7 @@ use pitlane_model::journal::{DrainEvent, JournalEvent, ReturnEvent};
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::notice::NoticeId;
-use pitlane_model::text::words::{format_guest_ids, format_list};
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::is_within_last;
 use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
 
@@ -63,29 +63,14 @@ pub(super) fn continues_open_page(event: &JournalEvent, context: &CaseContext) -
     open.any(|need| is_within_last(context.view.now, need.since, SAME_INCIDENT_WITHIN))
 }
 
-/// Of the guests of one node that fail alike, the first pages and names the others. Each of those has a notice too,
-/// with its own commands, which wakes nobody.
-fn share_page_with_neighbours(mut page: NoticeText, wait: &Wait, context: &CaseContext) -> NoticeText {
-    let Some((guest, trouble)) = find_shared_trouble(wait) else { return page };
-    let reported = context.journal.iter().filter_map(|entry| match &entry.what {
-        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) => find_shared_trouble(wait),
-        _ => None,
-    });
-    let alike: Vec<GuestId> = reported.filter(|(_, other)| *other == trouble).map(|(id, _)| id).collect();
-
-    if alike.first().is_some_and(|first| *first != guest) || has_open_page(guest, &trouble, context) {
-        page.kind = Tell;
-    } else if let [_, others @ ..] = alike.as_slice()
-        && !others.is_empty()
-    {
-        page.title = format!("{}. The same holds for {}", page.title, format_guest_ids(others));
-    }
-    page
+/// A guest that fails like another one of its node, for which somebody has just been woken, wakes nobody again.
+fn share_page_with_neighbours(page: NoticeText, wait: &Wait, context: &CaseContext) -> NoticeText {
+    let is_shared = find_shared_trouble(wait).is_some_and(|(guest, trouble)| has_open_page(guest, &trouble, context));
+    if is_shared { NoticeText { kind: Tell, ..page } } else { page }
 }
 
-#[derive(PartialEq)]
 enum SharedTrouble<'a> {
-    Down(&'a NodeName, &'a GuestDownCause),
+    Down(&'a NodeName),
     FailedArrival(&'a NodeName),
 }
 
@@ -95,9 +80,9 @@ fn find_shared_trouble(wait: &Wait) -> Option<(GuestId, SharedTrouble<'_>)> {
         Wait::Guest(GuestWait::GuestDown {
             guest,
             node,
-            why: why @ (GuestDownCause::Hung(_) | GuestDownCause::NotStarted),
+            why: GuestDownCause::Hung(_) | GuestDownCause::NotStarted,
             ..
-        }) => Some((*guest, SharedTrouble::Down(node, why))),
+        }) => Some((*guest, SharedTrouble::Down(node))),
         Wait::Guest(GuestWait::ArrivalFailed { guest, node, .. }) => Some((*guest, SharedTrouble::FailedArrival(node))),
         _ => None,
     }
@@ -108,7 +93,7 @@ fn has_open_page(guest: GuestId, trouble: &SharedTrouble, context: &CaseContext)
     let owed = &context.case.owed;
     let find_kind = |id| Some(&context.watched_guest(id)?.trouble()?.kind);
     match *trouble {
-        SharedTrouble::Down(node, _) => owed.unhealthy.iter().any(|(id, other)| {
+        SharedTrouble::Down(node) => owed.unhealthy.iter().any(|(id, other)| {
             let is_recent = is_within_last(context.view.now, other.since, SAME_INCIDENT_WITHIN);
             let is_alike =
                 other.node == *node && is_recent && find_kind(*id).is_some_and(|kind| find_kind(guest) == Some(kind));
@@ -195,5 +180,5 @@ pub(super) fn with_summary_of_moves(text: NoticeText, context: &CaseContext) -> 
 
     let failed = moved.iter().filter(|guest| guest.has_failed()).map(|guest| format_line("Failed", &guest.to_string()));
     let facts = text.facts.into_iter().chain(failed).collect();
-    NoticeText { todo: format!("{todo}\n\n{summary}"), facts, ..text }
+    NoticeText { todo, facts, appendix: vec![summary], ..text }
 }

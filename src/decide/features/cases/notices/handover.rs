@@ -9,6 +9,7 @@ use pitlane_model::owed::undo_commands::{commands_to_undo, describe_undo_without
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 
+use super::facts::name_faulty_part;
 use crate::features::case_context::CaseContext;
 use crate::features::notices::{NoticeText, format_line, notice_text};
 use crate::rules::time_box::describe_work_deadline;
@@ -71,7 +72,7 @@ fn compose_handover_notice(context: &CaseContext) -> NoticeText {
     let rules = context.view.rules;
     let id = case.id;
     let node = &case.node;
-    let undo = describe_undo(case);
+    let work = name_faulty_part(case).map_or_else(|| "the work".to_owned(), |part| format!("the work on {part}"));
     let has_link = rules.site_features().technicians && rules.work_orders.has_sheet_link && !case.is_ticket_declined;
     let sheet = if has_link { WHERE_THE_SHEET_IS } else { "" };
 
@@ -81,13 +82,13 @@ fn compose_handover_notice(context: &CaseContext) -> NoticeText {
             "handed-over",
             format!("{node}: {part} may be swapped; the node stays in service"),
             "verifies the repair when the work is done.",
-            format!("before pulling it, ask: pitlane show {id}. When done: pitlane done {id}{sheet}{undo}"),
+            format!("before pulling it, ask: pitlane show {id}. When done: pitlane done {id}{sheet}"),
         )
     } else if case.may_take_pitlane_down(rules) {
         notice_text(
             Tell,
             "handed-over",
-            format!("{node} is handed over for the work, and pitlane goes off with it"),
+            format!("{node} is handed over for {work}, and pitlane goes off with it"),
             "watches neither the cluster nor the time limit while the node is off.",
             format!(
                 "before switching it off, ask: pitlane show {id}. When it is back: pitlane done {id}{sheet}\n{}",
@@ -98,21 +99,23 @@ fn compose_handover_notice(context: &CaseContext) -> NoticeText {
         notice_text(
             Tell,
             "handed-over",
-            format!("{node} is handed over for the work"),
+            format!("{node} is handed over for {work}"),
             "keeps the node out until the work is done and the health checks pass.",
-            format!("before switching it off, ask: pitlane show {id}. When done: pitlane done {id}{sheet}{undo}"),
+            format!("before switching it off, ask: pitlane show {id}. When done: pitlane done {id}{sheet}"),
         )
     };
-    NoticeText { facts: describe_ticket_and_deadline(context), ..text }
+    let is_undo_told = case.in_place.is_none() && case.may_take_pitlane_down(rules);
+    let appendix = describe_undo(case).filter(|_| !is_undo_told).into_iter().collect();
+    NoticeText { facts: describe_ticket_and_deadline(context), appendix, ..text }
 }
 
-/// Empty if there is no command to run.
-fn describe_undo(case: &Case) -> String {
+/// `None` if there is no command to run.
+fn describe_undo(case: &Case) -> Option<String> {
     let commands = commands_to_undo(&case.node, &case.owed);
-    if commands.iter().all(|line| line.starts_with('#')) {
-        return String::new();
-    }
-    format!("\nOnly if pitlane is unavailable, these commands undo its changes:\n  {}", commands.join("\n  "))
+    let has_command = commands.iter().any(|line| !line.starts_with('#'));
+    has_command.then(|| {
+        format!("Only if pitlane is unavailable, these commands undo its changes:\n  {}", commands.join("\n  "))
+    })
 }
 
 fn describe_ticket_and_deadline(context: &CaseContext) -> Vec<String> {

@@ -4,6 +4,7 @@ mod case_texts;
 mod conversation;
 mod downtime;
 mod facts;
+mod gathering;
 mod guest_texts;
 mod handover;
 mod planned;
@@ -46,6 +47,8 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
     let case = &context.case;
     downtime::add_downtime_notice(context, decision);
     repetition::keep_needs_through_gap(context, decision);
+    let mut drafts = Vec::new();
+    let mut may_repeat = Vec::new();
     for entry in &context.journal {
         let wait = if let JournalEvent::Case(CaseEvent::Waits { wait }) = &entry.what { Some(wait) } else { None };
         // Only a guest's first failed moves are reported. A separate notice is sent if pitlane gives the move up.
@@ -67,7 +70,11 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
             raise_need(&draft, context.view, decision);
             draft.text.kind = Tell;
         }
-        let may_repeat = wait.is_none_or(|wait| repetition::may_repeat_notice(wait, &draft.text, context));
+        may_repeat.push(wait.is_none_or(|wait| repetition::may_repeat_notice(wait, &draft.text, context)));
+        drafts.push(draft);
+    }
+    gathering::gather_drafts_of_one_cause(&mut drafts, context);
+    for (draft, may_repeat) in drafts.into_iter().zip(may_repeat) {
         add_notice(draft, may_repeat, context.view, decision);
     }
 

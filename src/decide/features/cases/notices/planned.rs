@@ -9,6 +9,7 @@ use pitlane_model::wait::{AccessWait, CheckWait, CustomerWait, ReadingSource, Wa
 
 use crate::features::case_context::CaseContext;
 use crate::features::customers::AnnouncedWork;
+use crate::features::notices::summarize_wait;
 use crate::features::notices::{NoticeText, notice_text};
 use crate::rules::planned_work::time_until_scheduled_date;
 use crate::view::{is_date_missed, is_time_unknown};
@@ -102,7 +103,7 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
         all.push(notice_text(
             Page(PageCause::WorkStuck),
             &notice_subject_with_work_date(case, "due"),
-            format!("{node}, planned for now: {wait}"),
+            format!("{node}, planned for now: {}", summarize_wait(wait)),
             DOES_NOT_BEGIN,
             wait.remedy_for_case(id).into(),
         ));

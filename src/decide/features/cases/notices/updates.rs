@@ -12,6 +12,7 @@ use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::wait::{CheckWait, ClusterWait, DrainWait, RoundWait, Wait, WorkWait};
 
 use crate::features::case_context::CaseContext;
+use crate::features::notices::summarize_wait;
 use crate::features::notices::{NoticeText, notice_text};
 
 /// The notice for a journal entry of a round's case, whether or not it drains its node.
@@ -98,7 +99,7 @@ fn notice_for_update_in_place(event: &JournalEvent, case: &Case, work: &NodeWork
                 Tell,
                 wait.name(),
                 format!("rolling update {round} waits: {node} cannot be updated now"),
-                &format!("waits: {wait}."),
+                &format!("waits, because {wait}."),
                 wait.remedy_for_case(case.id).into(),
             )
         }
@@ -130,11 +131,12 @@ fn notice_for_update_in_place(event: &JournalEvent, case: &Case, work: &NodeWork
 fn page_for_stuck_update(wait: &Wait, case: &Case, work: &NodeWork, does: &str, todo: &str) -> NoticeText {
     let round = &work.round;
     let has_failed = matches!(wait, Wait::Work(WorkWait::WorkFailed { .. } | WorkWait::UpdateInPlaceFailed { .. }));
-    let cause = if has_failed { case.describe_stuck_update() } else { wait.message() };
+    let cause = if has_failed { case.describe_stuck_update().to_string() } else { summarize_wait(wait) };
     let title = format!("rolling update {round}: {cause}");
     let output: String = work.result.lines.iter().map(|line| format!("\n> {}", join_into_one_line(line))).collect();
     // Without the output of a job, only the wait has the whole reason.
-    let output = if has_failed && output.is_empty() { format!("\n> {wait}") } else { output };
+    let is_summarized = has_failed || matches!(wait, Wait::Round(RoundWait::RoundApproval { .. }));
+    let output = if is_summarized && output.is_empty() { format!("\n> {wait}") } else { output };
     let todo = format!("{todo}. Afterwards, pitlane update show {round} says whether it has to be resumed");
 
     // The round's page has the helper's output, and the buttons that approve, repeat and skip.

@@ -9,6 +9,8 @@ use pitlane_model::wait::{
     GuestWait, HaWait, MaintenanceWait, PartWait, RepairWait, StorageWait, TargetWait, Wait, WorkWait,
 };
 
+use super::facts::summarize_cause;
+use crate::features::notices::format_line;
 use crate::features::notices::{NoticeText, notice_text, short_hash};
 use crate::features::preflight::is_only_window_closed;
 
@@ -103,7 +105,7 @@ fn page_for_stuck_work(wait: &Wait, case: &Case) -> Option<NoticeText> {
         Wait::Work(WorkWait::HaFailbackToOlder { .. }) => (wait.name().to_owned(), KEEPS_MAINTENANCE),
         Wait::Ha(HaWait::HaFailbackCpuMismatch { guest, .. }) => (format!("unlike-{guest}"), KEEPS_MAINTENANCE),
         Wait::Ha(HaWait::HaStuck { guest, .. }) => {
-            (format!("ha-stuck-{guest}"), "waits: HA moves its own guests, and tries again by itself.")
+            (format!("ha-stuck-{guest}"), "waits, because HA moves its own guests and tries again by itself.")
         }
         _ => return None,
     };
@@ -134,6 +136,10 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
     let is_returning = matches!(case.phase, Phase::GivingBack { .. });
     let tell =
         |subject: &str, title, does: &str| notice_text(Tell, subject, title, does, wait.remedy_for_case(*id).into());
+    let tell_of_refusal = |subject: &str, title| NoticeText {
+        facts: list_reasons(wait).iter().map(|reason| format_line("Why not", &reason.to_string())).collect(),
+        ..tell(subject, title, "waits, and goes on when it may.")
+    };
     let tell_plainly = |does| tell(wait.name(), format!("{node}: {wait}"), does);
 
     Some(match wait {
@@ -165,8 +171,14 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
             let title = format!("{node}: HA maintenance cannot be switched, and the case cannot go on");
             tell("no-maintenance-call", title, &format!("waits, because {wait}."))
         }
-        Wait::Approval(ApprovalWait::Approval { hash }) => {
-            let title = format!("{}: approve plan {}?", describe_needed_work(case), hash.short_form());
+        Wait::Approval(ApprovalWait::Approval { .. }) if case.is_only_for_failure() => {
+            let todo =
+                format!("if it needs no repair, end its case on the case's page; pitlane show {id} has the command");
+            let does = "drains it for a repair only if a person approves that.";
+            notice_text(Tell, &subject_of_approval_request(case), format!("{node} is back; end its case"), does, todo)
+        }
+        Wait::Approval(ApprovalWait::Approval { .. }) => {
+            let title = format!("{}; approve {}", summarize_cause(case), name_planned_work(case));
             let does = if case.has_old_approval {
                 format!("has not followed this work, and asks again. If it is over: pitlane cancel {id}")
             } else {
@@ -179,12 +191,14 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
         }
         Wait::Approval(ApprovalWait::SecondPerson { hash, .. }) => {
             let does = "waits; nothing is changed until a second person agrees.";
-            tell(&format!("approve-too-{}", hash.short_form()), format!("{}: {wait}", describe_needed_work(case)), does)
+            let title =
+                format!("{}; a second person has to approve {}", summarize_cause(case), name_planned_work(case));
+            tell(&format!("approve-too-{}", hash.short_form()), title, does)
         }
         Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons })
             if is_only_window_closed(reasons) =>
         {
-            tell("waits-for-its-window", format!("{node} waits for its window"), &format!("waits: {wait}."))
+            tell_of_refusal("waits-for-its-window", format!("{node} waits for its window"))
         }
         // The part's sensor is about to end the case as repaired.
         Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons })
@@ -194,12 +208,15 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
         }
         Wait::Check(CheckWait::NotInPlaceNow { .. }) => {
             let title = format!("{node}: {} fails, and cannot be replaced in place now", case.name_part_in_place()?);
-            tell("may-not-leave", title, &format!("waits: {wait}."))
+            tell_of_refusal("may-not-leave", title)
         }
         Wait::Check(CheckWait::Verdict { .. }) | Wait::Budget(BudgetWait::TimeBoxTooShort { .. }) => {
-            let fault = if case.faults.is_empty() { "" } else { " has a fault and" };
-            let text =
-                tell("may-not-leave", format!("{node}{fault} cannot be drained now"), &format!("waits: {wait}."));
+            let title = if case.faults.is_empty() {
+                format!("{node} cannot be drained now")
+            } else {
+                format!("{}, but {node} cannot be drained now", summarize_cause(case))
+            };
+            let text = tell_of_refusal("may-not-leave", title);
             let offer = case.offered_repair_in_place().map(|_| describe_other_way(case));
             NoticeText { todo: format!("{}{}", text.todo, offer.unwrap_or_default()), ..text }
         }
@@ -212,9 +229,15 @@ fn has_redundant_part_recovered(reason: &Wait) -> bool {
     InPlaceKind::of_redundant_part(&fault.class).is_some()
 }
 
-fn describe_needed_work(case: &Case) -> String {
-    let node = &case.node;
-    case.name_part_in_place().map_or_else(|| format!("{node} needs a drain"), |part| format!("{node}: replace {part}"))
+fn list_reasons(wait: &Wait) -> &[Wait] {
+    match wait {
+        Wait::Check(CheckWait::Verdict { reasons, .. } | CheckWait::NotInPlaceNow { reasons }) => reasons,
+        _ => std::slice::from_ref(wait),
+    }
+}
+
+fn name_planned_work(case: &Case) -> &'static str {
+    if case.in_place.is_some() { "its replacement" } else { "the drain" }
 }
 
 /// A line with the command for whoever prefers a drain to a repair in place, or the reverse.
@@ -244,7 +267,8 @@ fn tell_of_disk_step(step: &DiskStep, wait: &Wait, case: &Case) -> Option<Notice
     };
 
     let subject = format!("{}-{}", wait.name(), short_hash(&wait.deduplication_key()));
-    let title = format!("{}: {next}", describe_needed_work(case));
+    let title =
+        format!("{node}: replace {}; {next}", case.name_part_in_place().unwrap_or_else(|| "the disk".to_owned()));
     let todo = format!("{wait}. As root on {node}:\n  {}", step.commands().join("\n  "));
     Some(notice_text(Tell, &subject, title, &format!("waits for this step, and {then}."), todo))
 }

@@ -309,7 +309,7 @@ fn give_up_returns_to_node(context: &mut CaseContext) {
     let away: Vec<_> = its_own.map(|(id, debt)| (id, debt.name.clone())).collect();
     for (id, name) in away {
         let why = "its node is retired".to_owned();
-        context.record_event(ReturnEvent::StaysAway { guest: id, name, why: why.clone() });
+        context.record_event(ReturnEvent::LeftThere { guest: id, name, why: why.clone() });
         if let Some(debt) = context.case.owed.guests.get_mut(&id) {
             debt.at = GuestLocation::Stays { node: None, why };
         }

@@ -5,6 +5,7 @@ use pitlane_model::need::NoticeKind::Tell;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage};
 use pitlane_model::state::TurnDecision;
+use pitlane_model::text::words::{format_count, format_guest_ids};
 
 use super::offer::{RecoveredBy, who_recovers};
 use super::view::has_next_copy;
@@ -95,7 +96,23 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
         | ExecutionEvent::FilePutBack { .. } => return,
     };
 
-    let title = format!("{node}: {}", event.to_string().trim_end_matches('.'));
+    let title = format!("{node}: {}", summarize_event(event));
     let text = notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, does, todo);
     add_recovery_notice(text, Some(node), true, facts.view, decision);
+}
+
+/// The event's words without a plan's hash.
+fn summarize_event(event: &ExecutionEvent) -> String {
+    match event {
+        ExecutionEvent::FirstApproval { by, .. } => {
+            format!("{by} approves the recovery; a second person has to approve it too")
+        }
+        ExecutionEvent::ApprovalNeeded { guests, .. } => {
+            format!("the recovery plan has changed; approve it for {}", format_guest_ids(guests))
+        }
+        ExecutionEvent::Approved { by, guests, .. } => {
+            format!("{by} approves the recovery; pitlane brings {} back", format_count(guests.len(), "guest"))
+        }
+        _ => event.to_string().trim_end_matches('.').to_owned(),
+    }
 }

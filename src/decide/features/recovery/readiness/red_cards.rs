@@ -163,7 +163,11 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, d
 
     if let Some((_, worst, guests)) = grouped.first() {
         let risks = format_count(new_cards.len(), "new recovery risk");
-        let title = format!("{risks}; the worst, for {}: {}", words::format_guest_ids(guests), worst.text);
+        let whom = match guests.len() {
+            1 => words::format_guest_ids(guests),
+            count => format!("each of {count} guests"),
+        };
+        let title = format!("{risks}; the worst, for {whom}: {}", worst.text);
         let does = "tells you this once. Nothing is broken yet, but these guests would come back late or not at all.";
         let text = notice_text(Tell, &format!("red-cards/{}", view.now), title, does, todo);
         add_recovery_notice(text, None, true, view, decision);
