@@ -3,7 +3,6 @@
 //! `decide` makes it after each turn. The banner, `pitlane status` and the metrics show it and judge nothing themselves.
 
 mod lost_quorum;
-mod round_step;
 mod work;
 
 use std::cmp::Reverse;

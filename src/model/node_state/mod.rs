@@ -4,6 +4,7 @@
 mod failure;
 mod needs;
 mod paged_needs;
+mod round_step;
 mod silent_ha_worker;
 
 use std::collections::BTreeSet;

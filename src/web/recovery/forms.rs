@@ -55,7 +55,7 @@ impl RecoveryForms<'_> {
         self.render_form(name, &Outage::facts_of_node(self.node, self.outages), fields)
     }
 
-    fn is_on_offline_node(&self, guest: GuestId) -> bool {
+    pub(super) fn is_on_offline_node(&self, guest: GuestId) -> bool {
         self.cluster
             .is_some_and(|cluster| cluster.guests.get(&guest).is_some_and(|listed| !cluster.is_online(&listed.node)))
     }

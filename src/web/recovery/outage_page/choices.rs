@@ -41,7 +41,7 @@ pub(super) fn render_choices(page: &OutagePage<'_>, line: &GuestRestoreView) -> 
             div.under.side { (render_repair_card(page, line)) (render_skip_card(page, line)) }
             div.under {
                 @for note in format_notes(line, page.now) { p { small { (note) } } }
-                @if page.may_operate() { details.fold { summary { "I have brought it back myself" }
+                @if page.may_operate() && !page.forms.is_on_offline_node(line.guest) { details.fold { summary { "I have brought it back myself" }
                     (page.forms.render_guest_form("done", line.guest, html! {
                         p { "pitlane counts it as back, and does nothing more for it." } button.btn { "It is back" }
                     }))

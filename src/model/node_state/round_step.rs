@@ -1,6 +1,6 @@
 //! The next step of a rolling update.
 
-use super::NextStep;
+use crate::assessment::NextStep;
 use crate::case::Case;
 use crate::ids::NodeName;
 use crate::rounds::Round;
