@@ -121,6 +121,7 @@ def recover_guests(walk: FormWalk) -> None:
     walk.look(plan)
     walk.decide(plan, "/choose", guest=with_backup)
     walk.send_old_forms("/choose", "/failed", "/skip", guest=with_backup)
+    walk.look(plan)
     walk.decide(plan, "/approve")
     walk.skip_time_until("10m", lambda: list_open_guests(walk, "pve3") == [without_backup] and walk.find_form(plan, "/power-on"))
     walk.look(plan)

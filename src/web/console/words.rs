@@ -171,7 +171,7 @@ mod tests {
         let faults = [fault("fan", "FAN3"), fault("fan", "FAN4"), fault("psu", "PS1"), fault("temperature", "")];
         assert_eq!(
             describe_faulty_parts(faults.iter(), &CaseHardware::default()),
-            "fans FAN3 and FAN4; psu PS1; temperature"
+            "fans FAN3 and FAN4; power supply PS1; temperature"
         );
     }
 
