@@ -153,7 +153,7 @@ fn assess_failed_repair(case: &Case) -> Option<Concern> {
 /// The case of a failed node that has come back by itself. A drain is only for a node that still needs its repair.
 fn assess_return_after_failure(case: &Case, turn: &TurnSnapshot) -> Option<Concern> {
     let Case { id, node, .. } = case;
-    let cluster = turn.observed.pve.first.last_value().filter(|cluster| cluster.is_online(node))?;
+    let cluster = turn.observed.pve.first.last_for_display().filter(|cluster| cluster.is_online(node))?;
     if !case.is_only_for_failure() {
         return None;
     }

@@ -47,8 +47,7 @@ pub(super) fn gather_drafts_of_one_cause(drafts: &mut [NoticeDraft], context: &C
 /// The subject of a notice about a guest ends with its ID. The cause is all that remains without the guest.
 fn find_guest_and_cause(draft: &NoticeDraft, context: &CaseContext) -> Option<(GuestId, String)> {
     let (topic, number) = draft.text.subject.rsplit_once('-')?;
-    let guest = GuestId(number.parse().ok()?);
-    let name = &context.case.owed.guests.get(&guest)?.name;
-    let title = draft.text.title.replace(&format!("({name})"), "").replace(&format!(" {guest}"), "");
-    Some((guest, format!("{topic} {} {title}", draft.text.kind.urgency().name())))
+    let (guest, debt) = context.case.owed.guests.iter().find(|(id, _)| id.to_string() == number)?;
+    let title = draft.text.title.replace(&format!("({})", debt.name), "").replace(&format!(" {guest}"), "");
+    Some((*guest, format!("{topic} {} {title}", draft.text.kind.urgency().name())))
 }
