@@ -47,14 +47,16 @@ fn describe_bmc_fans(node: &NodeName, hardware: &NodeHardware, rules: &MonitorRu
         SourceState::Absent => return BmcFans::Unavailable { problem: problem() },
     }
 
-    let rated = status.readings.parts.iter().filter(|part| part.class == PartClass::Fan && is_rated_part(part));
-    let watched = rated.clone().filter(|fan| !rules.is_part_ignored(node, PartClass::Fan, &fan.name));
-    let fans: Vec<String> = watched.map(|fan| join_into_one_line(&fan.name)).collect();
-    match (fans.is_empty(), rated.count()) {
-        (false, _) => BmcFans::Read { fans },
-        (true, 0) => BmcFans::Unavailable { problem: problem() },
-        (true, _) => BmcFans::Unavailable { problem: "monitor.ignore hides them all; remove its entry".to_owned() },
+    let fans = status.readings.parts.iter().filter(|part| part.class == PartClass::Fan && is_rated_part(part));
+    let fans = fans.filter(|fan| !rules.is_part_ignored(node, PartClass::Fan, &fan.name));
+    let fans: Vec<String> = fans.map(|fan| join_into_one_line(&fan.name)).collect();
+    if !fans.is_empty() {
+        return BmcFans::Read { fans };
     }
+    // Only an entry for all fans matches a fan without a name.
+    let are_ignored = rules.is_part_ignored(node, PartClass::Fan, "");
+    let problem = if are_ignored { "monitor.ignore hides the fans; remove that entry".to_owned() } else { problem() };
+    BmcFans::Unavailable { problem }
 }
 
 /// Takes the words of the hardware report, for the one source that has the fans.
