@@ -97,11 +97,8 @@ fn add_fault_notice(
     let part = find_part_place(&fault.key, None, view.seen).describe_part(component);
     let since = latest_period_start(fault, policy, view.now);
     let what = format!("{} {part}", noun_of_class(class));
-    let title = if class == NODE_DOWN {
-        format!("{node} is down; look at it")
-    } else {
-        format!("{node}: {}; look at the node", what.trim_end())
-    };
+    let title =
+        if class == NODE_DOWN { format!("{node} is down; look at it") } else { format!("{node}: {}", what.trim_end()) };
     let text = notice_text(
         if response == FaultResponse::Page { Page(PageCause::Alert) } else { Tell },
         &format!("{}{component}/{since}", notice_id_prefix(&fault.key)),
