@@ -205,9 +205,10 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/reports:
     get:
-      summary: A line for each case that was open in a span of time
+      summary: The cases that ended in a period, and the open ones if it lasts until now
       parameters:
-        - {name: since, in: query, description: "How far back, such as 30d", schema: {type: string, default: 30d}}
+        - {name: since, in: query, description: "A span before now (30d), a day (2027-01-15) or a month (2027-01), in the service's time zone", schema: {type: string, default: 30d}}
+        - {name: until, in: query, description: "The same for the end; a day or month is included. Default: now", schema: {type: string}}
       responses:
         "200": {description: The cases, content: {application/json: {schema: {$ref: "#/components/schemas/Reports"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -1030,6 +1031,7 @@ components:
         until: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
         planned: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Forecast"}]}
         total_secs: {type: integer, description: From the beginning of the drain to the hand-over}
+        paused_secs: {type: integer, description: In which no guest moved because pitlane was paused}
     TimeBox:
       type: object
       properties:
@@ -1213,7 +1215,9 @@ components:
       description: Left out if no guest has moved. A guest counts once for each case
       type: object
       properties:
-        guests: {type: integer}
+        guests: {type: integer, description: Those that were watched as they moved}
+        moved_while_off: {type: integer, description: Further guests. Only reports of cases and updates count them}
+        unmeasured: {type: integer, description: The same for guests that moved unwatched}
         moves: {type: integer}
         moves_max: {type: integer, description: The most moves of one guest}
         vms: {$ref: "#/components/schemas/PauseSummary"}
@@ -1270,6 +1274,8 @@ components:
         opened_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
         closed_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
         ending: {type: string}
+        took: {$ref: "#/components/schemas/Span"}
+        held_for: {$ref: "#/components/schemas/Span"}
         promises:
           type: array
           items:
@@ -1299,16 +1305,7 @@ components:
               since: {$ref: "#/components/schemas/Time"}
               until: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
         guests: {type: object, additionalProperties: {type: integer}}
-        touched:
-          type: array
-          items:
-            type: object
-            properties:
-              guest: {type: integer}
-              name: {type: string}
-              locked: {$ref: "#/components/schemas/Span"}
-              restarting: {$ref: "#/components/schemas/Span"}
-              "off": {$ref: "#/components/schemas/Span"}
+        touched: {type: array, items: {$ref: "#/components/schemas/GuestImpact"}, description: Every guest that was moved or interrupted}
         moved_guests: {type: array, items: {$ref: "#/components/schemas/MovedGuest"}}
         late: {type: array, items: {$ref: "#/components/schemas/Line"}}
         written:
@@ -1326,14 +1323,44 @@ components:
         vendor: {type: array, items: {$ref: "#/components/schemas/Line"}}
         phases:
           type: array
-          items: {type: object, properties: {phase: {$ref: "#/components/schemas/Phase"}, updated_in_place: {type: boolean}, since: {$ref: "#/components/schemas/Time"}, took: {$ref: "#/components/schemas/Span"}}}
+          items: {type: object, properties: {phase: {$ref: "#/components/schemas/Phase"}, updated_in_place: {type: boolean}, since: {$ref: "#/components/schemas/Time"}, took: {$ref: "#/components/schemas/Span"}, paused: {$ref: "#/components/schemas/Span"}}}
         timeline: {type: array, items: {$ref: "#/components/schemas/Line"}}
         cut: {type: integer}
     Line: {type: object, properties: {at: {$ref: "#/components/schemas/Time"}, text: {type: string}}}
+    GuestImpact:
+      type: object
+      required: [guest, name, locked, restarting, "off"]
+      properties:
+        guest: {type: integer}
+        name: {type: string}
+        moved: {type: boolean}
+        moved_while_off: {type: boolean}
+        shut_down: {type: boolean}
+        restarts: {type: integer}
+        locked: {$ref: "#/components/schemas/Span"}
+        paused: {$ref: "#/components/schemas/Span"}
+        restarting: {$ref: "#/components/schemas/Span"}
+        "off": {$ref: "#/components/schemas/Span"}
+        was_found_down: {type: boolean, description: "It was off for longer than `off`. Omitted if false"}
     Reports:
       type: object
-      required: [since, until, cases, cut]
+      required: [since, until, totals, cases, cut]
       properties:
+        totals:
+          type: object
+          description: Of the whole period, also if `cases` is cut after 1,000
+          properties:
+            measured: {$ref: "#/components/schemas/MoveSummary"}
+            cases: {type: integer}
+            open: {type: integer}
+            promised: {type: integer}
+            kept: {type: integer}
+            moved: {type: integer}
+            restarted: {type: integer}
+            shut_down: {type: integer}
+            stay: {type: integer}
+            interrupted: {type: integer}
+            interrupted_secs: {type: integer}
         since: {$ref: "#/components/schemas/Time"}
         until: {$ref: "#/components/schemas/Time"}
         cases:
@@ -1347,6 +1374,17 @@ components:
               opened_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
               closed_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
               ending: {type: string}
+              took: {$ref: "#/components/schemas/Span"}
+              interrupted:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    guest: {type: integer}
+                    name: {type: string}
+                    secs: {type: [integer, "null"], description: Null if it was not recovered}
+                    is_lower_bound: {type: boolean}
+                    by_outage: {type: boolean}
               held_for: {$ref: "#/components/schemas/Span"}
               promised: {type: integer}
               kept: {type: integer}
@@ -1655,6 +1693,7 @@ components:
       description: Whether pitlane may bring the guests back. Present during an outage if hand.restore_key is set
       type: object
       properties:
+        stage: {enum: [awaits-approval, at-work, held-back, needs-operator, null]}
         offer:
           description: What can be approved now
           type: [object, "null"]
@@ -1916,6 +1955,7 @@ components:
           type: [object, "null"]
           properties:
             day: {type: string, format: date}
+            ended_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
             outcome: {enum: [no-window, started, finished, skipped, stopped, refused, missed]}
             text: {type: string}
             round: {type: [string, "null"], description: The ID of its rolling update}
@@ -1996,7 +2036,7 @@ components:
         round: {$ref: "#/components/schemas/Round"}
         out: {type: object, description: How long each node was out of service, additionalProperties: {$ref: "#/components/schemas/Span"}}
         packages: {type: object, description: The nodes that got each one, additionalProperties: {type: array, items: {type: string}}}
-        guests: {type: array, items: {type: object, required: [guest, name, locked, restarting, "off"]}}
+        guests: {type: array, items: {$ref: "#/components/schemas/GuestImpact"}}
         measured: {$ref: "#/components/schemas/MoveSummary"}
         refused: {type: array, items: {type: string}}
         summary: {type: array, description: The result in a few lines for people, items: {type: object, required: [label, text], properties: {label: {type: string}, text: {type: string}}}}

@@ -4,6 +4,7 @@ mod drain;
 mod help;
 mod setup;
 
+use pitlane_model::report::ReportPeriod;
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
@@ -13,8 +14,7 @@ pub use drain::{DoneArgs, DrainArgs, expand_drain_flag};
 pub(crate) use help::command_for_man_pages;
 use pitlane_config::LogFormat;
 use pitlane_model::revision::Revision;
-use pitlane_model::time::{Period, Time};
-use pitlane_model::typed_time::read_duration;
+use pitlane_model::time::Time;
 pub(crate) use setup::InitArgs;
 pub use setup::{AuditCommand, ConfigCommand, DiscoverArgs, PolicyCommand, StoreCommand};
 
@@ -197,9 +197,13 @@ pub enum CliCommand {
             add = ArgValueCandidates::new(complete::case_completion_candidates)
         )]
         case: Option<CaseRef>,
-        /// Report on this period instead, such as 30d: one line for each case, and what took longer than expected.
-        #[arg(long, value_name = "SPAN", value_parser = read_duration, conflicts_with = "case")]
-        since: Option<Period>,
+        /// Report on a period instead: each case that ended in it, and each guest that was interrupted. It begins a span
+        /// ago (30d), with a day (2027-01-15) or with a month (2027-01), in the service's time zone.
+        #[arg(long, value_name = "SPAN|DAY|MONTH", value_parser = ReportPeriod::check_end, conflicts_with = "case")]
+        since: Option<String>,
+        /// The last day or month of that period. Default: now.
+        #[arg(long, value_name = "SPAN|DAY|MONTH", value_parser = ReportPeriod::check_end, requires = "since")]
+        until: Option<String>,
         /// Add the questions to ask after something went wrong.
         #[arg(long, requires = "case")]
         post_mortem: bool,

@@ -5,7 +5,6 @@ use pitlane_model::message::Message;
 use pitlane_model::report::{CaseReport, CaseReportList, PostMortem};
 use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::RoundRequest;
-use pitlane_model::time::Period;
 
 use super::args::CliCommand;
 use super::case_ref::CaseRef;
@@ -50,7 +49,9 @@ pub(crate) async fn run_case_command(client: &ServiceClient, command: &CliComman
         CliCommand::Report { case: Some(case), post_mortem, .. } => {
             print_case_report(client, case, *post_mortem, printer).await
         }
-        CliCommand::Report { since, .. } => print_period_report(client, *since, printer).await,
+        CliCommand::Report { since, until, .. } => {
+            print_period_report(client, since.as_deref(), until.as_deref(), printer).await
+        }
         CliCommand::Drain(args) if args.dry_run => plan::show_dry_run(client, args, printer).await,
         CliCommand::Drain(args) => drain::run_drain(client, args, printer).await,
         CliCommand::Done(args) => done::run_done(client, args, printer).await,
@@ -100,10 +101,14 @@ async fn print_case_report(client: &ServiceClient, case: &CaseRef, post_mortem: 
     Ok(CliExit::Done)
 }
 
-async fn print_period_report(client: &ServiceClient, since: Option<Period>, printer: Printer) -> CliResult {
-    // clap requires `--since` if no case is given.
-    let since = since.map(|since| format!("?since={since}")).unwrap_or_default();
-    let reports: CaseReportList = client.get_json(&format!("/api/v1/reports{since}")).await?;
+async fn print_period_report(
+    client: &ServiceClient,
+    since: Option<&str>,
+    until: Option<&str>,
+    printer: Printer,
+) -> CliResult {
+    let query = serde_urlencoded::to_string([("since", since), ("until", until)]).unwrap_or_default();
+    let reports: CaseReportList = client.get_json(&format!("/api/v1/reports?{query}")).await?;
     printer.print_result(&reports, || &reports);
     Ok(CliExit::Done)
 }

@@ -34,6 +34,10 @@ pub enum DemoCommand {
         #[arg(default_value = BROKEN_DISK_NODE)]
         node: String,
     },
+    /// Make the next repair fail, so that its work order is reopened.
+    BreakRepair,
+    /// Make a guest of pve2 hang after its next move.
+    HangGuest,
     /// Cut the power of a node with running guests.
     KillNode {
         /// The node that dies.
@@ -112,6 +116,8 @@ pub(crate) async fn run_demo_command(global: &GlobalArgs, command: &DemoCommand,
         }
         DemoCommand::BreakFan { node } => DemoScenario::BreakFan { node: parse_node_name(node)? },
         DemoCommand::BreakDisk { node } => DemoScenario::BreakDisk { node: parse_node_name(node)? },
+        DemoCommand::BreakRepair => DemoScenario::BreakRepair,
+        DemoCommand::HangGuest => DemoScenario::HangGuest,
         DemoCommand::KillNode { node } => DemoScenario::KillNode { node: parse_node_name(node)? },
         DemoCommand::ReviveNode { node } => DemoScenario::ReviveNode { node: parse_node_name(node)? },
         DemoCommand::RestoreGuest { guest } => DemoScenario::RestoreGuest { guest: guest.map(GuestId) },

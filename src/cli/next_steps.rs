@@ -144,7 +144,11 @@ pub(crate) fn describe_phase(view: &CaseView) -> String {
         Phase::GivingBack { why: CaseEnding::Retired { .. }, .. } => {
             format!("{node} is being retired, and no guest returns to it")
         }
-        Phase::GivingBack { .. } => format!("{node} is being returned to service{moved}"),
+        Phase::GivingBack { .. } => {
+            let away = progress.map(|progress| progress.all - progress.done).filter(|count| *count > 0);
+            let away = away.map(|count| format!(" ({} not back yet)", format_count(count, "guest")));
+            format!("{node} is being returned to service{}", away.unwrap_or_default())
+        }
         Phase::Stranded { .. } => format!("{node} failed with guests on it"),
         Phase::Closed { ending: CaseEnding::Returned, .. } => format!("{node} is back in service"),
         Phase::Closed { ending: ending @ CaseEnding::Aborted { .. }, .. } if case.drain_timer.is_some() => {

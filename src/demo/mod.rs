@@ -11,6 +11,7 @@ mod environment;
 mod files;
 mod held_clock;
 mod lost_quorum;
+mod mishaps;
 mod narration;
 mod people;
 mod recovery_scene;

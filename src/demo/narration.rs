@@ -13,6 +13,7 @@ use pitlane_model::journal::{
 };
 use pitlane_model::json::ToJson;
 use pitlane_model::message::{Message, message};
+use pitlane_model::report::CaseReport;
 use pitlane_model::step::WorkOrder;
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::{Time, age_at};
@@ -28,6 +29,8 @@ Then try these, or press the buttons on the page Demo:
 
   pitlane demo break-fan          a fan fails, and its node is drained
   pitlane demo break-disk         a disk is replaced while its node runs
+  pitlane demo break-repair       the next repair fails its checks
+  pitlane demo hang-guest         a guest of pve2 hangs after its next move
   pitlane demo kill-node          a node dies; approve its recovery plan
   pitlane demo plan-maintenance   customers are notified; read: demo mails
   pitlane demo rolling-update     one node after the other gets a new kernel
@@ -183,8 +186,8 @@ impl DemoNarrator {
         }
     }
 
-    /// Prints what pitlane did, and anything that was left behind.
-    pub(crate) fn print_summary(&mut self, case: &Case, world: &SimCluster, leftovers: &[String]) {
+    /// Prints what pitlane did, anything that was left behind, and what the guests felt.
+    pub(crate) fn print_summary(&mut self, case: &Case, report: &CaseReport, world: &SimCluster, leftovers: &[String]) {
         let did = world.count_effects_by(SimActor::Pitlane);
         let by_ha = case.owed.guests.values().filter(|debt| debt.ha).count();
         let out = age_at(world.now, case.opened_at).as_secs() / 60;
@@ -192,7 +195,7 @@ impl DemoNarrator {
             out!(
                 self,
                 "{}",
-                json!({"at": world.now, "who": "end", "case": case.id, "minutes": out, "did": did, "by_ha": by_ha, "left_behind": leftovers})
+                json!({"at": world.now, "who": "end", "case": case.id, "minutes": out, "did": did, "by_ha": by_ha, "left_behind": leftovers, "guests": report.to_json_value()["touched"]})
             );
             return;
         }
@@ -202,6 +205,12 @@ impl DemoNarrator {
         }
         for line in leftovers {
             out!(self, "LEFT BEHIND: {line}");
+        }
+        if let Some(summary) = report.summarize_moves().to_sentence() {
+            self.print_wrapped(message!("{summary}"));
+        }
+        for guest in report.interrupted_guests() {
+            out!(self, "  {guest}");
         }
     }
 

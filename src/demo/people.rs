@@ -8,20 +8,23 @@ use http::Method;
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::FaultKey;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::monitor::reading::PartHealth;
 use pitlane_model::observed::{PartKey, PartKind};
+use pitlane_model::report::CaseReport;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_net::http::{HttpClient, HttpClientSettings};
 use pitlane_net::tls::TlsTrust;
+use pitlane_readers::FromJson;
 use pitlane_sim::world::SimSensorState;
 use pitlane_sim::world::sensor::fan_fault;
 use pitlane_sim::{SimCluster, SimulatedPorts};
 use serde_json::json;
 
 use super::files::{ALERTS_TOKEN, OPERATOR_TOKEN, TECHNICIAN_TOKEN};
+use super::mishaps::FailingRepair;
 use super::narration::DemoNarrator;
 use super::scene::FAULTY_NODE;
 
@@ -37,13 +40,14 @@ const BOOT_SECS: u64 = 150;
 pub(crate) struct DemoActors {
     http: HttpClient,
     url: String,
+    pub(super) failing_repair: FailingRepair,
 }
 
 impl DemoActors {
     pub(crate) fn new(url: String) -> anyhow::Result<Self> {
         // Plain HTTP on loopback needs no certificates, and a machine may have none.
         let settings = HttpClientSettings { trust: TlsTrust::Authorities(Vec::new()), ..HttpClientSettings::default() };
-        Ok(Self { http: HttpClient::new(settings)?, url })
+        Ok(Self { http: HttpClient::new(settings)?, url, failing_repair: FailingRepair::default() })
     }
 
     /// Takes the operator's steps for disks. Replaces the broken parts of each node whose work a user has reported as
@@ -64,6 +68,9 @@ impl DemoActors {
                 // A part without a simulated sensor is one whose alert the user sends and resolves.
                 let sensor = ports.lock_cluster().sensors.get(&fault).copied();
                 if sensor == Some(SimSensorState::Bad) {
+                    if self.failing_repair.claims_attempt_of(case) {
+                        continue;
+                    }
                     ports.lock_cluster().people_finish_disk_replacement(case);
                 }
                 if sensor.is_some() {
@@ -209,6 +216,13 @@ impl DemoActors {
     fn is_repaired(&self, ports: &SimulatedPorts) -> bool {
         let world = ports.lock_cluster();
         !world.sensors.is_empty() && !world.sensors.values().any(|sensor| *sensor == SimSensorState::Bad)
+    }
+
+    pub(crate) async fn read_report(&self, case: CaseId) -> anyhow::Result<CaseReport> {
+        let url = format!("{}/api/v1/cases/{case}/report", self.url);
+        let request = self.http.build_request(Method::GET, &url).bearer_auth(OPERATOR_TOKEN);
+        let answer = self.http.send(request).await.context("asking pitlane")?;
+        CaseReport::from_json(answer.body()).context("reading the case's report")
     }
 
     async fn submit_request(&self, token: &str, request: serde_json::Value) -> anyhow::Result<()> {

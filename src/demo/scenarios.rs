@@ -59,6 +59,8 @@ impl DemoEnvironment {
         match scenario {
             DemoScenario::BreakFan { node } => self.break_part(node, "fan", "FAN1").await,
             DemoScenario::BreakDisk { node } => self.break_part(node, "disk", "sdb").await,
+            DemoScenario::BreakRepair => Ok(self.break_next_repair()),
+            DemoScenario::HangGuest => Ok(self.hang_guest_after_next_move()),
             DemoScenario::KillNode { node } => self.kill_node(&node).await,
             DemoScenario::LoseQuorum => self.lose_quorum().await,
             DemoScenario::ReviveNode { node } => self.revive_node(&node).await,

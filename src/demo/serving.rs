@@ -61,6 +61,7 @@ impl DemoEnvironment {
         self.reconciler.renew_recovery_catalog().await.map_err(to_anyhow)?;
         self.reconciler.send_letters_and_report_if_more().await.map_err(to_anyhow)?;
         self.repair_failed_installation();
+        self.restart_hung_guest()?;
         // A user may have removed the token for alerts, which must not end the demo.
         if let Err(why) = self.actors.replace_parts_reported_as_done(&self.ports, &self.last_turn()).await {
             tracing::error!("the alert of a replaced part cannot be resolved: {why:#}");

@@ -1,5 +1,6 @@
 //! The ports to pitlane's store: the state that the loop commits, and the archive that the front ends read.
 
+use pitlane_model::report::ReportPeriod;
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
@@ -109,8 +110,6 @@ pub enum CaseFilter {
     All,
     Open,
     OfNode(NodeName),
-    /// The cases that are open, or were closed at this time or later.
-    OpenSince(Time),
 }
 
 /// Read access to the store for the front ends.
@@ -121,6 +120,8 @@ pub trait ArchivePort: Send + Sync {
     async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError> {
         self.list_matching_cases(CaseFilter::All, limit).await
     }
+    /// Lists every case of a period in the same order, without reading its document.
+    async fn list_cases_of_period(&self, period: ReportPeriod) -> Result<Vec<(CaseId, NodeName)>, PortError>;
     /// Lists the copies of restore tests that are not known to be removed.
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError>;
     /// Lists the outages that are not finished, oldest first.

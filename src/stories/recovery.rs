@@ -332,7 +332,7 @@ impl StoryRunner {
                 let entries =
                     self.store.read_journal(Some(CaseId(1)), 0, 10_000).await.map_err(|why| why.to_string())?;
                 let entries: Vec<_> = entries.into_iter().map(|(_, entry)| entry).collect();
-                let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, self.now()).to_string();
+                let report = CaseReport::new(CaseId(1), "pve2".into(), &entries, Vec::new(), self.now()).to_string();
                 report.split("## What blocked the case").next().unwrap_or_default().to_owned()
             }
             _ => return Err("recovery cannot show that".to_owned()),

@@ -107,7 +107,7 @@ impl StoryRunner {
         let watches: Vec<GuestWatch> = self.read_stored_records(RecordFilter::OfCase(id)).await?;
 
         let moved_guests = watches.iter().flat_map(GuestWatch::list_moved_guests).collect();
-        Ok(CaseReport::from_journal(id, node, &entries, self.now()).with_moved_guests(moved_guests))
+        Ok(CaseReport::new(id, node, &entries, moved_guests, self.now()))
     }
 
     /// Adds the case's report to the history, without the section that repeats the journal.

@@ -107,6 +107,9 @@ fn render_demo_page(web_state: &WebState, caller: &Caller, played: Option<Result
             p { "An alert fires and opens a case. When you report the work as done, the part has been replaced." }
             (node_form("break-fan", "Break a fan", BROKEN_FAN_NODE))
             (node_form("break-disk", "Break a disk", BROKEN_DISK_NODE))
+            p { "To see it go wrong, press one of these first." }
+            (form("break-repair", "Make the next repair fail", html! {}))
+            (form("hang-guest", "Make a guest of pve2 hang after its move", html! {}))
         }
         section.card { h2 { "A node dies" }
             p { "HA restarts its own guests. For the others, approve the recovery plan and watch pitlane bring them \

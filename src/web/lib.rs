@@ -158,6 +158,11 @@ pub fn cluster_router(app: WebContext, extra_routes: Router) -> Router {
     build_router(WebState { app, recent_verdicts: Arc::default(), demo: None }, cluster_routes(), extra_routes)
 }
 
+/// The path of each route of a cluster that answers a GET, with its placeholders.
+pub fn list_readable_paths() -> Vec<&'static str> {
+    cluster_routes().table.iter().filter(|entry| entry.method == "GET").map(|entry| entry.path).collect()
+}
+
 /// Builds the router of `pitlane demo`: that of a cluster, and the routes that start scenarios.
 pub fn demo_router(app: WebContext, extra_routes: Router, demo: Arc<dyn DemoPort>) -> Router {
     let web_state = WebState { app, recent_verdicts: Arc::default(), demo: Some(demo) };

@@ -2,14 +2,11 @@
 //! request.
 
 use axum::extract::State;
-use pitlane_model::case::Case;
-use pitlane_model::ids::CaseId;
+use jiff::tz::TimeZone;
+use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::JournalEntry;
-use pitlane_model::report::{CaseReport, CaseReportList, CaseSummary};
-use pitlane_model::time::Time;
-use pitlane_model::typed_time::read_duration;
-use pitlane_ports::CaseFilter;
-use serde::Deserialize;
+use pitlane_model::report::{CaseReport, CaseReportList, CaseSummary, ReportPeriod};
+use serde::{Deserialize, Serialize};
 
 use super::WebState;
 use super::api::{load_case_journal, load_moved_guests};
@@ -19,17 +16,19 @@ use crate::json::Json;
 
 /// The period that is used if the request gives none.
 const SPAN_DEFAULT: &str = "30d";
-/// The most reports in one response; each one reads a case's journal.
-const REPORTS_MAX: usize = 200;
 
-#[derive(Deserialize)]
+/// The two ends as they were typed. A form sends an empty field for an end that was left out.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct ReportPeriodQuery {
-    since: Option<String>,
+    pub since: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub until: String,
 }
 
 impl ReportPeriodQuery {
-    pub(crate) fn period_text_or_default(&self) -> &str {
-        self.since.as_deref().unwrap_or(SPAN_DEFAULT)
+    pub(crate) fn since_or_default(&self) -> &str {
+        if self.since.is_empty() { SPAN_DEFAULT } else { &self.since }
     }
 }
 
@@ -42,7 +41,7 @@ pub(crate) async fn get_case_report(
 
 pub(crate) async fn load_case_report(web_state: &WebState, id: CaseId) -> Result<CaseReport, HttpRefusal> {
     let case = web_state.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
-    build_case_report(web_state, &case).await
+    Ok(build_case_report(web_state, id, case.node).await?.with_unfinished_drain(case.drain_timer))
 }
 
 pub(crate) async fn get_reports(
@@ -52,29 +51,29 @@ pub(crate) async fn get_reports(
     load_period_reports(&web_state, &period_query).await.map(Json)
 }
 
-/// Summarizes every case that was open at any time in the period, which ends now.
 pub(crate) async fn load_period_reports(
     web_state: &WebState,
-    span: &ReportPeriodQuery,
+    query: &ReportPeriodQuery,
 ) -> Result<CaseReportList, HttpRefusal> {
-    let since =
-        read_duration(span.period_text_or_default()).map_err(|why| HttpRefusal::Malformed(format!("since: {why}")))?;
     let now = web_state.clock.now();
-    let span = jiff::SignedDuration::try_from(since.0).unwrap_or(jiff::SignedDuration::MAX);
-    let since = now.saturating_sub(span).unwrap_or(Time::MIN);
+    let until = Some(query.until.as_str()).filter(|until| !until.is_empty());
+    let period = ReportPeriod::read(query.since_or_default(), until, &TimeZone::system(), now)
+        .map_err(HttpRefusal::Malformed)?;
 
-    let wanted = web_state.archive.list_matching_cases(CaseFilter::OpenSince(since), REPORTS_MAX + 1).await?;
-    let mut cases = Vec::new();
-    for case in wanted.iter().take(REPORTS_MAX) {
-        cases.push(CaseSummary::from_report(&build_case_report(web_state, case).await?, now));
+    let mut reports = CaseReportList::new(period.since, period.until.unwrap_or(now));
+    for (id, node) in web_state.archive.list_cases_of_period(period).await? {
+        reports.add_case(CaseSummary::from_report(&build_case_report(web_state, id, node).await?));
     }
-    let cut = wanted.len() > REPORTS_MAX;
-    Ok(CaseReportList { since, until: now, cases, cut })
+    Ok(reports)
 }
 
-async fn build_case_report(web_state: &WebState, case: &Case) -> Result<CaseReport, HttpRefusal> {
-    let journal = load_case_journal(web_state, case.id).await?;
+pub(crate) async fn build_case_report(
+    web_state: &WebState,
+    id: CaseId,
+    node: NodeName,
+) -> Result<CaseReport, HttpRefusal> {
+    let journal = load_case_journal(web_state, id).await?;
     let entries: Vec<JournalEntry> = journal.into_iter().map(|(_, entry)| entry).collect();
-    let report = CaseReport::from_journal(case.id, case.node.clone(), &entries, web_state.clock.now());
-    Ok(report.with_moved_guests(load_moved_guests(web_state, case.id).await?))
+    let moved_guests = load_moved_guests(web_state, id).await?;
+    Ok(CaseReport::new(id, node, &entries, moved_guests, web_state.clock.now()))
 }

@@ -18,6 +18,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::end_to_end::lab::{LabEnvironment, RealClock, poll_until};
+use crate::end_to_end::monitoring_systems::failed_repair::{REPAIR_FAILS_WITHIN, hand_over_broken_fan};
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 const SECRET: &str = "0123456789abcdef";
@@ -144,6 +145,35 @@ async fn a_real_request_tracker_holds_the_contract() {
     check_misconfiguration_is_reported(&rt).await;
     check_unknown_status(&rt).await;
     check_lost_create_response(&rt).await;
+    check_failed_repair_reopens_ticket(&rt).await;
+}
+
+/// The real program this time. Its technician resolves the ticket, although the fan still fails.
+async fn check_failed_repair_reopens_ticket(rt: &RtFixture) {
+    let [url, queue, field, token] = ["url", "queue", "field", "token"].map(|fact| rt.lab.get_fact(fact));
+    let config =
+        format!("tickets: {{kind: rt, url: '{url}', token_file: rt-token, queue: '{queue}', field: '{field}'}}\n");
+    let site = hand_over_broken_fan(&config, &[("rt-token", &token)]).await;
+    let read_ticket = async || {
+        let view = site.api_get("/api/v1/cases/1").await?;
+        view["case"]["owed"]["work_order"]["ticket"].as_str().map(TicketRef::from)
+    };
+    let ticket =
+        site.wait_until("a ticket", WAIT_TIMEOUT, read_ticket, Option::is_some).await.expect("it was just seen");
+
+    rt.set_ticket_status(&ticket, "resolved").await;
+
+    let path = format!("ticket/{}", ticket.0.trim_start_matches("RT-"));
+    let read = async |path: &str| rt.request_as_technician(reqwest::Method::GET, path, &Value::Null).await;
+    site.wait_until(
+        "it is open again",
+        REPAIR_FAILS_WITHIN,
+        async || read(&path).await,
+        |ticket| ticket["Status"] == "open",
+    )
+    .await;
+    let read_history = async || read(&format!("{path}/history?fields=Content")).await.to_string();
+    site.wait_until("the reason", WAIT_TIMEOUT, read_history, |history| history.contains("Not done yet")).await;
 }
 
 /// Four independent adapters create the same ticket at once. RT responds with 201 to all of them.

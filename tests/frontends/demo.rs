@@ -104,6 +104,8 @@ fn the_demo_goes_from_the_alert_to_the_return_without_an_operator_in_at_most_60_
     assert!(out.lines().count() <= 60, "{out}");
     assert!(!out.contains("approves") && !out.contains("$ pitlane"), "{out}");
 
+    assert!(!out.contains("unknown"), "every pause is measured: {out}");
+
     let story = [
         "An alert opens a case for pve2",
         "the drain begins",
@@ -114,6 +116,8 @@ fn the_demo_goes_from_the_alert_to_the_return_without_an_operator_in_at_most_60_
         "The technician reports the work as done",
         "noout on pve2 is cleared",
         "back in service",
+        "of them while off; the longest pause was at least",
+        "206 (cache2): off for 26s in 2 restarts",
     ];
     let mut rest = out.as_str();
     for expected in story {
@@ -165,6 +169,54 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     demo.skip_until("the first node is drained", || demo.try_command("cases").1.contains("draining"));
     let refusal = demo.try_command("demo skip 1d").1;
     assert!(refusal.contains("would stand still during a long skip"), "{refusal}");
+}
+
+#[test]
+fn every_form_of_the_report_has_the_same_guests() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let demo = DemoOperator::start_after_scripted_part(dir.path());
+    let report = demo.read_json("report 1");
+    let touched = report["touched"].as_array().expect("a list");
+    assert_eq!(report["guests"]["moved"], touched.iter().filter(|guest| guest["moved"] == true).count());
+
+    let markdown = demo.run_command("report 1");
+    for guest in touched {
+        assert!(markdown.contains(&format!("- {} (", guest["guest"])), "{guest}: {markdown}");
+    }
+
+    let march = demo.read_json("report --since 2026-03 --until 2026-03");
+    assert_eq!(march["totals"]["moved"], report["guests"]["moved"]);
+    assert_eq!(march["totals"]["interrupted_secs"], 52, "two containers restart twice for 13 s: {march}");
+    assert!(demo.run_command("report --since 2026-03-07").contains("| 206 (cache2) | maintenance | 26 |"));
+    assert_eq!(demo.read_json("report --since 2026-02 --until 2026-02")["totals"]["cases"], 0);
+
+    let (code, refusal) = demo.try_command("report --since march");
+    assert!(code == 2 && refusal.contains("2027-01"), "{refusal}");
+}
+
+#[test]
+fn a_guest_hangs_and_a_repair_fails_before_the_case_closes() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let demo = DemoOperator::start_after_scripted_part(dir.path());
+    let shows = |text: &str| demo.try_command("show 2 --log").1.contains(text);
+    demo.run_command("demo hang-guest");
+    demo.run_command("demo break-repair");
+    let outcome = demo.read_json("demo break-fan");
+    let approve = outcome["next"][1].as_str().expect("a command");
+    demo.run_command(approve.trim_start_matches("pitlane ").trim_end_matches(" --wait"));
+
+    demo.skip_until("the guest hangs", || shows("Guest 204 ran before and hangs"));
+    demo.run_command("demo skip 61m");
+    demo.skip_until("the node is handed over", || demo.read_phase("2") == "handed-over");
+
+    demo.run_command("done pve2");
+    demo.skip_until("the repair fails", || demo.read_json("show 2")["concern"]["kind"] == "not-repaired");
+
+    demo.run_command("done pve2");
+    demo.run_command("demo skip 1m");
+    demo.run_command("demo skip 25m");
+    demo.skip_until("the case closes", || demo.read_phase("2") == "closed");
+    assert!(demo.run_command("report 2").contains("204 (web2): off for at least"));
 }
 
 #[tokio::test]

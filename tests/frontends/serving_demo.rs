@@ -14,7 +14,7 @@ const SERVING_SPEED: &str = "1";
 
 /// Dropping this value kills the demo.
 pub struct ServingDemo {
-    child: Child,
+    pub child: Child,
     /// The line in which the demo says where it serves.
     announcement: Value,
 }

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::ids::CaseId;
+use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::{DrainEvent, JournalEntry, JournalEvent};
+use pitlane_model::report::ReportPeriod;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Time;
 use pitlane_ports::CaseFilter;
@@ -111,10 +112,27 @@ pub(crate) fn newest_cases_query(filter: &CaseFilter, limit: usize) -> SqlQuery 
         CaseFilter::All => select_newest!(""),
         CaseFilter::Open => select_newest!("AND closed_at IS NULL"),
         CaseFilter::OfNode(node) => select_newest!("AND node = ?3", node.as_str()),
-        CaseFilter::OpenSince(since) => {
-            select_newest!("AND (closed_at IS NULL OR closed_at >= ?3)", format_timestamp(*since))
-        }
     }
+}
+
+pub(crate) fn list_cases_of_period(
+    tx: &mut dyn SqlTransaction,
+    period: ReportPeriod,
+) -> Result<Vec<(CaseId, NodeName)>, StoreError> {
+    let since = format_timestamp(period.since);
+    let query = match period.until {
+        Some(until) => query!(
+            "SELECT id, node FROM cases WHERE cluster = ?1 AND closed_at >= ?2 AND closed_at < ?3 ORDER BY id DESC",
+            since,
+            format_timestamp(until),
+        ),
+        None => query!(
+            "SELECT id, node FROM cases WHERE cluster = ?1 AND (closed_at IS NULL OR closed_at >= ?2)
+             ORDER BY closed_at IS NOT NULL, id DESC",
+            since,
+        ),
+    };
+    tx.query_rows(query)?.iter().map(|row| Ok((CaseId(row.get_u64(0)?), row.get_text(1)?.into()))).collect()
 }
 
 pub(crate) fn case_by_id_query(id: CaseId) -> SqlQuery {

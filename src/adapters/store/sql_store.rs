@@ -1,6 +1,7 @@
 //! Implements the store's ports for one cluster on top of any database, so that the guarantees of [`StorePort`] are
 //! implemented only once.
 
+use pitlane_model::report::ReportPeriod;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
@@ -9,7 +10,7 @@ use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert}
 use pitlane_model::api::views::UnreadableDeliveries;
 use pitlane_model::case::Case;
 use pitlane_model::cluster_stop::ClusterStop;
-use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::ids::{CaseId, NodeName, RequestId};
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::notice::{ChannelName, NoticeId, UndeliveredNotice};
@@ -337,6 +338,11 @@ impl ArchivePort for SqlStore {
         let cache = self.shared.documents.clone();
         let list = move |tx: &mut dyn SqlTransaction| state::list_cases(tx, &filter, limit, &cache);
         Ok(self.database().run_transaction(TransactionMode::Read, "listing cases", list).await?)
+    }
+
+    async fn list_cases_of_period(&self, period: ReportPeriod) -> Result<Vec<(CaseId, NodeName)>, PortError> {
+        let list = move |tx: &mut dyn SqlTransaction| super::cases::list_cases_of_period(tx, period);
+        Ok(self.database().run_transaction(TransactionMode::Read, "listing a period's cases", list).await?)
     }
 
     async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {

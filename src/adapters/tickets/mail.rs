@@ -117,11 +117,6 @@ impl MailTickets {
     }
 }
 
-/// Ends a mail that is sent while the work goes on.
-fn append_reporting_hint(text: &str) -> String {
-    format!("{}\n\n{NO_REPLIES} When the work is done, report it as the first mail says.", text.trim_end())
-}
-
 #[async_trait]
 impl TicketPort for MailTickets {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
@@ -133,12 +128,14 @@ impl TicketPort for MailTickets {
 
     async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         self.board.reopen_work_order(key, case, text).await?;
-        self.send_follow_up(key, case, "the work is not done", &append_reporting_hint(text)).await
+        let text =
+            format!("{}\n\n{NO_REPLIES} When the work is done, report it as the first mail says.", text.trim_end());
+        self.send_follow_up(key, case, "the work is not done", &text).await
     }
 
     async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         self.board.add_comment(key, case, text).await?;
-        self.send_follow_up(key, case, "update on the work", &append_reporting_hint(text)).await
+        self.send_follow_up(key, case, "update on the work", &format!("{}\n\n{NO_REPLIES}", text.trim_end())).await
     }
 
     async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {

@@ -43,10 +43,10 @@ status.servers: Virtuelle Server
 status.last_days: "die letzten {n} Tage"
 status.days_good: Keine Störung gemeldet
 status.days_bad: "Störungen: {days}"
-status.days_off: "Einige Server waren aus: {days}"
+status.days_off: "Einige Server waren aus oder wurden neu gestartet: {days}"
 status.days_unknown: "Tage ohne Daten: {n}"
 status.legend.incident: Störung
-status.legend.off: Einige Server waren aus
+status.legend.off: Einige Server waren aus oder wurden neu gestartet
 status.legend.unknown: Keine Daten
 status.service.works: Funktioniert
 status.service.maintenance: Wartung

@@ -43,10 +43,10 @@ status.servers: Virtual servers
 status.last_days: "the last {n} days"
 status.days_good: No incident reported
 status.days_bad: "Incidents: {days}"
-status.days_off: "Some servers were off: {days}"
+status.days_off: "Some servers were off or restarted: {days}"
 status.days_unknown: "Days without data: {n}"
 status.legend.incident: Incident
-status.legend.off: Some servers were off
+status.legend.off: Some servers were off or restarted
 status.legend.unknown: No data
 status.service.works: Works
 status.service.maintenance: Maintenance

@@ -43,10 +43,10 @@ status.servers: Serveurs virtuels
 status.last_days: "les {n} derniers jours"
 status.days_good: Aucun incident signalé
 status.days_bad: "Incidents : {days}"
-status.days_off: "Certains serveurs étaient arrêtés : {days}"
+status.days_off: "Certains serveurs étaient arrêtés ou ont redémarré : {days}"
 status.days_unknown: "Jours sans données : {n}"
 status.legend.incident: Incident
-status.legend.off: Certains serveurs étaient arrêtés
+status.legend.off: Certains serveurs étaient arrêtés ou ont redémarré
 status.legend.unknown: Aucune donnée
 status.service.works: Fonctionne
 status.service.maintenance: Maintenance

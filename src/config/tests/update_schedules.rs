@@ -75,7 +75,7 @@ fn each_mistake_is_reported_once_with_its_line_and_an_example() {
         ("name: reboots", "name: monthly", "monthly is there twice"),
         ("name: monthly", "name: patch day", "such as monthly"),
         ("name: monthly", "at_once: 1", "name is missing"),
-        ("soak: 5m", "work: script", "which script?"),
+        ("soak: 5m", "work: script", "none is named"),
         ("soak: 5m", "work: skript\n      script: bios", "did you mean script?"),
         ("soak: 5m", "work: script\n      script: bios", "write changes: [packages, kernel, script]"),
         ("14d, when", "14d, standing_approval: {changes: [packages]}, when", "reboot; write changes: [reboot]"),

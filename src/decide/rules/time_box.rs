@@ -210,8 +210,7 @@ mod tests {
         let forecast = Some(DrainForecast { secs: 300, stream: 1, basis: ForecastBasis::Default });
         let ha_expected = [(GuestId(7), MoveTiming { begins: 100, ends: 300 })].into();
         let mut case = case_in_phase(draining_phase(0, Plan { forecast, ha_expected, ..empty_test_plan() }));
-        case.drain_timer =
-            Some(DrainTimes { since: secs_after_noon(20), until: None, planned: forecast, total_secs: None });
+        case.drain_timer = Some(DrainTimes::starting_at(secs_after_noon(20), forecast));
         let leaving = GuestLocation::Leaving { to: None, since: secs_after_noon(120) };
         for (whereabouts, now, empty) in [
             (GuestLocation::OnNode, 60, Some(320)),

@@ -19,9 +19,9 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::{
     abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, does_case_rely_on_approval,
     drop_undone_debts, escalate_to_drain_if_required, initial_in_place_state, is_queueable, leaked_silences,
-    note_turn_without_checks, observe_arrivals, observe_guests, observe_silence, prepare_phase,
-    record_guests_found_elsewhere, release_noout_for_healing, report_passed_deadlines, run_phase, set_or_escalate_wait,
-    warn_of_missed_backups, withdraw_approval_from_trial, withdraw_case_approval_if_old,
+    note_turn_without_checks, observe_arrivals, observe_guests, observe_silence, prepare_phase, record_end_of_pause,
+    record_guests_found_elsewhere, record_paused_turn, release_noout_for_healing, report_passed_deadlines, run_phase,
+    set_or_escalate_wait, warn_of_missed_backups, withdraw_approval_from_trial, withdraw_case_approval_if_old,
 };
 use crate::features::customers::inform_customers;
 use crate::features::guest_watch::GuestWatches;
@@ -211,9 +211,13 @@ impl<'a> ClusterTurn<'a> {
         let mut queue_position = 0;
 
         for context in self.cases.iter_mut().filter(|context| may_advance(&context.case)) {
+            if paused_by.is_none() {
+                record_end_of_pause(context);
+            }
             observe_guests(context);
             observe_arrivals(context, paused_by.is_some());
             if let Some(by) = &paused_by {
+                record_paused_turn(context);
                 note_turn_without_checks(context);
                 context.set_wait(pause_wait(by, self.view.seen));
             } else if let Some(wait) = wait_if_overtaken(context) {

@@ -11,6 +11,8 @@ pub const BROKEN_DISK_NODE: &str = "pve1";
 pub const KILLED_NODE: &str = "pve3";
 /// The only node on which customers own guests that a drain interrupts.
 pub const MAINTENANCE_NODE: &str = "pve5";
+/// A VM outside HA on the node whose fan breaks.
+pub const HANGING_GUEST: GuestId = GuestId(204);
 
 /// The body of `POST /api/v1/demo/scenarios`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +24,10 @@ pub enum DemoScenario {
     BreakDisk {
         node: NodeName,
     },
+    /// Leaves the part broken when the next repair is reported as done.
+    BreakRepair,
+    /// Makes [`HANGING_GUEST`] hang after its next move.
+    HangGuest,
     KillNode {
         node: NodeName,
     },

@@ -76,6 +76,9 @@ pub struct Case {
     /// The planned and the actual duration of the drain.
     #[serde(rename = "took", default)]
     pub drain_timer: Option<DrainTimes>,
+    /// Set while pitlane is paused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pause: Option<CasePause>,
     /// The machine's inventory of parts before the work.
     #[serde(default)]
     pub parts: CaseHardware,
@@ -111,6 +114,13 @@ pub struct Case {
     pub is_ticket_declined: bool,
     /// Increases with each commit. A commit based on an older revision is refused.
     pub revision: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CasePause {
+    pub since: Time,
+    /// When the last guest arrived that was still on its way, or else `since`.
+    pub idle_since: Time,
 }
 
 /// Who is meant to work on a case's node once it is drained.
@@ -302,6 +312,7 @@ impl Case {
             may_ceph_heal: false,
             in_place: None,
             drain_timer: None,
+            pause: None,
             soak: SoakProgress::default(),
             parts: Default::default(),
             last_decision: None,

@@ -91,7 +91,10 @@ impl fmt::Display for SignOfLife {
 /// The moves of many guests. A guest counts once for each case that has moved it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoveSummary {
+    /// The guests that were watched as they moved. Only reports count the next two as well.
     pub guests: usize,
+    pub moved_while_off: usize,
+    pub unmeasured: usize,
     pub moves: usize,
     /// The most moves of one guest.
     pub moves_max: usize,
@@ -143,6 +146,8 @@ impl MoveSummary {
         };
         Self {
             guests: self.guests + other.guests,
+            moved_while_off: self.moved_while_off + other.moved_while_off,
+            unmeasured: self.unmeasured + other.unmeasured,
             moves: self.moves + other.moves,
             moves_max: self.moves_max.max(other.moves_max),
             vms: combine(self.vms, other.vms),
@@ -154,7 +159,11 @@ impl MoveSummary {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.guests == 0
+        self.count_all_guests() == 0
+    }
+
+    fn count_all_guests(&self) -> usize {
+        self.guests + self.moved_while_off + self.unmeasured
     }
 
     /// `None` if no guest has moved.
@@ -165,12 +174,19 @@ impl MoveSummary {
         let mut clauses = vec![self.describe_count()];
         clauses.extend(self.vms.describe("pause", "at least "));
         clauses.extend(self.containers.describe("stop of a container", ""));
-        clauses.push(self.describe_signs_of_life());
+        clauses.extend((self.guests > 0).then(|| self.describe_signs_of_life()));
         Some(clauses.join("; ") + ".")
     }
 
     fn describe_count(&self) -> String {
-        let guests = format_count(self.guests, "guest");
+        let others = [(self.moved_while_off, "while off"), (self.unmeasured, "without a measurement")];
+        let others = others.into_iter().filter(|(count, _)| *count > 0);
+        let others: Vec<String> = others.map(|(count, how)| format!("{count} of them {how}")).collect();
+        if !others.is_empty() {
+            return format!("{} moved, {}", format_count(self.count_all_guests(), "guest"), format_list(others));
+        }
+
+        let guests = format_count(self.guests, "running guest");
         match self.moves_max {
             1 => format!("{guests} moved once"),
             2 if self.moves == 2 * self.guests => format!("{guests} moved twice"),
@@ -236,13 +252,16 @@ mod tests {
         for (guests, expected) in [
             (
                 vec![&good, &unseen],
-                "2 guests moved twice; the longest pause was at least 87 ms; 1 was seen alive, and 1 could not be observed.",
+                "2 running guests moved twice; the longest pause was at least 87 ms; 1 was seen alive, and 1 could not be observed.",
             ),
-            (vec![&unknown], "1 guest moved twice; the longest pause is unknown; 1 FAILED after a move."),
-            (vec![&container], "1 guest moved once; the longest stop of a container was 12 s; 1 was seen alive."),
+            (vec![&unknown], "1 running guest moved twice; the longest pause is unknown; 1 FAILED after a move."),
+            (
+                vec![&container],
+                "1 running guest moved once; the longest stop of a container was 12 s; 1 was seen alive.",
+            ),
             (
                 vec![&good, &unknown, &container],
-                "3 guests moved 5 times in all; the longest known pause was at least 87 ms (2 unknown); the longest stop of a \
+                "3 running guests moved 5 times in all; the longest known pause was at least 87 ms (2 unknown); the longest stop of a \
                  container was 12 s; 1 FAILED after a move, and 2 were seen alive.",
             ),
         ] {

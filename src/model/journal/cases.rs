@@ -7,7 +7,7 @@ use crate::fault::FaultKey;
 use crate::ids::{CaseId, NodeName, Person};
 use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::text::words::{format_count, format_list, format_reason_as_suffix};
-use crate::time::{Period, format_in_days};
+use crate::time::{Period, Time, format_in_days};
 use crate::wait::Wait;
 
 /// A journal event about a case's opening, progress and end.
@@ -58,6 +58,11 @@ pub enum CaseEvent {
     Waits {
         wait: Wait,
     },
+    /// pitlane was paused, by a person or a kill file, and attends to the case again.
+    PauseEnded {
+        since: Time,
+        took: Period,
+    },
     #[serde(rename = "phase")]
     PhaseChanged {
         to: PhaseName,
@@ -99,6 +104,7 @@ impl ToMessage for CaseEvent {
                 if *enough { "; the work order asks for replacement" } else { "" }
             ),
             Self::Waits { wait } => message!("Waits: {wait}."),
+            Self::PauseEnded { took, .. } => message!("The pause ends after {took}."),
             Self::PhaseChanged { to } => message!("Now {}.", to.label()),
             Self::NodeDied { node, aboard } => {
                 message!("{node} failed with {} on it.", format_count(*aboard, "guest"))

@@ -254,6 +254,20 @@ pub struct DrainTimes {
     /// Seconds from the start of the drain to the handover, including the waits for HA and for the second observation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total_secs: Option<u64>,
+    /// The seconds in which no guest moved because pitlane was paused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paused_secs: Option<u64>,
+}
+
+impl DrainTimes {
+    pub fn starting_at(since: Time, planned: Option<DrainForecast>) -> Self {
+        Self { since, until: None, planned, total_secs: None, paused_secs: None }
+    }
+
+    /// `None` until the node is empty.
+    pub fn moving_secs(&self) -> Option<u64> {
+        Some(age_at(self.until?, self.since).as_secs().saturating_sub(self.paused_secs.unwrap_or(0)))
+    }
 }
 
 impl ToMessage for DrainTimes {
@@ -264,13 +278,14 @@ impl ToMessage for DrainTimes {
             out.push(message!("took {} in all; the moves ", RoundedSeconds(total)));
         }
         let planned = self.planned.map(|forecast| RoundedSeconds(forecast.secs));
-        match (self.until, planned) {
-            (Some(until), Some(planned)) => {
-                out.push(message!("took {}, planned {planned}", RoundedSeconds(age_at(until, self.since).as_secs())))
-            }
-            (Some(until), None) => out.push(message!("took {}", RoundedSeconds(age_at(until, self.since).as_secs()))),
+        match (self.moving_secs().map(RoundedSeconds), planned) {
+            (Some(took), Some(planned)) => out.push(message!("took {took}, planned {planned}")),
+            (Some(took), None) => out.push(message!("took {took}")),
             (None, Some(planned)) => out.push(message!("planned {planned}, since {}", self.since)),
             (None, None) => out.push(message!("since {}", self.since)),
+        }
+        if let Some(paused) = self.paused_secs.filter(|secs| *secs > 0) {
+            out.push(message!("; a pause of {} is not counted", RoundedSeconds(paused)));
         }
         out
     }

@@ -125,7 +125,7 @@ fn a_forecast_says_what_it_rests_on() {
 fn drain_times_show_planned_and_actual_duration() {
     let planned = DrainForecast { secs: 830, stream: STREAM_DEFAULT, basis: ForecastBasis::Default };
     let took =
-        |until, planned| DrainTimes { since: test_time_at_second(0), until, planned, total_secs: None }.to_string();
+        |until, planned| DrainTimes { until, ..DrainTimes::starting_at(test_time_at_second(0), planned) }.to_string();
     assert_eq!(took(Some(test_time_at_second(905)), Some(planned)), "took 15 min, planned 14 min");
     assert_eq!(took(Some(test_time_at_second(7_190)), None), "took 2 h 0 min");
     assert_eq!(took(None, Some(planned)), "planned 14 min, since 2026-03-01T10:00:00Z");

@@ -245,6 +245,6 @@ pub enum AutomaticRecoveryStage {
     AtWork,
     /// Guests are approved, but pitlane is paused or may not act.
     HeldBack,
-    /// A guest's job has failed, or only guests remain that pitlane cannot bring back.
+    /// A guest's job has failed or waits for a storage, or pitlane cannot bring a guest back.
     NeedsOperator,
 }

@@ -1,5 +1,5 @@
-//! How long each guest was locked for migration, restarting or off. This is derived from journal events, so failed
-//! migrations count too.
+//! What happened to each guest of a case: whether it moved, and how long it was locked, restarting or off. The journal has
+//! the failed migrations too, and the watch has the exact pauses.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,21 +8,33 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::period_between;
-use crate::guest_watch::GuestTrouble;
+use crate::guest_watch::{GuestTrouble, MovedGuest, SignOfLife};
 use crate::ids::GuestId;
-use crate::journal::{CaseEvent, DrainEvent, JournalEntry, JournalEvent, ReturnEvent};
+use crate::journal::{CaseEvent, DrainEvent, JournalEntry, JournalEvent, RecoveryEvent, ReturnEvent};
+use crate::observed::GuestKind;
 use crate::plan::MoveMethod;
+use crate::recovery::FailbackEvent;
 use crate::text::sanitize::sanitize_name;
+use crate::text::words::format_count;
 use crate::time::{Period, Time};
 use crate::wait::{GuestWait, Wait};
 
-/// One guest's interruptions, summed over the whole case.
+/// One guest's moves and interruptions, summed over the whole case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestImpact {
     pub guest: GuestId,
     pub name: String,
+    /// It has changed its node at least once.
+    pub moved: bool,
+    /// It was off when it left its node.
+    pub moved_while_off: bool,
+    /// pitlane asked it to shut down for the work.
+    pub shut_down: bool,
+    pub restarts: usize,
     /// The guest was running, but locked by a migration, so it could not be started, stopped or changed.
     pub locked: Period,
+    /// The whole seconds for which a VM stood still in its live migrations.
+    pub paused: Period,
     /// The guest was being stopped, moved and started again.
     pub restarting: Period,
     /// The guest was shut down for the work, or down or frozen after its migration.
@@ -39,8 +51,8 @@ enum Interruption {
     Off,
 }
 
-/// Every guest that was interrupted, longest interruption first. Ongoing interruptions are measured until `end`.
-pub(super) fn collect_guest_impacts(entries: &[JournalEntry], end: Time) -> Vec<GuestImpact> {
+/// Every guest that was moved or interrupted, longest interruption first. Ongoing interruptions are measured until `end`.
+pub(super) fn collect_guest_impacts(entries: &[JournalEntry], measured: &[MovedGuest], end: Time) -> Vec<GuestImpact> {
     let mut all: BTreeMap<GuestId, GuestHistory> = BTreeMap::new();
     for JournalEntry { at, what, .. } in entries {
         let Some((guest, name, change)) = guest_name_and_impact_change(what) else { continue };
@@ -50,15 +62,32 @@ pub(super) fn collect_guest_impacts(entries: &[JournalEntry], end: Time) -> Vec<
         }
         history.apply_change(change, *at);
     }
+
     let is_closed = entries.iter().any(|entry| matches!(entry.what, JournalEvent::Case(CaseEvent::Closed { .. })));
-    let over = all.into_values().map(|mut history| {
+    for history in all.values_mut() {
         // A case closes only when its guests run or were given up, so the last start has worked.
         history.end_interruption(history.start_requested.filter(|_| is_closed).unwrap_or(end));
-        history.impact
-    });
-    let mut all: Vec<GuestImpact> = over.filter(|one| one.total_downtime() + one.locked.0 > Duration::ZERO).collect();
+    }
+    for guest in measured {
+        all.entry(guest.guest).or_insert_with(|| GuestHistory::new(guest.guest)).apply_measurements(guest);
+    }
+
+    let is_affected = |one: &GuestImpact| one.moved || one.shut_down || one.is_interrupted() || !one.locked.0.is_zero();
+    sort_by_downtime(all.into_values().map(|history| history.impact).filter(is_affected))
+}
+
+/// Sums each guest's impacts over several cases, because a guest that makes room can move in more than one.
+pub(super) fn sum_guest_impacts<'a>(impacts: impl Iterator<Item = &'a GuestImpact>) -> Vec<GuestImpact> {
+    let mut all: BTreeMap<GuestId, GuestImpact> = BTreeMap::new();
+    for one in impacts {
+        all.entry(one.guest).and_modify(|sum| sum.add(one)).or_insert_with(|| one.clone());
+    }
+    sort_by_downtime(all.into_values())
+}
+
+fn sort_by_downtime(impacts: impl Iterator<Item = GuestImpact>) -> Vec<GuestImpact> {
+    let mut all: Vec<GuestImpact> = impacts.collect();
     all.sort_by_key(|one| (std::cmp::Reverse((one.total_downtime(), one.locked)), one.guest));
-    all.truncate(super::LINES_MAX);
     all
 }
 
@@ -67,8 +96,7 @@ pub(super) fn collect_guest_impacts(entries: &[JournalEntry], end: Time) -> Vec<
 struct GuestHistory {
     impact: GuestImpact,
     current: Option<(Interruption, Time)>,
-    /// Whether pitlane has ever asked it to shut down. Otherwise its owner stopped it, which is no downtime.
-    was_asked_to_stop: bool,
+    has_failed_move: bool,
     /// A shutdown whose effect was not seen yet.
     shutdown_requested: Option<Time>,
     /// The last start of a guest that is off, unless it is known to have failed.
@@ -84,7 +112,12 @@ impl GuestHistory {
         let impact = GuestImpact {
             guest,
             name: String::new(),
+            moved: false,
+            moved_while_off: false,
+            shut_down: false,
+            restarts: 0,
             locked: zero,
+            paused: zero,
             restarting: zero,
             off: zero,
             was_found_down: false,
@@ -92,11 +125,32 @@ impl GuestHistory {
         Self {
             impact,
             current: None,
-            was_asked_to_stop: false,
+            has_failed_move: false,
             shutdown_requested: None,
             start_requested: None,
             unexpected_start: None,
         }
+    }
+
+    /// The journal has only the turns that saw a move begin and end, and does not know that HA restarts a container.
+    fn apply_measurements(&mut self, measured: &MovedGuest) {
+        let impact = &mut self.impact;
+        let pauses = measured.moves.iter().filter_map(|one| one.pause_ms);
+        let known_pause = Period::secs(pauses.map(|millis| millis / 1000).sum());
+        impact.name.clone_from(&measured.name);
+        impact.moved = true;
+        impact.moved_while_off = false;
+
+        if measured.kind == GuestKind::Qemu {
+            impact.paused = known_pause;
+            impact.restarts = usize::from(measured.sign_of_life() == SignOfLife::Stopped);
+            return;
+        }
+
+        let seen_by_turns = Period(impact.restarting.0 + std::mem::take(&mut impact.locked).0);
+        let is_all_measured = measured.total_pause_ms().is_some() && !self.has_failed_move;
+        impact.restarting = if is_all_measured { known_pause } else { seen_by_turns.max(known_pause) };
+        impact.restarts = impact.restarts.max(measured.moves.len());
     }
 
     fn apply_change(&mut self, change: ImpactChange, at: Time) {
@@ -104,13 +158,17 @@ impl GuestHistory {
         let is_off = current == Some(Interruption::Off);
         let unexpected_start = self.unexpected_start.take();
         self.impact.was_found_down |= current.is_none() && matches!(change, ImpactChange::Begins(Interruption::Off));
+        self.impact.moved |= matches!(change, ImpactChange::Arrived);
+        self.impact.moved_while_off |= matches!(change, ImpactChange::LeavesWhileOff);
+        self.has_failed_move |= matches!(change, ImpactChange::MoveFailed);
 
         match change {
             ImpactChange::ShutdownRequested => {
-                self.was_asked_to_stop = true;
+                self.impact.shut_down = true;
                 self.shutdown_requested = Some(at);
             }
-            ImpactChange::SeenShutDown if self.was_asked_to_stop => self.begin_interruption(Interruption::Off, at),
+            // Otherwise its owner has stopped it, which is no downtime.
+            ImpactChange::SeenShutDown if self.impact.shut_down => self.begin_interruption(Interruption::Off, at),
             ImpactChange::SeenShutDown => {}
             ImpactChange::StartRequested => {
                 // After an abort, a guest may go down without an entry of its own.
@@ -141,13 +199,16 @@ impl GuestHistory {
                 }
                 self.end_interruption(at);
             }
-            ImpactChange::Moved if is_off => {}
-            ImpactChange::Moved | ImpactChange::Over => self.end_interruption(at),
+            ImpactChange::Over => self.end_interruption(at),
+            // What remains is the beginning of an offline migration, or the end of any.
+            _ if is_off => {}
+            _ => self.end_interruption(at),
         }
     }
 
     fn begin_interruption(&mut self, interruption: Interruption, since: Time) {
         self.end_interruption(since);
+        self.impact.restarts += usize::from(interruption == Interruption::Restarting);
         self.current = Some((interruption, since));
     }
 
@@ -173,8 +234,12 @@ enum ImpactChange {
     StartRequested,
     /// pitlane has given the guest up, so a requested start proves nothing.
     StillDown,
-    /// A migration ended, successfully or not.
-    Moved,
+    LeavesWhileOff,
+    ReturnsWhileOff,
+    /// It is on another node.
+    Arrived,
+    /// Its migration has failed or was cancelled.
+    MoveFailed,
     /// The guest was seen running after it had been down.
     RunsAgain,
     /// The guest is back, gone, or meant to be off.
@@ -183,11 +248,14 @@ enum ImpactChange {
 
 fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option<&String>, ImpactChange)> {
     let moving = |how: &MoveMethod| match how {
-        MoveMethod::Offline => ImpactChange::Moved,
+        MoveMethod::Offline => ImpactChange::ReturnsWhileOff,
         how if how.is_restart() => ImpactChange::Begins(Interruption::Restarting),
         _ => ImpactChange::Begins(Interruption::Locked),
     };
     Some(match event {
+        JournalEvent::Drain(DrainEvent::GuestLeaves { guest, name, how: MoveMethod::Offline, .. }) => {
+            (*guest, Some(name), ImpactChange::LeavesWhileOff)
+        }
         JournalEvent::Drain(DrainEvent::GuestLeaves { guest, name, how, .. })
         | JournalEvent::Return(ReturnEvent::GoesHome { guest, name, how }) => (*guest, Some(name), moving(how)),
         JournalEvent::Drain(DrainEvent::HaMoves { guest, name, .. })
@@ -216,10 +284,15 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
             ..
         }) => (*guest, None, ImpactChange::Begins(Interruption::Off)),
         JournalEvent::Drain(
-            DrainEvent::GuestArrived { guest, name, .. } | DrainEvent::GuestBackOnNode { guest, name },
-        ) => (*guest, Some(name), ImpactChange::Moved),
+            DrainEvent::GuestArrived { guest, name, .. }
+            | DrainEvent::MovedByOthers { guest, name, .. }
+            | DrainEvent::GuestBackOnNode { guest, name },
+        )
+        | JournalEvent::Recovery(RecoveryEvent::Failback {
+            progress: FailbackEvent::Moved { guest, name, .. }, ..
+        }) => (*guest, Some(name), ImpactChange::Arrived),
         JournalEvent::Drain(DrainEvent::MoveFailed { guest, .. } | DrainEvent::MoveCancelled { guest, .. }) => {
-            (*guest, None, ImpactChange::Moved)
+            (*guest, None, ImpactChange::MoveFailed)
         }
         JournalEvent::Return(
             ReturnEvent::GuestHome { guest, name, .. } | ReturnEvent::StoppedByOwner { guest, name, .. },
@@ -232,18 +305,42 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
 
 impl GuestImpact {
     pub fn total_downtime(&self) -> Duration {
-        self.restarting.0 + self.off.0
+        self.paused.0 + self.restarting.0 + self.off.0
+    }
+
+    /// A lock interrupts nothing.
+    pub fn is_interrupted(&self) -> bool {
+        !self.total_downtime().is_zero()
+    }
+
+    /// For example: `off for 2h, off for 26s in 2 restarts`.
+    pub fn describe_downtime(&self) -> String {
+        let at_least = if self.was_found_down { "at least " } else { "" };
+        let parts = [
+            (self.off, format!("off for {at_least}{}", self.off)),
+            (self.restarting, format!("off for {} in {}", self.restarting, format_count(self.restarts, "restart"))),
+            (self.paused, format!("paused for {}", self.paused)),
+        ];
+        let texts: Vec<String> =
+            parts.into_iter().filter(|(took, _)| !took.0.is_zero()).map(|(_, text)| text).collect();
+        texts.join(", ")
+    }
+
+    fn add(&mut self, other: &Self) {
+        self.moved |= other.moved;
+        self.moved_while_off |= other.moved_while_off;
+        self.shut_down |= other.shut_down;
+        self.was_found_down |= other.was_found_down;
+        self.restarts += other.restarts;
+        self.locked.0 += other.locked.0;
+        self.paused.0 += other.paused.0;
+        self.restarting.0 += other.restarting.0;
+        self.off.0 += other.off.0;
     }
 }
 
 impl fmt::Display for GuestImpact {
-    /// For example: `101 (web): off 2h, restarting 30s`. A lock interrupts nothing, and is left out.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({}): ", self.guest, self.name)?;
-        let off = if self.was_found_down { "off for at least" } else { "off" };
-        let all = [(off, self.off), ("restarting", self.restarting)];
-        let counts: Vec<String> =
-            all.iter().filter(|(_, took)| !took.0.is_zero()).map(|(what, took)| format!("{what} {took}")).collect();
-        f.write_str(&counts.join(", "))
+        write!(f, "{} ({}): {}", self.guest, self.name, self.describe_downtime())
     }
 }

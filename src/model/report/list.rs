@@ -1,22 +1,69 @@
-//! Summarizes many case reports in one table: what was promised in a period, and how much of it was kept.
+//! The report of a period: each case with its fault and ending, each guest that was interrupted, and the totals.
 
 use serde::{Deserialize, Serialize};
 
 use super::{CaseReport, OutageSummary, PromisedDuration};
 use crate::guest_watch::MoveSummary;
-use crate::ids::{CaseId, NodeName};
+use crate::ids::{CaseId, GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message};
-use crate::text::sanitize::escape_markdown;
-use crate::time::{Period, Time, age_at};
+use crate::text::sanitize::{escape_markdown, sanitize_name};
+use crate::text::words::format_count;
+use crate::time::{Period, Time};
+
+const ROWS_MAX: usize = 1_000;
 
 /// The cases of a period: open ones first, then the newest.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CaseReportList {
     pub since: Time,
     pub until: Time,
+    pub totals: PeriodTotals,
     pub cases: Vec<CaseSummary>,
-    /// The list was truncated. Request a shorter period to see earlier cases.
+    /// `cases` lacks the oldest ones. The totals have them.
     pub cut: bool,
+}
+
+/// A guest counts once for each case.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PeriodTotals {
+    pub cases: usize,
+    pub open: usize,
+    pub promised: usize,
+    pub kept: usize,
+    pub moved: usize,
+    pub restarted: usize,
+    pub shut_down: usize,
+    pub stay: usize,
+    pub interrupted: usize,
+    /// Of the interruptions that have ended.
+    pub interrupted_secs: u64,
+    pub measured: MoveSummary,
+}
+
+/// A guest that stood still for a second or more.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InterruptedGuest {
+    pub guest: GuestId,
+    pub name: String,
+    /// `None` if an outage has stopped it, and it was not recovered.
+    pub secs: Option<u64>,
+    /// It was found down, and nobody saw it stop.
+    pub is_lower_bound: bool,
+    pub by_outage: bool,
+}
+
+impl InterruptedGuest {
+    pub fn describe_secs(&self) -> String {
+        match self.secs {
+            None => "not recovered".to_owned(),
+            Some(secs) if self.is_lower_bound => format!("at least {secs}"),
+            Some(secs) => secs.to_string(),
+        }
+    }
+
+    pub fn describe_cause(&self) -> &'static str {
+        if self.by_outage { "outage" } else { "maintenance" }
+    }
 }
 
 /// A case report reduced to one table row.
@@ -31,6 +78,7 @@ pub struct CaseSummary {
     /// When the case was closed; `None` while it is open.
     pub closed_at: Option<Time>,
     pub ending: String,
+    pub took: Period,
     /// The time from the case's first debt until its last debt was undone. It is zero if the case had no debts.
     pub held_for: Period,
     /// The number of promises with a known result. `kept` counts those that were kept.
@@ -49,23 +97,16 @@ pub struct CaseSummary {
     pub measured: MoveSummary,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<OutageSummary>,
+    /// The longest interruption first.
+    pub interrupted: Vec<InterruptedGuest>,
 }
 
 impl CaseSummary {
-    /// Explains the difference between the columns "took" and "held for". It is shown wherever both appear.
-    const DURATIONS_LEGEND: &str = "“Took” is the whole case, including confirming the alert and waiting for approval. “Held for” is the part \
-         of it in which pitlane held something: HA maintenance, noout or a work order.";
+    /// It is shown wherever both durations appear.
+    pub const DURATIONS_LEGEND: &str = "“Took” is the whole case, including confirming the alert and waiting for approval. “Out of \
+         service” is the part of it in which pitlane held something: HA maintenance, noout or a work order.";
 
-    /// The time from the opening of the case to its closing, or to `now`.
-    pub fn total_duration(&self, now: Time) -> Period {
-        super::period_between(self.opened_at.unwrap_or(now), self.closed_at.unwrap_or(now))
-    }
-
-    /// Reduces a report to one table row. A setting that the case still holds is measured until `now`.
-    pub fn from_report(report: &CaseReport, now: Time) -> Self {
-        let first = report.held.iter().map(|held| held.since).min();
-        let last = report.held.iter().map(|held| held.until.unwrap_or(now)).max();
-        let held_secs = first.zip(last).map_or(0, |(first, last)| age_at(last, first).as_secs());
+    pub fn from_report(report: &CaseReport) -> Self {
         let promises = |kept: bool| report.promises.iter().filter(move |promise| promise.kept == Some(kept));
         Self {
             case: report.case,
@@ -74,7 +115,8 @@ impl CaseSummary {
             opened_at: report.opened_at,
             closed_at: report.closed_at,
             ending: report.ending.clone(),
-            held_for: Period::secs(held_secs),
+            took: report.took,
+            held_for: report.held_for,
             promised: promises(true).count() + promises(false).count(),
             kept: promises(true).count(),
             broken: promises(false).map(ToString::to_string).collect(),
@@ -85,69 +127,152 @@ impl CaseSummary {
             stay: report.guests.stay,
             measured: report.summarize_moves(),
             outage: report.summarize_outage(),
+            interrupted: list_interrupted_guests(report),
         }
+    }
+
+    /// The time by which it belongs to its period.
+    pub fn listed_at(&self) -> Option<Time> {
+        self.closed_at.or(self.opened_at)
     }
 }
 
+fn list_interrupted_guests(report: &CaseReport) -> Vec<InterruptedGuest> {
+    let of_outage = report.recovered.iter().map(|one| InterruptedGuest {
+        guest: one.guest,
+        name: sanitize_name(&one.name),
+        secs: one.down.map(|down| down.0.as_secs()),
+        is_lower_bound: false,
+        by_outage: true,
+    });
+    let of_maintenance = report.interrupted_guests().filter(|_| !report.is_outage_only()).map(|one| InterruptedGuest {
+        guest: one.guest,
+        name: one.name.clone(),
+        secs: Some(one.total_downtime().as_secs()),
+        is_lower_bound: one.was_found_down,
+        by_outage: false,
+    });
+
+    let mut all: Vec<InterruptedGuest> = of_outage.chain(of_maintenance).collect();
+    all.sort_by_key(|one| std::cmp::Reverse(one.secs.unwrap_or(u64::MAX)));
+    all
+}
+
 impl CaseReportList {
-    pub fn summarize_moves(&self) -> MoveSummary {
-        self.cases.iter().map(|case| case.measured).fold(MoveSummary::default(), MoveSummary::combined_with)
+    pub fn new(since: Time, until: Time) -> Self {
+        Self { since, until, totals: PeriodTotals::default(), cases: Vec::new(), cut: false }
     }
+
+    /// Adds a case to the totals, and to the rows while there is room.
+    pub fn add_case(&mut self, case: CaseSummary) {
+        let totals = &mut self.totals;
+        totals.cases += 1;
+        totals.open += usize::from(case.closed_at.is_none());
+        totals.promised += case.promised;
+        totals.kept += case.kept;
+        totals.moved += case.moved;
+        totals.restarted += case.restarted;
+        totals.shut_down += case.shut_down;
+        totals.stay += case.stay;
+        totals.interrupted += case.interrupted.len();
+        totals.interrupted_secs += case.interrupted.iter().filter_map(|one| one.secs).sum::<u64>();
+        totals.measured = totals.measured.combined_with(case.measured);
+
+        if self.cases.len() < ROWS_MAX {
+            self.cases.push(case);
+        } else {
+            self.cut = true;
+        }
+    }
+
+    pub fn interruptions(&self) -> impl Iterator<Item = (&CaseSummary, &InterruptedGuest)> {
+        self.cases.iter().flat_map(|case| case.interrupted.iter().map(move |guest| (case, guest)))
+    }
+
+    /// `None` if every case has its row.
+    pub fn describe_cut(&self) -> Option<String> {
+        let all = self.totals.cases;
+        let shown = self.cases.len();
+        self.cut.then(|| {
+            format!("The totals cover all {all} cases, and the tables the newest {shown}. Choose an earlier end for the others.")
+        })
+    }
+
+    fn describe_totals(&self) -> Message {
+        let PeriodTotals { cases, open, promised, kept, moved, restarted, shut_down, stay, .. } = self.totals;
+        let interruptions = format_count(self.totals.interrupted, "interruption");
+        let mut out = Message::new();
+        out.push(message!("- cases: {cases}, of these still open: {open}\n"));
+        out.push(message!("- guests moved: {moved}, of these with a restart: {restarted}\n"));
+        out.push(message!("- guests shut down for the work: {shut_down}, not moved back: {stay}\n"));
+        out.push(message!("- {interruptions} of guests, {} s in all\n", self.totals.interrupted_secs));
+        out.push(message!("- durations as expected: {kept} of {promised}\n"));
+        out.extend(self.totals.measured.to_sentence().map(|summary| message!("\n{summary}\n")));
+        out.extend(self.describe_cut().map(|cut| message!("\n{cut}\n")));
+        out
+    }
+
+    fn describe_cases(&self) -> Message {
+        let mut out = message!("\n## Cases\n\n");
+        out.push(message!(
+            "| date | node | case | fault or reason | how it ended | took | out of service | guests moved |\n"
+        ));
+        out.push(message!("|---|---|---|---|---|---|---|---|\n"));
+        for one in &self.cases {
+            let CaseSummary { case, node, took, held_for, moved, .. } = one;
+            let date = describe_date(one);
+            let why = escape_cell(&one.why);
+            let ending = escape_cell(if one.closed_at.is_none() { "still open" } else { &one.ending });
+            out.push(message!("| {date} | {node} | {case} | {why} | {ending} | {took} | {held_for} | {moved} |\n"));
+        }
+        out.push(message!("\n{}\n", CaseSummary::DURATIONS_LEGEND));
+        out
+    }
+
+    fn describe_interruptions(&self) -> Message {
+        let mut out = message!("\n## Guests that were interrupted\n\n");
+        out.push(message!("| date | node | case | guest | cause | seconds |\n|---|---|---|---|---|---|\n"));
+        for (case, guest) in self.interruptions() {
+            let name = escape_cell(&guest.name);
+            out.push(message!("| {} | {} | {} ", describe_date(case), case.node, case.case));
+            out.push(message!(
+                "| {} ({name}) | {} | {} |\n",
+                guest.guest,
+                guest.describe_cause(),
+                guest.describe_secs()
+            ));
+        }
+        out
+    }
+}
+
+fn describe_date(case: &CaseSummary) -> Message {
+    case.listed_at().map_or_else(|| message!("-"), Message::from)
+}
+
+fn escape_cell(text: &str) -> String {
+    escape_markdown(text).replace('|', "\\|")
 }
 
 impl ToMessage for CaseReportList {
     fn to_message(&self) -> Message {
-        let mut out = Message::new();
-        let sum = |of: fn(&CaseSummary) -> usize| self.cases.iter().map(of).sum::<usize>();
-        let since = self.since;
-        let until = self.until;
-        out.push(message!("# Maintenance from {since} to {until}\n\n"));
-        out.push(message!(
-            "- cases: {}, of these still open: {}\n",
-            self.cases.len(),
-            sum(|c| usize::from(c.closed_at.is_none()))
-        ));
-        out.push(message!("- expected durations: {}, kept: {}\n", sum(|c| c.promised), sum(|c| c.kept)));
-        out.push(message!("- guests moved: {}, of these with a restart: {}\n", sum(|c| c.moved), sum(|c| c.restarted)));
-        out.push(message!(
-            "- guests shut down for the work: {}, not moved back: {}\n\n",
-            sum(|c| c.shut_down),
-            sum(|c| c.stay)
-        ));
-        out.extend(self.summarize_moves().to_sentence().map(|summary| message!("{summary}\n\n")));
-        if self.cases.is_empty() {
-            return out;
+        let mut out = message!("# Maintenance from {} to {}\n\n", self.since, self.until);
+        out.push(self.describe_totals());
+        if !self.cases.is_empty() {
+            out.push(self.describe_cases());
         }
-        out.push(message!("| case | node | opened | ended | took | held for | kept | moved |\n"));
-        out.push(message!("|---|---|---|---|---|---|---|---|\n"));
-        for one in &self.cases {
-            let opened = one.opened_at.map_or_else(|| message!("-"), Message::from);
-            let ending = if one.closed_at.is_none() { "still open" } else { &one.ending };
-            // The text that describes how the case ended is escaped, because a person may have written part of it.
-            let ending = escape_markdown(ending).replace('|', "\\|");
-            let took = one.total_duration(self.until);
-            let case = one.case;
-            let node = &one.node;
-            let held = one.held_for;
-            let kept = one.kept;
-            let all = one.promised;
-            out.push(message!(
-                "| {case} | {node} | {opened} | {ending} | {took} | {held} | {kept} of {all} | {} |\n",
-                one.moved
-            ));
+        if self.interruptions().next().is_some() {
+            out.push(self.describe_interruptions());
         }
-        out.push(message!("\n{}\n", CaseSummary::DURATIONS_LEGEND));
+
         let broken: Vec<_> = self.cases.iter().filter(|one| !one.broken.is_empty()).collect();
         if !broken.is_empty() {
-            out.push(message!("\n## Not kept\n\n"));
+            out.push(message!("\n## What took longer than expected\n\n"));
         }
         for one in broken {
             for promise in &one.broken {
                 out.push(message!("- case {} ({}): {promise:stored}\n", one.case, one.node));
             }
-        }
-        if self.cut {
-            out.push(message!("\nThere are more cases than fit; ask for a shorter span.\n"));
         }
         out
     }

@@ -7,8 +7,11 @@ mod held_items;
 mod list;
 mod moves;
 mod outage;
+mod pauses;
 mod people;
+mod period;
 mod post_mortem;
+mod promises;
 mod recovery;
 mod rounds;
 #[cfg(test)]
@@ -16,12 +19,14 @@ mod tests;
 mod text;
 mod waits;
 
-use std::time::Duration;
+use std::collections::BTreeSet;
 
 pub use guest_impact::GuestImpact;
-pub use list::{CaseReportList, CaseSummary};
+pub use list::{CaseReportList, CaseSummary, InterruptedGuest, PeriodTotals};
 pub use outage::OutageSummary;
+pub use pauses::paused_between;
 pub use people::WrittenNote;
+pub use period::ReportPeriod;
 pub use post_mortem::PostMortem;
 pub use recovery::OutagePeriod;
 pub use rounds::RoundReport;
@@ -33,7 +38,7 @@ use super::ids::{CaseId, NodeName};
 use super::journal::{JournalEntry, JournalEvent};
 use super::recovery::{FailbackEvent, GuestOutcome};
 use super::rounds::InPlaceUpdateEvent;
-use super::time::{Period, Time, age_at, time_after};
+use super::time::{Period, Time, age_at};
 use super::timeline::TimelineEntry;
 use crate::journal::{
     CaseEvent, DiskEvent, DrainEvent, PersonEvent, PlanEvent, RecoveryEvent, RepairEvent, ReturnEvent, WorkEvent,
@@ -54,13 +59,17 @@ pub struct CaseReport {
     pub closed_at: Option<Time>,
     /// A description of the ending; empty while the case is open.
     pub ending: String,
+    /// From the opening until the closing, or until now.
+    pub took: Period,
+    /// From the first change that pitlane made until the last was undone.
+    pub held_for: Period,
     pub promises: Vec<PromisedDuration>,
     /// The checks and other waits that blocked the case, longest first.
     pub waits: Vec<WaitSummary>,
     /// What pitlane held, and when it was released.
     pub held: Vec<HeldItem>,
     pub guests: GuestCounts,
-    /// The impact on each guest, longest interruption first.
+    /// Every guest that was moved or interrupted, longest interruption first.
     #[serde(default)]
     pub touched: Vec<GuestImpact>,
     /// The pause and the sign of life of each move.
@@ -148,21 +157,33 @@ pub struct PhaseSpan {
     pub updated_in_place: bool,
     pub since: Time,
     pub took: Period,
+    /// The part of `took` in which pitlane was paused.
+    pub paused: Period,
 }
 
 impl CaseReport {
     /// Builds the report from one case's journal entries, oldest first. Unfinished activities are measured until `now`.
-    pub fn from_journal(case: CaseId, node: NodeName, entries: &[JournalEntry], now: Time) -> Self {
+    pub fn new(
+        case: CaseId,
+        node: NodeName,
+        entries: &[JournalEntry],
+        moved_guests: Vec<MovedGuest>,
+        now: Time,
+    ) -> Self {
         let closed = entries.iter().rev().find_map(|entry| match &entry.what {
             JournalEvent::Case(CaseEvent::Closed { ending, .. }) => Some((entry.at, ending.to_string())),
             _ => None,
         });
         let end = closed.as_ref().map_or(now, |(at, _)| *at);
         let promises = [
-            collect_promised_durations(entries, end, closed.is_some()),
+            promises::collect_promised_durations(entries, end, closed.is_some()),
             recovery::promised_recovery_durations(entries, end),
         ]
         .concat();
+        let held = held_items::collect_held_items(entries);
+        let held_since = held.iter().map(|held| held.since).min();
+        let held_until = held.iter().map(|held| held.until.unwrap_or(end)).max();
+        let touched = guest_impact::collect_guest_impacts(entries, &moved_guests, end);
         Self {
             case,
             node,
@@ -170,12 +191,14 @@ impl CaseReport {
             opened_at: entries.first().map(|entry| entry.at),
             closed_at: closed.as_ref().map(|(at, _)| *at),
             ending: closed.map(|(_, ending)| ending).unwrap_or_default(),
+            took: period_between(entries.first().map_or(end, |entry| entry.at), end),
+            held_for: period_between(held_since.unwrap_or(end), held_until.unwrap_or(end)),
             promises,
             waits: waits::summarize_waits(entries, end),
-            held: held_items::collect_held_items(entries),
-            guests: count_guests(entries),
-            touched: guest_impact::collect_guest_impacts(entries, end),
-            moved_guests: Vec::new(),
+            held,
+            guests: count_guests(entries, &touched),
+            touched,
+            moved_guests,
             outage: recovery::outage_period(entries),
             recovered: recovery::guest_outcomes(entries),
             milestones: outage::collect_outage_milestones(entries),
@@ -208,105 +231,22 @@ fn period_between(from: Time, to: Time) -> Period {
     Period::secs(age_at(to, from).as_secs())
 }
 
-/// Compares a promised duration with the actual one.
-fn compare_promised_with_actual_duration(activity: &str, promised: Period, actual: Period) -> PromisedDuration {
-    let in_time = actual.0 <= promised.0 + promise_tolerance(promised);
-    PromisedDuration { what: activity.to_owned(), promised, by: None, took: Some(actual), kept: Some(in_time) }
-}
+fn count_guests(entries: &[JournalEntry], touched: &[GuestImpact]) -> GuestCounts {
+    let count = |is_counted: fn(&GuestImpact) -> bool| touched.iter().filter(|one| is_counted(one)).count();
+    let mut counts = GuestCounts {
+        moved: count(|one| one.moved),
+        restarted: count(|one| one.moved && one.restarts > 0),
+        shut_down: count(|one| one.shut_down),
+        ..GuestCounts::default()
+    };
 
-/// How much longer than promised an activity may take: 5 % of the promised time, but between 15 s and one minute. The
-/// tolerance is needed because pitlane notices the end of an activity only in the next turn.
-fn promise_tolerance(promised: Period) -> Duration {
-    (promised.0 / 20).clamp(Duration::from_secs(15), Duration::from_secs(60))
-}
-
-fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_closed: bool) -> Vec<PromisedDuration> {
-    let mut all = Vec::new();
-    let mut soaking: Option<(Time, Period)> = None;
-    for entry in entries {
-        match &entry.what {
-            JournalEvent::Drain(DrainEvent::DrainTimed { took, .. }) => {
-                if let (Some(until), Some(planned)) = (took.until, took.planned) {
-                    let promised = Period::secs(planned.secs);
-                    let took = period_between(took.since, until);
-                    all.push(compare_promised_with_actual_duration("emptying the node", promised, took));
-                }
-            }
-            JournalEvent::Repair(RepairEvent::ProofBegins { soak }) => {
-                soaking = Some((soaking.map_or(entry.at, |(first, _)| first), *soak))
-            }
-            JournalEvent::Repair(RepairEvent::Proved { .. }) => {
-                if let Some((since, promised)) = soaking.take() {
-                    // The actual soak time is longer than promised if the soak was interrupted and restarted.
-                    let took = period_between(since, entry.at);
-                    all.push(compare_promised_with_actual_duration("verifying the repair", promised, took));
-                }
-            }
-            JournalEvent::Repair(RepairEvent::ProofBroken { .. }) => {
-                if let Some((_, promised)) = soaking.take() {
-                    let what = "verifying the repair".to_owned();
-                    all.push(PromisedDuration { what, promised, by: None, took: None, kept: Some(false) });
-                }
-            }
-            _ => {}
-        }
-    }
-    let within = entries.iter().find_map(|entry| match &entry.what {
-        JournalEvent::Repair(
-            RepairEvent::LastSafeAbort { within, .. } | RepairEvent::TimeBoxOverrun { time_box: within },
-        ) => Some(*within),
-        _ => None,
-    });
-    if let (Some(promised), Some(since)) =
-        (within, held_items::collect_held_items(entries).iter().map(|held| held.since).min())
-    {
-        // The limit of a repair ends at "done", and no overrun is journaled then.
-        let overran =
-            entries.iter().any(|entry| matches!(entry.what, JournalEvent::Repair(RepairEvent::TimeBoxOverrun { .. })));
-        let done =
-            entries.iter().rfind(|entry| matches!(entry.what, JournalEvent::Repair(RepairEvent::ClaimedDone { .. })));
-        let end = match done {
-            Some(done) if !overran && period_between(since, end) > promised => done.at,
-            _ => end,
-        };
-
-        let took = period_between(since, end);
-        let what = "the time limit".to_owned();
-        let by = entries.iter().rev().find_map(|entry| match &entry.what {
-            JournalEvent::Repair(RepairEvent::LastSafeAbort { ends, .. }) => Some(*ends),
-            _ => None,
-        });
-        let in_time = by.map_or(took.0 <= promised.0 + promise_tolerance(promised), |by| {
-            end <= time_after(by, promise_tolerance(promised))
-        });
-        // An open case that is still within the promised time has no result yet, because it may still overrun.
-        let (took, in_time) = if is_case_closed || !in_time { (Some(took), Some(in_time)) } else { (None, None) };
-        all.push(PromisedDuration { what, promised, by, took, kept: in_time });
-    }
-    all
-}
-
-fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
-    let mut counts = GuestCounts::default();
-    let mut moved = std::collections::BTreeSet::new();
-    let mut restarted = std::collections::BTreeSet::new();
-    let mut home = std::collections::BTreeSet::new();
+    let mut home = BTreeSet::new();
     for JournalEntry { what, .. } in entries {
         match what {
-            JournalEvent::Drain(DrainEvent::GuestLeaves { guest, how, .. }) if how.is_restart() => {
-                restarted.insert(*guest);
-            }
-            JournalEvent::Drain(DrainEvent::GuestArrived { guest, .. } | DrainEvent::MovedByOthers { guest, .. }) => {
-                moved.insert(*guest);
-            }
-            JournalEvent::Drain(DrainEvent::ShutsDown { .. }) => counts.shut_down += 1,
-            JournalEvent::Return(ReturnEvent::GuestHome { guest, .. } | ReturnEvent::StaysDown { guest, .. }) => {
-                home.insert(*guest);
-            }
-            JournalEvent::Recovery(RecoveryEvent::Failback {
+            JournalEvent::Return(ReturnEvent::GuestHome { guest, .. } | ReturnEvent::StaysDown { guest, .. })
+            | JournalEvent::Recovery(RecoveryEvent::Failback {
                 progress: FailbackEvent::Moved { guest, .. }, ..
             }) => {
-                moved.insert(*guest);
                 home.insert(*guest);
             }
             JournalEvent::Return(ReturnEvent::StaysAway { .. } | ReturnEvent::LeftThere { .. }) => counts.stay += 1,
@@ -318,12 +258,15 @@ fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
             _ => {}
         }
     }
+    // The journal also calls a guest back that has never left.
+    counts.home = touched.iter().filter(|one| one.moved && home.contains(&one.guest)).count();
+
     // The case also counts the guests that were off. The outage knows which ones ran.
-    let ran: std::collections::BTreeSet<_> = recovery::guest_outcomes(entries).iter().map(|one| one.guest).collect();
+    let ran: BTreeSet<_> = recovery::guest_outcomes(entries).iter().map(|one| one.guest).collect();
     if !ran.is_empty() {
         counts.aboard_when_it_died = ran.len();
     }
-    GuestCounts { moved: moved.len(), restarted: restarted.len(), home: home.len(), ..counts }
+    counts
 }
 
 /// The phase that starts with this event, if any. The start of every phase is recorded in the journal.
@@ -372,6 +315,7 @@ fn phase_spans(entries: &[JournalEntry], end: Time) -> Vec<PhaseSpan> {
         updated_in_place: was_updated_in_place_at(entries, since),
         since,
         took: period_between(since, until),
+        paused: paused_between(entries, since, until),
     };
     spans.map(span).collect()
 }

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::guest_impact::sum_guest_impacts;
 use super::{CaseReport, GuestImpact};
 use crate::api::rounds::RoundView;
 use crate::guest_watch::MoveSummary;
-use crate::ids::{GuestId, NodeName};
+use crate::ids::NodeName;
 use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::rounds::{Round, RoundSummaryLine};
 use crate::text::sanitize::escape_markdown;
@@ -21,7 +22,7 @@ pub struct RoundReport {
     pub out: BTreeMap<NodeName, Period>,
     /// The nodes that received each package, keyed by `name version`.
     pub packages: BTreeMap<String, Vec<NodeName>>,
-    /// The impact on each guest, longest interruption first.
+    /// Every guest that was moved or interrupted, longest interruption first.
     pub guests: Vec<GuestImpact>,
     #[serde(default, skip_serializing_if = "MoveSummary::is_empty")]
     pub measured: MoveSummary,
@@ -49,28 +50,15 @@ impl RoundReport {
             round: view,
             out,
             packages: installed.map(|((name, version), nodes)| (format!("{name} {version}"), nodes)).collect(),
-            guests: sum_guest_impacts(case_reports),
-            measured: MoveSummary::of_guests(case_reports.iter().flat_map(|case| &case.moved_guests)),
+            guests: sum_guest_impacts(case_reports.iter().flat_map(|case| &case.touched)),
+            measured: case_reports
+                .iter()
+                .map(CaseReport::summarize_moves)
+                .fold(MoveSummary::default(), MoveSummary::combined_with),
             refused,
             summary: round.summarize_result(),
         }
     }
-}
-
-/// Sums each guest's interruptions over all cases, because a guest that makes room can move in several.
-fn sum_guest_impacts(cases: &[CaseReport]) -> Vec<GuestImpact> {
-    let mut all: BTreeMap<GuestId, GuestImpact> = BTreeMap::new();
-    for one in cases.iter().flat_map(|case| &case.touched) {
-        let add = |sum: &mut GuestImpact| {
-            sum.locked.0 += one.locked.0;
-            sum.restarting.0 += one.restarting.0;
-            sum.off.0 += one.off.0;
-        };
-        all.entry(one.guest).and_modify(add).or_insert_with(|| one.clone());
-    }
-    let mut all: Vec<GuestImpact> = all.into_values().collect();
-    all.sort_by_key(|one| std::cmp::Reverse(one.off.0 + one.restarting.0));
-    all
 }
 
 /// Renders the report as Markdown.
@@ -89,7 +77,7 @@ impl ToMessage for RoundReport {
             format!("{package}{} on {}", old.map(|old| format!(" (was {old})")).unwrap_or_default(), format_list(nodes))
         });
         let journal = self.round.story.iter().map(|line| format!("{} {}", format_timestamp(line.at), line.text));
-        let interrupted = self.guests.iter().filter(|one| !one.total_downtime().is_zero());
+        let interrupted = self.guests.iter().filter(|one| one.is_interrupted());
         let guests = self.measured.to_sentence().into_iter().chain(interrupted.map(GuestImpact::to_string));
         let parts: [(&str, Vec<String>); 6] = [
             ("Summary", summary.collect()),

@@ -1,8 +1,13 @@
+use std::time::Duration;
+
+use super::promises::compare_promised_with_actual_duration;
 use super::*;
 use crate::case::CaseEnding;
 use crate::fault::FaultKey;
+use crate::guest_watch::{ObservedMove, SignOfLife};
 use crate::ids::{GuestId, Person};
 use crate::journal::{CaseEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent, RepairEvent, ReturnEvent};
+use crate::observed::GuestKind;
 use crate::plan::MoveMethod;
 use crate::rules::ProofCheck;
 use crate::time::time_after;
@@ -14,6 +19,10 @@ fn test_time_at_second(secs: u64) -> Time {
 
 fn journal_entry(secs: u64, event: impl Into<JournalEvent>) -> JournalEntry {
     JournalEntry { at: test_time_at_second(secs), case: Some(CaseId(1)), what: event.into() }
+}
+
+fn build_report(entries: &[JournalEntry], now_secs: u64) -> CaseReport {
+    CaseReport::new(CaseId(1), "pve2".into(), entries, Vec::new(), test_time_at_second(now_secs))
 }
 
 fn test_person() -> Person {
@@ -64,7 +73,7 @@ fn simple_case_journal() -> Vec<JournalEntry> {
 
 #[test]
 fn waits_are_summed_and_a_remark_does_not_end_one() {
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), test_time_at_second(9_999));
+    let report = build_report(&simple_case_journal(), 9_999);
     let waits: Vec<(u64, u32)> = report.waits.iter().map(|w| (w.took.0.as_secs(), w.times)).collect();
     assert_eq!(waits, [(90, 2), (60, 1)], "{:?}", report.waits);
     assert!(report.waits[0].would_have.as_ref().is_some_and(|text| text.contains("majority")));
@@ -80,7 +89,7 @@ fn a_failed_arrival_blocks_until_it_is_retried() {
         journal_entry(70, DrainEvent::Retried { by: test_person(), guests: vec![guest] }),
     ];
     let blocked_secs = |entries: &[JournalEntry]| -> Vec<u64> {
-        let report = CaseReport::from_journal(CaseId(1), "pve2".into(), entries, test_time_at_second(400));
+        let report = build_report(entries, 400);
         report.waits.iter().map(|wait| wait.took.0.as_secs()).collect()
     };
 
@@ -90,7 +99,7 @@ fn a_failed_arrival_blocks_until_it_is_retried() {
 
 #[test]
 fn promises_are_compared_with_actual_durations() {
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), test_time_at_second(9_999));
+    let report = build_report(&simple_case_journal(), 9_999);
     let soak = report.promises.first().expect("the soak was promised");
     assert_eq!((soak.promised, soak.took, soak.kept), (Period::secs(60), Some(Period::secs(120)), Some(false)));
     assert_eq!((report.guests.moved, report.guests.restarted, report.guests.home), (1, 1, 1));
@@ -147,8 +156,7 @@ fn troubled_case_journal() -> Vec<JournalEntry> {
 
 #[test]
 fn each_work_period_is_reported_and_a_failed_repair_begins_a_new_one() {
-    let report =
-        CaseReport::from_journal(CaseId(1), "pve2".into(), &troubled_case_journal(), test_time_at_second(9_999));
+    let report = build_report(&troubled_case_journal(), 9_999);
     let phases: Vec<(PhaseName, u64)> = report.phases.iter().map(|s| (s.phase, s.took.0.as_secs())).collect();
     let expected = [
         (PhaseName::Confirming, 5),
@@ -167,15 +175,14 @@ fn each_work_period_is_reported_and_a_failed_repair_begins_a_new_one() {
 
 #[test]
 fn guests_that_stayed_away_and_moves_that_failed_are_counted_one_by_one() {
-    let guests =
-        CaseReport::from_journal(CaseId(1), "pve2".into(), &troubled_case_journal(), test_time_at_second(9_999)).guests;
+    let guests = build_report(&troubled_case_journal(), 9_999).guests;
     assert_eq!((guests.moves_failed, guests.stay, guests.home), (2, 2, 0));
 }
 
 #[test]
 fn unpaid_debts_stand_out_in_the_report() {
     let entries = &simple_case_journal()[..9];
-    let text = CaseReport::from_journal(CaseId(1), "pve2".into(), entries, test_time_at_second(1_000)).to_string();
+    let text = build_report(entries, 1_000).to_string();
     assert!(text.contains("noout on pve2: since 2026-03-01T10:01:50Z, NOT YET UNDONE"), "{text}");
     assert!(text.contains("It is still open."), "{text}");
 }
@@ -191,7 +198,7 @@ fn a_promised_time_is_compared_with_the_end() {
         choose: false,
     });
     entries.insert(9, journal_entry(310, late));
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(9_999));
+    let report = build_report(&entries, 9_999);
     let time_box = report.promises.last().expect("the time box was promised");
     assert_eq!((time_box.by, time_box.kept), (Some(test_time_at_second(400)), Some(false)), "{time_box}");
     let text = report.to_string();
@@ -199,24 +206,24 @@ fn a_promised_time_is_compared_with_the_end() {
 }
 
 #[test]
-fn a_months_cases_are_summed() {
-    let now = test_time_at_second(9_999);
-    let closed =
-        CaseSummary::from_report(&CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), now), now);
-    let open = CaseSummary::from_report(
-        &CaseReport::from_journal(CaseId(2), "pve3".into(), &simple_case_journal()[..9], now),
-        now,
-    );
+fn a_period_has_each_case_and_each_interrupted_guest() {
+    let closed = CaseSummary::from_report(&build_report(&simple_case_journal(), 9_999));
+    let open = CaseSummary::from_report(&build_report(&simple_case_journal()[..9], 9_999));
     assert_eq!((closed.held_for, open.held_for), (Period::secs(330), Period::secs(9_889)));
     assert_eq!((closed.promised, closed.kept, open.promised), (1, 0, 0));
-    let all = CaseReportList { since: test_time_at_second(0), until: now, cases: vec![open, closed], cut: false };
+
+    let mut all = CaseReportList::new(test_time_at_second(0), test_time_at_second(9_999));
+    all.add_case(CaseSummary { case: CaseId(2), node: "pve3".into(), ..open });
+    all.add_case(closed);
     let text = all.to_string();
     for line in [
         "- cases: 2, of these still open: 1",
-        "- expected durations: 1, kept: 0",
+        "- durations as expected: 0 of 1",
         "- guests moved: 2, of these with a restart: 2",
-        "| 1 | pve2 | 2026-03-01T10:00:00Z | the node is back in service | 7m40s | 5m30s | 0 of 1 | 1 |",
-        "| 2 | pve3 | 2026-03-01T10:00:00Z | still open | 2h46m39s | 2h44m49s | 0 of 0 | 1 |",
+        "- 2 interruptions of guests, 60 s in all",
+        "| 2026-03-01T10:07:40Z | pve2 | 1 | fan | the node is back in service | 7m40s | 5m30s | 1 |",
+        "| 2026-03-01T10:00:00Z | pve3 | 2 | fan | still open | 2h46m39s | 2h44m49s | 1 |",
+        "| 2026-03-01T10:07:40Z | pve2 | 1 | 7 (c) | maintenance | 30 |",
         "- case 1 (pve2): verifying the repair: expected 1m, took 2m: NOT kept",
     ] {
         assert!(text.lines().any(|shown| shown == line), "{line} in:\n{text}");
@@ -224,10 +231,62 @@ fn a_months_cases_are_summed() {
 }
 
 #[test]
+fn the_totals_cover_the_cases_that_have_no_row() {
+    let case = CaseSummary::from_report(&build_report(&simple_case_journal(), 9_999));
+    let mut all = CaseReportList::new(test_time_at_second(0), test_time_at_second(9_999));
+    (0..1_200).for_each(|_| all.add_case(case.clone()));
+
+    assert_eq!((all.totals.cases, all.totals.moved, all.totals.interrupted_secs), (1_200, 1_200, 36_000));
+    assert!(all.to_string().contains("The totals cover all 1200 cases, and the tables the newest 1000."));
+}
+
+#[test]
+fn a_container_is_off_for_its_measured_pauses() {
+    let restarting_secs = |pauses_ms: [Option<u64>; 2]| {
+        let moves = pauses_ms.map(|pause_ms| ObservedMove {
+            from: "pve2".into(),
+            to: "pve3".into(),
+            arrived_at: test_time_at_second(150),
+            pause_ms,
+            sign_of_life: SignOfLife::SeenAlive,
+        });
+        let guest = MovedGuest {
+            guest: GuestId(7),
+            name: "c".into(),
+            kind: GuestKind::Lxc,
+            moves: moves.into(),
+            trouble: None,
+        };
+        let report =
+            CaseReport::new(CaseId(1), "pve2".into(), &simple_case_journal(), vec![guest], test_time_at_second(999));
+        assert_eq!(report.touched[0].restarts, 2);
+        report.touched[0].restarting.0.as_secs()
+    };
+
+    assert_eq!(restarting_secs([Some(13_000), Some(12_000)]), 25);
+    assert_eq!(restarting_secs([Some(13_000), None]), 30, "the journal's figure stands in for an unknown pause");
+}
+
+#[test]
+fn a_pause_is_no_time_of_verifying() {
+    let soak = Period::mins(10);
+    let pause = CaseEvent::PauseEnded { since: test_time_at_second(100), took: Period::secs(420) };
+    let entries = [
+        journal_entry(0, RepairEvent::NodeBack { node: "pve2".into() }),
+        journal_entry(0, RepairEvent::ProofBegins { soak }),
+        journal_entry(520, pause),
+        journal_entry(520, RepairEvent::ProofBegins { soak }),
+        journal_entry(1_120, RepairEvent::Proved { soak }),
+    ];
+    let report = build_report(&entries, 1_120);
+
+    assert_eq!((report.promises[0].took, report.promises[0].kept), (Some(soak), Some(true)));
+    assert!(report.to_string().contains("- verifying: 18m40s, of which 7m paused"), "{report}");
+}
+
+#[test]
 fn a_broken_promise_is_a_value_for_pages_and_a_sentence_in_json() {
-    let now = test_time_at_second(9_999);
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), now);
-    let summary = CaseSummary::from_report(&report, now);
+    let summary = CaseSummary::from_report(&build_report(&simple_case_journal(), 9_999));
 
     assert_eq!(summary.broken_promises.len(), 1);
     let durations = String::from(summary.broken_promises[0].describe_durations());
@@ -282,10 +341,14 @@ fn interruptions_are_summed_per_guest() {
         journal_entry(300, leaves(4, MoveMethod::Offline)),
         journal_entry(310, arrived(4)),
     ];
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(400));
+    let report = build_report(&entries, 400);
     let touched: Vec<String> = report.interrupted_guests().map(ToString::to_string).collect();
-    assert_eq!(touched, ["3 (c): off 3m1s", "2 (c): restarting 30s"]);
+    assert_eq!(touched, ["3 (c): off for 3m1s", "2 (c): off for 30s in 1 restart"]);
     assert_eq!(report.touched[2].locked, Period::secs(65));
+
+    assert_eq!(report.guests.moved, 3);
+    assert_eq!(Vec::from_iter(report.touched.iter().filter(|one| one.moved).map(|one| one.guest.0)), [2, 1, 4]);
+    assert!(report.to_string().contains("- 4 (c) moved while it was off"), "{report}");
 }
 
 #[test]
@@ -309,7 +372,7 @@ fn a_guest_is_off_from_when_it_is_seen_down_until_it_is_seen_running() {
         ("its owner stopped it", vec![(10, down()), (200, home())], 0),
     ] {
         let entries: Vec<_> = events.into_iter().map(|(secs, event)| journal_entry(secs, event)).collect();
-        let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(400));
+        let report = build_report(&entries, 400);
         assert_eq!(report.touched.first().map_or(0, |one| one.off.0.as_secs()), expected_secs, "{what}");
     }
 }
@@ -317,7 +380,7 @@ fn a_guest_is_off_from_when_it_is_seen_down_until_it_is_seen_running() {
 #[test]
 fn what_people_wrote_names_its_author() {
     let entries = [journal_entry(5, RepairEvent::ClaimedDone { by: "kim".into(), note: "new fan".into() })];
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(10));
+    let report = build_report(&entries, 10);
     assert_eq!(report.written, [WrittenNote { at: test_time_at_second(5), text: "new fan".into(), by: "kim".into() }]);
     assert!(report.to_string().contains("2026-03-01T10:00:05Z kim: new fan"));
 }

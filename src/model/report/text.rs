@@ -1,6 +1,6 @@
 //! Renders a case report as Markdown that also reads well as plain text, in mail or in a ticket.
 
-use super::{CaseReport, PromisedDuration};
+use super::{CaseReport, CaseSummary, PromisedDuration};
 use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::text::sanitize::escape_markdown;
 use crate::timeline::TimelineEntry;
@@ -9,6 +9,7 @@ impl ToMessage for CaseReport {
     fn to_message(&self) -> Message {
         let mut out = Message::new();
         out.push(message!("# Case {}: {} of {}\n\n", self.case, self.describe_kind(), self.node));
+        out.push(message!("Reason: {}.\n", escape_markdown(&self.why)));
         let at = |at: Option<crate::time::Time>| at.map_or_else(|| message!("-"), Message::from);
         if let Some(outage) = self.outage {
             let end = outage.until.map(|until| message!(", and ended {}", until)).unwrap_or_default();
@@ -19,6 +20,8 @@ impl ToMessage for CaseReport {
             "" => out.push(message!("It is still open.\n\n")),
             ending => out.push(message!("How it ended: {}.\n\n", escape_markdown(ending))),
         }
+        out.push(message!("Took {}, out of service for {}.\n", self.took, self.held_for));
+        out.push(message!("{}\n\n", CaseSummary::DURATIONS_LEGEND));
         out.push(self.describe_guest_impact());
         out.push(self.describe_promises());
         if !self.vendor.is_empty() {
@@ -31,12 +34,9 @@ impl ToMessage for CaseReport {
         out.push(self.describe_notes());
         out.push(message!("## How long each phase took\n\n"));
         for span in &self.phases {
-            out.push(message!(
-                "- {}: {}, from {}\n",
-                span.phase.label_for_work(span.updated_in_place),
-                span.took,
-                span.since
-            ));
+            let label = span.phase.label_for_work(span.updated_in_place);
+            let paused = (!span.paused.0.is_zero()).then(|| message!(", of which {} paused", span.paused));
+            out.push(message!("- {label}: {}{}, from {}\n", span.took, paused.unwrap_or_default(), span.since));
         }
         out.push("\n");
         out.push(self.describe_timeline());
@@ -62,13 +62,8 @@ impl PromisedDuration {
 
 impl ToMessage for PromisedDuration {
     fn to_message(&self) -> Message {
-        let kept = match self.kept {
-            Some(true) => "kept",
-            Some(false) => "NOT kept",
-            None => "open",
-        };
         let mut out = self.describe_durations();
-        out.push(message!(": {kept}"));
+        out.extend(self.kept.map(|is_kept| message!(": {}", if is_kept { "kept" } else { "NOT kept" })));
         out
     }
 }
@@ -134,6 +129,9 @@ impl CaseReport {
         }
         for one in &self.moved_guests {
             out.push(message!("- {}\n", escape_markdown(&one.to_string())));
+        }
+        for one in self.unmeasured_guests() {
+            out.push(message!("- {} ({}) {}\n", one.guest, escape_markdown(&one.name), one.describe_unmeasured_move()));
         }
         out.push("\n");
         out

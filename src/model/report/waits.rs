@@ -8,7 +8,7 @@ use crate::journal::{
     CaseEvent, DrainEvent, JournalEntry, JournalEvent, NoticeEvent, PersonEvent, PlanEvent, RecoveryEvent, RepairEvent,
 };
 use crate::time::{Period, Time, age_at};
-use crate::wait::{CheckWait, DrainWait, GuestWait, RepairWait, Wait};
+use crate::wait::{ApprovalWait, CheckWait, DrainWait, GuestWait, RepairWait, Wait};
 
 /// Sums up the waits. Each lasts from its journal entry to the next entry that ends a wait.
 pub(super) fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
@@ -71,6 +71,13 @@ fn is_wait_for_recovery(wait: &Wait) -> bool {
 
 /// Whether this event ends the case's current wait. Some events, such as notes, can occur while a wait continues.
 fn is_end_of_wait(event: &JournalEvent, wait: &Wait) -> bool {
+    // Running migrations still end during a pause.
+    if matches!(wait, Wait::Approval(ApprovalWait::Paused { .. })) {
+        return matches!(
+            event,
+            JournalEvent::Case(CaseEvent::PauseEnded { .. } | CaseEvent::Waits { .. } | CaseEvent::Closed { .. })
+        ) || phase_started_by(event).is_some();
+    }
     // The whole recovery is journaled while the case waits for it.
     if is_wait_for_recovery(wait) {
         return matches!(event, JournalEvent::Case(CaseEvent::Waits { .. } | CaseEvent::Closed { .. }))

@@ -63,6 +63,10 @@ pub enum SimTraffic {
 }
 
 impl SimGuestLife {
+    pub fn suffer_after_next_move(&mut self, secs: u64, mishap: SimGuestMishap) {
+        self.after_moves.insert(self.move_count + 1, (secs, mishap));
+    }
+
     pub fn change_traffic(&mut self, at: Time, traffic: SimTraffic) {
         self.traffic_changes.retain(|(since, _)| *since < at);
         self.traffic_changes.push((at, traffic));

@@ -7,19 +7,20 @@ use std::time::Duration;
 use jiff::tz::TimeZone;
 use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::assessment::{ConcernKind, NextStep};
-use pitlane_model::case::Phase;
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::ids::CaseId;
+use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::journal::{JournalEvent, RepairEvent};
 use pitlane_model::node_state::OperatorNeed;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::record::Record;
-use pitlane_model::recovery::Outage;
+use pitlane_model::recovery::{AutomaticRecoveryStage, Outage};
+use pitlane_model::report::CaseReport;
 use pitlane_model::rounds::Round;
 use pitlane_model::time::time_after;
 use pitlane_model::wait::{GuestWait, Wait};
-use pitlane_sim::world::SimNodeState;
+use pitlane_sim::world::{SimActor, SimNodeState, SimTask, SimTaskState};
 
 use super::banner::{Banner, read_banners};
 use super::site::Site;
@@ -65,7 +66,7 @@ impl Comparison<'_> {
             self.compare_round(round, &status).await?;
         }
         for outage in snapshot.state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery()) {
-            self.compare_outage(outage).await?;
+            self.compare_outage(outage, &status).await?;
         }
         Ok(())
     }
@@ -188,7 +189,23 @@ impl Comparison<'_> {
         };
         let is_told = |name: &&str| banners.iter().any(|banner| banner.text.contains(name));
         self.require(left_away.iter().all(is_told), "a closed case hides guests that stayed away", &banners);
+
+        let report: CaseReport = self.site.read_json(&format!("/api/v1/cases/{id}/report")).await?;
+        let listed = report.touched.iter().filter(|one| one.moved).map(|one| one.guest).collect();
+        let missing: Vec<_> = self.list_guests_moved_for(&view.case).difference(&listed).copied().collect();
+        self.require(missing.is_empty(), &format!("the report lacks the moved guests {missing:?}"), &[]);
         Ok(())
+    }
+
+    /// The owed guests that pitlane or HA has really moved off the case's node.
+    fn list_guests_moved_for(&self, case: &Case) -> BTreeSet<GuestId> {
+        let cluster = self.site.cluster.lock_cluster();
+        let has_succeeded =
+            |task: &&SimTask| matches!(&task.state, SimTaskState::Ended { status, .. } if status == "OK");
+        let moves = cluster.tasks.iter().filter(has_succeeded).filter(|task| task.migration_target().is_some());
+        let of_case =
+            moves.filter(|task| task.node == case.node && task.started >= case.opened_at && task.by != SimActor::Human);
+        of_case.filter_map(|task| task.guest).filter(|guest| case.owed.guests.contains_key(guest)).collect()
     }
 
     async fn compare_round(&mut self, round: &Round, status: &ServiceStatus) -> Result<(), String> {
@@ -206,8 +223,16 @@ impl Comparison<'_> {
         Ok(())
     }
 
-    async fn compare_outage(&mut self, outage: &Outage) -> Result<(), String> {
+    async fn compare_outage(&mut self, outage: &Outage, status: &ServiceStatus) -> Result<(), String> {
         let banners = self.open(&format!("/recovery/{}", outage.node)).await?;
+        let situation = status.nodes.iter().find(|situation| situation.node == outage.node);
+        let stage = situation.and_then(|situation| situation.failure.as_ref()?.automatic);
+        if let Some(stage) = stage.filter(|_| !banners.is_empty()) {
+            let needs_person = stage != AutomaticRecoveryStage::AtWork;
+            let is_alarming = banners.iter().any(Banner::is_alarming);
+            self.require(needs_person == is_alarming, &format!("only the overview says {stage:?}"), &banners);
+        }
+
         let node = self.site.cluster.lock_cluster().nodes.get(&outage.node).map(|node| node.state);
         let is_ordered_on = outage.power_order.as_ref().is_some_and(|order| order.to == OnOff::On);
         if is_ordered_on && matches!(node, Some(SimNodeState::Booting { .. })) {

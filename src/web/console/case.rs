@@ -7,6 +7,7 @@ use maud::{Html, html};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::conversation::SHEET_USER;
+use pitlane_model::guest_watch::MoveSummary;
 use pitlane_model::ids::CaseId;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::journal::PersonEvent;
@@ -82,7 +83,7 @@ async fn render_case_page(
                 @if approval { div.cards #plan { (render_plan_for_approval(case, plan, &last, now)) } }
                 (case_actions::render_alternatives_to_plan(&base, caller, case))
                 section.card #progress { (render_case_timeline(&case_view, now)) }
-                @if !case_view.moved_guests.is_empty() { section.card { h2 { "What the guests noticed" } (super::moves::render_measured_moves(&case_view.moved_guests)) } }
+                @if !case_view.moved_guests.is_empty() { section.card { h2 { "What the guests noticed" } (super::moves::render_measured_moves(MoveSummary::of_guests(&case_view.moved_guests), &case_view.moved_guests, &[])) } }
                 @if let Some(time_box) = &case_view.time_box { section.card { (case_work::render_time_left(case, time_box, now)) } }
                 @if !undecided { (evidence) }
             }

@@ -121,7 +121,7 @@ impl CaseBanner<'_> {
             @match (&case.phase, self.view.progress) {
                 _ if case.active_helper_work().is_some() => "",
                 (Phase::Draining { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests have left. " }
-                (Phase::GivingBack { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests are back. " }
+                (Phase::GivingBack { .. }, Some(progress)) if progress.done < progress.all => { "Still to come back: " b { (format_count(progress.all - progress.done, "guest")) } ". " }
                 (Phase::HandedOver { .. }, _) if case.in_place.is_some() => "The node stays in service. ",
                 (Phase::HandedOver { claim: None, .. }, _) => "When the work is reported as done, pitlane verifies the repair and returns the node to service. ",
                 _ => "",
@@ -169,8 +169,10 @@ impl CaseBanner<'_> {
     /// Empty unless the page shows the plan.
     fn render_approval_form(&self, button_class: &str, label: &str) -> Html {
         let case = &self.view.case;
-        let may_approve =
-            self.plan.is_some() && approval_can_start_work(case) && self.caller.role.has_right(AccessRight::Approve);
+        let is_first_person = matches!(&case.wait,
+            Some(Wait::Approval(ApprovalWait::SecondPerson { besides, .. })) if besides.contains(&self.caller.name));
+        let has_right = self.caller.role.has_right(AccessRight::Approve) && !is_first_person;
+        let may_approve = self.plan.is_some() && approval_can_start_work(case) && has_right;
         html! { @if let Some(hash) = case.approvable_plan().filter(|_| may_approve) {
             (render_case_decision_form(self.base_path, case, "approve", "row", html! {
                 input type="hidden" name="plan" value=(hash);

@@ -3,7 +3,7 @@
 use maud::{Html, html};
 use pitlane_model::api::views::{self, CaseView, JournalLine};
 use pitlane_model::case::{Case, PhaseName};
-use pitlane_model::report::phase_started_by;
+use pitlane_model::report::{paused_between, phase_started_by};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
 
@@ -96,14 +96,23 @@ fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case_view: &CaseVie
         _ if runs => StatusMark::Working,
         _ => StatusMark::Good,
     };
-    let moves = match timeline_phase.phase {
+    let mut moves = match timeline_phase.phase {
         PhaseName::Draining | PhaseName::GivingBack => {
             views::collect_guest_moves(case, timeline_phase.entries.iter().copied(), runs)
         }
         _ => Vec::new(),
     };
+    if let Some(until) = timeline_phase.until {
+        let later = case_view.story.partition_point(|line| line.at < until);
+        views::end_guest_moves(&mut moves, &case_view.story[later..]);
+    }
+    let paused = paused_between(
+        case_view.story.iter().map(|line| &line.note),
+        timeline_phase.since,
+        timeline_phase.until.unwrap_or(now),
+    );
     let drain = case.drain_timer.filter(|_| timeline_phase.phase == PhaseName::Draining);
-    let moved = drain.and_then(|took| Some(age_at(took.until?, took.since).as_secs()));
+    let moved = drain.and_then(|took| took.moving_secs());
     let planned = drain.and_then(|took| took.planned);
     let cut = timeline_phase.entries.len().saturating_sub(LINES_MAX);
     let journal = html! {
@@ -113,7 +122,7 @@ fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case_view: &CaseVie
     // The journal is always folded. Only the chart of moves that are under way is open.
     html! {
         li class=(mark.css_class()) { (mark.render_icon()) details open[runs && !moves.is_empty()] {
-            summary { span { b { (case_phase_label(case, timeline_phase.phase)) } } span { (formatting::format_duration(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (formatting::format_rough_duration(moved)) ", " } "planned " (formatting::format_rough_duration(planned.secs)) } } } }
+            summary { span { b { (case_phase_label(case, timeline_phase.phase)) } } span { (formatting::format_duration(took)) (formatting::describe_paused_part(paused)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (formatting::format_rough_duration(moved)) ", " } "planned " (formatting::format_rough_duration(planned.secs)) } } } }
             @if runs { @for running in &case_view.running_migrations { p { "Migrating " (running.to_string()) } } }
             (moves::render_moves_chart(&moves, timeline_phase.since, timeline_phase.until, now))
             @if moves.is_empty() { (journal) } @else { details.fold { summary { "Journal " small { (format_count(timeline_phase.entries.len(), "line")) } } (journal) } }

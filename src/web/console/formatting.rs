@@ -85,6 +85,20 @@ pub(crate) fn format_date_and_time(at: Time) -> String {
     at.to_zoned_datetime(ZONE.clone()).strftime("%-d %b %Y, %H:%M").to_string()
 }
 
+/// What follows the duration of a phase, such as `, of which 7 min paused`.
+pub(crate) fn describe_paused_part(paused: Period) -> String {
+    if paused.0.is_zero() {
+        String::new()
+    } else {
+        format!(", of which {} paused", format_duration(paused.0.as_secs()))
+    }
+}
+
+/// Formats a day such as `12 Jan 2027`.
+pub(crate) fn format_date_with_year(at: Time) -> String {
+    at.to_zoned_datetime(ZONE.clone()).strftime("%-d %b %Y").to_string()
+}
+
 /// Like [`format_duration`], but never rounded down to days, because it is compared with a promise.
 pub(crate) fn format_period(period: Period) -> String {
     let days = period.0.as_secs() / 86_400;

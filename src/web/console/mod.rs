@@ -36,7 +36,7 @@ pub(crate) mod lost_quorum;
 pub(crate) mod marks;
 mod member_chips;
 pub(crate) mod messages;
-mod moves;
+pub(crate) mod moves;
 mod node;
 mod overview;
 mod overview_banner;

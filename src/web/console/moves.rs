@@ -3,6 +3,7 @@
 use maud::{Html, html};
 use pitlane_model::api::views::GuestMove;
 use pitlane_model::guest_watch::{MoveSummary, MovedGuest};
+use pitlane_model::report::GuestImpact;
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::{Time, age_at};
 
@@ -13,7 +14,10 @@ use super::marks::StatusMark;
 /// running.
 pub(crate) fn render_moves_chart(moves: &[GuestMove], since: Time, until: Option<Time>, now: Time) -> Html {
     let expected = moves.iter().filter_map(|guest_move| guest_move.expected);
-    let end = until.unwrap_or_else(|| expected.map(|(_, ends)| ends).fold(now, Time::max));
+    let end = match until {
+        Some(until) => moves.iter().filter_map(|guest_move| guest_move.ended).fold(until, Time::max),
+        None => expected.map(|(_, ends)| ends).fold(now, Time::max),
+    };
     let span = age_at(end, since).as_secs().max(1);
     let x = |at: Time| formatting::format_percent(age_at(at, since).as_secs().min(span), span);
     let width = |from: Time, to: Time| formatting::format_percent(age_at(to, from).as_secs().max(span / 100), span);
@@ -33,7 +37,7 @@ pub(crate) fn render_moves_chart(moves: &[GuestMove], since: Time, until: Option
                     }
                     @if until.is_none() { rect.now x=(x(now)) width="2" y="-5" height="34" shape-rendering="crispEdges" {} }
                 }
-                small { (describe_move(guest_move, until.unwrap_or(now))) }
+                small { (describe_move(guest_move, until.is_some(), now)) }
             } }
             li.axis aria-hidden="true" { span {} svg { text x="0%" y="13" { (formatting::format_time_of_day(since)) } text x="100%" y="13" text-anchor="end" { (formatting::format_time_of_day(end)) } } } }
         }
@@ -41,18 +45,27 @@ pub(crate) fn render_moves_chart(moves: &[GuestMove], since: Time, until: Option
 }
 
 /// One sentence for all guests, with the guests in trouble below it. Each guest's moves are folded.
-pub(crate) fn render_measured_moves(guests: &[MovedGuest]) -> Html {
-    let Some(summary) = MoveSummary::of_guests(guests).to_sentence() else { return html! {} };
+pub(crate) fn render_measured_moves(summary: MoveSummary, guests: &[MovedGuest], unmeasured: &[&GuestImpact]) -> Html {
+    let Some(summary) = summary.to_sentence() else { return html! {} };
     html! {
         p { (summary) }
         @for trouble in guests.iter().filter_map(MovedGuest::describe_trouble) {
             p { (StatusMark::Stop.render_inline(&capitalize_first(&trouble))) }
         }
-        details.fold { summary { "Each guest " small { (guests.len()) } } ul.list { @for guest in guests { li {
+        details.fold { summary { "Each guest " small { (guests.len() + unmeasured.len()) } } ul.list { @for guest in guests { li {
             b { (guest.name) }
             @for one in &guest.moves { br; small { (guest.describe_move(one)) } }
-        } } } }
+        } }
+            @for guest in unmeasured { li { b { (guest.name) } br; small { (guest.describe_unmeasured_move()) } } }
+        } }
     }
+}
+
+pub(crate) fn render_interrupted_guests<'a>(guests: impl IntoIterator<Item = &'a GuestImpact>) -> Html {
+    let guests: Vec<&GuestImpact> = guests.into_iter().collect();
+    html! { @if !guests.is_empty() { ul.list { @for one in guests {
+        li.head { span { b { (one.name) } " " small { (one.guest) } } span { (one.describe_downtime()) } }
+    } } } }
 }
 
 fn move_css_class(guest_move: &GuestMove) -> &'static str {
@@ -63,11 +76,12 @@ fn move_css_class(guest_move: &GuestMove) -> &'static str {
     }
 }
 
-fn describe_move(guest_move: &GuestMove, now: Time) -> Html {
+fn describe_move(guest_move: &GuestMove, is_phase_over: bool, now: Time) -> Html {
     let took = |from, to| formatting::format_duration(age_at(to, from).as_secs());
     html! {
         @match (guest_move.began, guest_move.ended) {
-            (_, Some(_)) if guest_move.failed => "did not move; is tried again",
+            (_, Some(_)) if guest_move.failed => { "did not move" @if !is_phase_over { "; is tried again" } }
+            (_, None) if is_phase_over => "had not arrived when this phase ended",
             (Some(began), Some(ended)) => { "arrived after " (took(began, ended)) }
             (Some(began), None) => {
                 "moves for " (took(began, now))

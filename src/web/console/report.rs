@@ -2,6 +2,7 @@
 //! were kept.
 
 mod outage;
+mod period;
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
@@ -10,9 +11,7 @@ use pitlane_model::api::customers::CustomerLedger;
 use pitlane_model::case::PhaseName;
 use pitlane_model::ids::CaseId;
 use pitlane_model::message::Message;
-use pitlane_model::report::{
-    CaseReport, CaseReportList, CaseSummary, GuestImpact, PhaseSpan, PostMortem, PromisedDuration,
-};
+use pitlane_model::report::{CaseReport, CaseSummary, PhaseSpan, PostMortem, PromisedDuration};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 use serde::Deserialize;
@@ -23,6 +22,7 @@ use super::layout::{NavTab, PageMeta, render_still_page};
 use super::login::ConsoleUser;
 use super::marks::StatusMark;
 use super::messages;
+use super::moves::{render_interrupted_guests, render_measured_moves};
 use super::tiles::segment_start_offsets;
 use super::{error_page, formatting, words};
 use crate::WebState;
@@ -32,9 +32,6 @@ use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 use crate::json::Json;
 use crate::reports::{ReportPeriodQuery, load_case_report, load_period_reports};
-
-const DURATIONS_LEGEND: &str = "“Took” is the whole case, including confirming the alert and waiting for approval. “Out of \
-    service” is the part of it in which pitlane held something: HA maintenance, noout or a work order.";
 
 /// A format in which a report can be downloaded, to be sent or attached to a ticket.
 #[derive(Clone, Copy, Deserialize)]
@@ -100,7 +97,7 @@ pub(crate) async fn show_report_list(
         &web_state,
         &caller,
         found,
-        |reports, now| render_report_list(&web_state.base_path(), reports, period_query.period_text_or_default(), now),
+        |reports, now| period::render_period_report(&web_state.base_path(), reports, &period_query, now),
         "Reports",
     )
 }
@@ -149,7 +146,6 @@ fn render_case_report(base_path: &str, report: &CaseReport, ledger: Option<&Cust
 }
 
 fn render_maintenance(report: &CaseReport, now: Time) -> Html {
-    let summary = CaseSummary::from_report(report, now);
     let began = report.began_at().unwrap_or(now);
     html! {
         div { p.dim { (formatting::format_long_date(began)) " · node " (report.node) " · case " (report.case) }
@@ -159,8 +155,8 @@ fn render_maintenance(report: &CaseReport, now: Time) -> Html {
         section.card { h2 { "What was done" } (render_guest_counts(report)) }
         section.card { h2 { "What anybody could notice" } (render_guest_downtime(report)) }
         section.card { h2 { "Where the time went" } (render_phase_durations(&report.phases))
-            p { "Took " (formatting::format_duration(summary.total_duration(now).0.as_secs())) ", out of service for " (formatting::format_duration(summary.held_for.0.as_secs())) "."
-                br; small { (DURATIONS_LEGEND) } } }
+            p { "Took " (formatting::format_duration(report.took.0.as_secs())) ", out of service for " (formatting::format_duration(report.held_for.0.as_secs())) "."
+                br; small { (CaseSummary::DURATIONS_LEGEND) } } }
         @if !report.promises.is_empty() { section.card { h2 { "Expected and actual durations" } (render_promised_durations_table(&report.promises, now)) } }
     }
 }
@@ -168,7 +164,7 @@ fn render_maintenance(report: &CaseReport, now: Time) -> Html {
 /// The case's own part in an outage.
 fn render_repair(report: &CaseReport, now: Time) -> Html {
     html! {
-        @if !report.is_outage_only() { section.card { h2 { "The maintenance" } (render_guest_counts(report)) (render_interrupted_guests(report)) } }
+        @if !report.is_outage_only() { section.card { h2 { "The maintenance" } (render_guest_counts(report)) (render_interrupted_guests(report.interrupted_guests())) } }
         details.fold.card { summary { "The repair: phases and health checks" }
             (render_phase_durations(&report.phases))
             @if !report.promises.is_empty() { (render_promised_durations_table(&report.promises, now)) }
@@ -203,7 +199,7 @@ fn render_phase_durations(phases: &[PhaseSpan]) -> Html {
         } }
         dl.facts { @for span in phases {
             dt { svg.key aria-hidden="true" { rect class=(class(span.phase)) width="12" height="12" rx="3" {} } " " (formatting::format_duration(secs(span))) }
-            dd { @if span.phase == PhaseName::HandedOver { "The work" } @else { (phase_label(span.phase)) } }
+            dd { @if span.phase == PhaseName::HandedOver { "The work" } @else { (phase_label(span.phase)) } (formatting::describe_paused_part(span.paused)) }
         } }
     }
 }
@@ -215,7 +211,7 @@ fn render_promised_durations_table(promises: &[PromisedDuration], now: Time) -> 
             th scope="row" { (words::to_sentence(&promise.what, 200)) }
             td data-of="Expected" { (formatting::format_duration(promise.promised.0.as_secs())) @if let Some(by) = promise.by { ", by " (formatting::render_time(now, by)) } }
             td data-of="Took" { @match promise.took { Some(took) => (formatting::format_duration(took.0.as_secs())), None => "not finished" } }
-            td { @match promise.kept { Some(true) => (StatusMark::Good.render_inline("yes")), Some(false) => (StatusMark::Warning.render_inline("no")), None => "open" } }
+            td { @match promise.kept { Some(true) => (StatusMark::Good.render_inline("yes")), Some(false) => (StatusMark::Warning.render_inline("no")), None => "no result" } }
         } } }
     } }
 }
@@ -228,67 +224,7 @@ fn render_guest_downtime(report: &CaseReport) -> Html {
     html! {
         @if died > 0 { p { (StatusMark::Warning.render_inline(&format_count(died, "guest"))) " stopped when the node or its storage failed." } }
         @if !was_any_off { p { (StatusMark::Good.render_inline("No guest was off.")) } }
-        (render_interrupted_guests(report))
-        (super::moves::render_measured_moves(&report.moved_guests))
-    }
-}
-
-fn secs_off(guest: &GuestImpact) -> u64 {
-    guest.off.0.as_secs() + guest.restarting.0.as_secs()
-}
-
-/// Lists the guests that were off, each with its downtime. Guests that only migrated live are left out.
-fn render_interrupted_guests(report: &CaseReport) -> Html {
-    let all: Vec<&GuestImpact> = report.interrupted_guests().collect();
-    html! { @if !all.is_empty() { ul.list { @for one in all {
-        li.head { b { (one.name) } span { "off for " (formatting::format_duration(secs_off(one))) } }
-    } } } }
-}
-
-const SPANS: [(&str, &str); 3] = [("7d", "a week"), ("30d", "a month"), ("1y", "a year")];
-
-fn render_report_list(base_path: &str, reports: &CaseReportList, selected_period: &str, now: Time) -> Html {
-    let sum = |of: fn(&CaseSummary) -> usize| reports.cases.iter().map(of).sum::<usize>();
-    let promised = sum(|case| case.promised);
-    let kept = sum(|case| case.kept);
-    html! {
-        div.head { h1 { "Reports" } nav.row aria-label="Time" {
-            @for (value, words) in SPANS {
-                a class={ "btn" @if value == selected_period { " main" } } aria-current=[(value == selected_period).then_some("true")] href={ (base_path) "/reports?since=" (value) } { (words) }
-            }
-        } }
-        section.card { div.head { h2 { (formatting::render_short_date(now, reports.since)) " to " (formatting::render_short_date(now, reports.until)) } }
-            dl.nums {
-                div { dt { "cases" } dd.big { (reports.cases.len()) } }
-                div { dt { "guests moved" } dd.big { (sum(|case| case.moved)) } }
-                div { dt { "restarted" } dd.big { (sum(|case| case.restarted)) } }
-                div { dt { "durations as expected" } dd.big { (kept) " of " (promised) } }
-            }
-            @if let Some(summary) = reports.summarize_moves().to_sentence() { p { (summary) } } }
-        section.card {
-            @if reports.cases.is_empty() { p.dim { "No node was out of service." } }
-            @else { table.stack {
-                thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "How it ended" } th scope="col" { "When" } th scope="col" { "Took" } th scope="col" { "Out of service" } th scope="col" { "Guests" } } }
-                tbody { @for case in &reports.cases { tr {
-                    th scope="row" { a href={ (base_path) "/cases/" (case.case) "/report" } { (case.node) } }
-                    td { @if case.outage.is_some() { (StatusMark::Stop.render_inline("Outage")) } @else { (words::to_sentence(&case.why, 200)) } }
-                    td { @if case.ending.is_empty() { "Open" } @else { (words::to_sentence(&case.ending, 200)) } @for promise in &case.broken_promises { br; small { "Not kept: " (messages::format_phrase(now, &promise.describe_durations())) } } }
-                    td { @if let Some(at) = case.closed_at.or(case.opened_at) { (formatting::render_short_date(now, at)) } }
-                    td data-of="Took" { (formatting::format_duration(case.total_duration(now).0.as_secs())) }
-                    td data-of="Out of service" { (formatting::format_duration(case.held_for.0.as_secs())) }
-                    td { @if let Some(outage) = case.outage {
-                        (outage.stopped) " stopped"
-                        @if outage.not_back > 0 { ", " (outage.not_back) " not back" }
-                        @if let Some(longest) = outage.longest_downtime { br; small { "longest downtime " (formatting::format_period(longest)) } }
-                    } @else {
-                        (case.moved) " moved" @if case.restarted > 0 { ", " (case.restarted) " restarted" } @if case.shut_down > 0 { ", " (case.shut_down) " shut down" }
-                    } }
-                } } }
-            }
-            p { small { (DURATIONS_LEGEND) } } }
-            @if reports.cut { p.dim { "There are more: ask for a shorter time." } }
-            p.row.screen { a href={ (base_path) "/reports?since=" (selected_period) "&as=markdown" } { "As Markdown" }
-                a href={ (base_path) "/reports?since=" (selected_period) "&as=json" } { "As JSON" } }
-        }
+        (render_interrupted_guests(report.interrupted_guests()))
+        (render_measured_moves(measured, &report.moved_guests, &report.unmeasured_guests().collect::<Vec<_>>()))
     }
 }

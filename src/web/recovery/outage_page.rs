@@ -14,6 +14,7 @@ use pitlane_model::api::recovery::{
 };
 use pitlane_model::api::views::CaseView;
 use pitlane_model::message::Message;
+use pitlane_model::recovery::AutomaticRecoveryStage;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
 
@@ -46,6 +47,8 @@ enum RecoveryStage<'a> {
     Blocked(&'a Message),
     /// Guests wait for a person, because their job has failed or pitlane cannot bring them back.
     Stuck,
+    /// pitlane keeps trying, but a person has to look at what the guests wait for.
+    Stalled,
     Wait,
     /// No guest is left to bring back.
     Failback,
@@ -127,6 +130,8 @@ impl<'a> OutagePage<'a> {
             RecoveryStage::Blocked(why)
         } else if self.stuck_guests().next().is_some() {
             RecoveryStage::Stuck
+        } else if approval.stage == Some(AutomaticRecoveryStage::NeedsOperator) {
+            RecoveryStage::Stalled
         } else if self.has_guests_down() || self.open_guests().any(|line| line.execution.is_some()) {
             RecoveryStage::Wait
         } else {

@@ -7,14 +7,13 @@ use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use pitlane_model::api::rounds::{RoundView, ScheduleView};
 use pitlane_model::record::RecordFilter;
-use pitlane_model::report::{CaseReport, RoundReport};
+use pitlane_model::report::RoundReport;
 use pitlane_model::roles::AccessRight::View;
 use pitlane_model::rounds::Round;
 use pitlane_model::rounds::schedule::ScheduleLedger;
 use pitlane_model::rules::rounds::RoundFile;
 
 use crate::access_table::RouteAccess::Api;
-use crate::api::load_case_journal;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
 use crate::json::Json;
@@ -101,9 +100,7 @@ pub(crate) async fn build_round_report(web_state: &WebState, round: &Round) -> R
     let mut cases = Vec::new();
     for entry in &round.nodes {
         for id in &entry.cases {
-            let entries: Vec<_> = load_case_journal(web_state, *id).await?.into_iter().map(|(_, note)| note).collect();
-            let report = CaseReport::from_journal(*id, entry.node.clone(), &entries, web_state.clock.now());
-            cases.push(report.with_moved_guests(crate::api::load_moved_guests(web_state, *id).await?));
+            cases.push(crate::reports::build_case_report(web_state, *id, entry.node.clone()).await?);
         }
     }
     Ok(RoundReport::from_round(round, build_round_view(web_state, round), &cases))

@@ -10,6 +10,7 @@ mod halt_effects;
 mod packages;
 mod side_cards;
 
+use crate::console::moves::render_interrupted_guests;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -26,8 +27,7 @@ use pitlane_model::report::RoundReport;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::rounds::{NodeSlot, Round, RoundNode, RoundPlanState};
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::text::words::format_count;
-use pitlane_model::time::{Period, Time};
+use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 
 use self::guests::{RoundGuest, collect_round_guests};
@@ -221,24 +221,16 @@ impl<'a> RoundFacts<'a> {
 }
 
 fn render_report_cards(report: &RoundReport, now: Time) -> Html {
-    let span =
-        |took: Period| if took.0.is_zero() { "no".to_owned() } else { formatting::format_duration(took.0.as_secs()) };
-    let interrupted: Vec<_> = report.guests.iter().filter(|one| !(one.restarting.0 + one.off.0).is_zero()).collect();
-    let moved_live = report.guests.len() - interrupted.len();
+    let interrupted: Vec<_> = report.guests.iter().filter(|one| one.is_interrupted()).collect();
     html! {
         @if !report.summary.is_empty() { section.card { h2 { "The result" } dl.facts {
             @for line in &report.summary { dt { (line.label) } dd { (messages::format_phrase(now, &Message::from_stored(&line.text))) } }
         } } }
         section.card { div.head { h2 { "What guests noticed" } small { "the longest first" } }
             @if interrupted.is_empty() { p { "No guest stopped." } }
-            @else { table.stack.tight {
-                thead { tr { @for head in ["Guest", "Restarting", "Off"] { th scope="col" { (head) } } } }
-                tbody { @for one in interrupted.iter().take(IMPACTS_SHOWN) { tr { th scope="row" { (one.name) " " small { (one.guest) } }
-                    td.half data-of="Restarting" { (span(one.restarting)) } td.half data-of="Off" { (span(one.off)) }
-                } } }
-            } }
+            (render_interrupted_guests(interrupted.iter().copied().take(IMPACTS_SHOWN)))
             @if interrupted.len() > IMPACTS_SHOWN { p { "The report lists " (interrupted.len() - IMPACTS_SHOWN) " more." } }
-            @if moved_live > 0 { p.dim { (format_count(moved_live, "guest")) " moved without stopping." } }
+            @if let Some(measured) = report.measured.to_sentence() { p { (measured) } }
         }
         @if !report.refused.is_empty() { details.fold.card { summary { "What delayed it" }
             ul.list { @for text in &report.refused { li { p { (messages::format_phrase(now, &Message::from_stored(text))) } } } } } }

@@ -186,6 +186,6 @@ fn render_last_result(base_path: &str, last: &LastDate, now: Time) -> Html {
     };
     html! {
         (mark.render_inline(&messages::format_sentence(&Message::from_stored(&last.text), None, now))) " "
-        small { (last.day.0.strftime("%-d %B")) @if let Some(round) = &last.round { ", " a href={ (base_path) "/rounds/" (round) } { "report" } } }
+        small { @match last.ended_at { Some(at) => (formatting::format_date_with_year(at)), None => (last.day.0.strftime("%-d %b %Y")) } @if let Some(round) = &last.round { ", " a href={ (base_path) "/rounds/" (round) } { "report" } } }
     }
 }

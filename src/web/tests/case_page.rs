@@ -1,7 +1,9 @@
 //! Tests what the case page folds away, and what it offers.
 
 use axum::http::StatusCode;
+use pitlane_model::conversation::ConversationEntry;
 use pitlane_model::ids::{CaseId, GuestId};
+use pitlane_model::journal::PersonEvent;
 use pitlane_model::request::RequestKind;
 use pitlane_model::roles::Role;
 use pitlane_model::wait::{CheckWait, HaWait, ShutdownOffer, Wait};
@@ -88,4 +90,53 @@ async fn the_form_for_finished_work_has_no_box_that_would_be_refused() {
     let page = open_page(&web_fixture(), "/cases/7").await;
     let form = text_between(&page, "/cases/7/done", "</form>");
     assert!(form.contains("It is done") && !form.contains("hands_off"), "{form}");
+}
+
+#[tokio::test]
+async fn the_newest_note_stands_outside_the_folded_journal() {
+    let fixture = web_fixture();
+    for text in ["Fan ordered", "Hands come at 9"] {
+        fixture
+            .store
+            .append_to_journal(PersonEvent::Remark { by: "kim".into(), text: text.into(), plain: true }.into());
+    }
+
+    let page = open_page(&fixture, "/cases/7").await;
+
+    assert_says(text_between(&page, r#"id="note""#, "</section>"), &["Note by kim", "Hands come at 9"]);
+}
+
+#[tokio::test]
+async fn the_page_shows_ticks_and_serial_checks() {
+    let fixture = web_fixture();
+    let step = text_between(
+        text_between(&open_page(&fixture, "/cases/7").await, r#"<ol class="list">"#, "</ol>"),
+        "<li>",
+        "</li>",
+    )
+    .to_owned();
+    for entry in [
+        ConversationEntry::StepTicked { step },
+        ConversationEntry::SerialChecked { right: false, typed: "4711".into() },
+    ] {
+        fixture.store.append_to_journal(PersonEvent::Conversation { by: "tom".into(), entry }.into());
+    }
+
+    let page = open_page(&fixture, "/cases/7").await;
+
+    assert_says(&page, &["The technician was last at the wrong server."]);
+    assert_says(text_between(&page, r#"<ol class="list">"#, "</li>"), &["done"]);
+}
+
+#[tokio::test]
+async fn the_first_person_is_not_offered_the_second_approval() {
+    for (first_person, is_offered) in [("kim", true), ("mara", false)] {
+        let mut fixture = web_fixture();
+        fixture.make_case_await_approval();
+        fixture.store.await_second_person_besides(first_person);
+
+        let page = open_page(&fixture, "/cases/7").await;
+
+        assert_eq!(page.contains("/cases/7/approve"), is_offered, "{page}");
+    }
 }

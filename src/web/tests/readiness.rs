@@ -284,3 +284,13 @@ async fn a_command_does_not_stand_beside_its_button() {
     assert_says(&page, &["/recovery/pve3/off", "pitlane recovery off pve4"]);
     assert!(!page.contains("recovery begin pve3") && !page.contains("recovery off pve3"), "{page}");
 }
+
+#[tokio::test]
+async fn no_plan_is_shown_for_a_node_whose_guests_are_not_read_yet() {
+    let fixture = fixture_showing(RecoveryView::default());
+
+    let (status, page) = open_as(&fixture, Role::Operate, "/recovery/pve3").await;
+
+    assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "{page}");
+    assert_says(&page, &["the guests are not read yet"]);
+}

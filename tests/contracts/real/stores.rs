@@ -1,6 +1,7 @@
 //! The SQLite and PostgreSQL stores must behave alike: after the same operations, both return the same results and hold
 //! the same data.
 
+use pitlane::model::report::ReportPeriod;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -229,11 +230,14 @@ async fn dump_store<S: StorePort + ArchivePort + NoticeOutbox>(store: &S) -> Str
     let state = store.load_state().await.expect("loads");
     let episodes = store.load_alert_episodes(time_at(4)).await.expect("reads");
     let mut cases = Vec::new();
-    for filter in
-        [CaseFilter::All, CaseFilter::Open, CaseFilter::OfNode("pve1".into()), CaseFilter::OpenSince(time_at(2))]
-    {
+    for filter in [CaseFilter::All, CaseFilter::Open, CaseFilter::OfNode("pve1".into())] {
         cases.push(store.list_matching_cases(filter, 2).await.expect("reads"));
     }
+    let mut periods = Vec::new();
+    for until in [None, Some(time_at(9))] {
+        periods.push(store.list_cases_of_period(ReportPeriod { since: time_at(2), until }).await.expect("reads"));
+    }
+    let cases = (cases, periods);
     let journal = store.read_journal(None, 1, 5).await.expect("reads");
     let case_journal = store.read_journal(Some(CaseId(1)), 0, 9).await.expect("reads");
     let ledger = store.read_attempt_log(CaseId(2)).await.expect("reads");

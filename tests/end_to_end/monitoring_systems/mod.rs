@@ -1,5 +1,6 @@
 //! The plain webhook and the shipped recipes for other monitoring systems, against the real program.
 
+pub mod failed_repair;
 mod real_systems;
 mod scripts;
 mod webhook;

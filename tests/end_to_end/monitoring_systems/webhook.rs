@@ -16,12 +16,12 @@ async fn post_body(site: &TestSite, path: &str, token: &str, body: String) -> (u
 }
 
 /// Returns the status and the outcome, as in `200 fired`.
-async fn send_report(site: &TestSite, path: &str, report: &Value) -> String {
+pub(super) async fn send_report(site: &TestSite, path: &str, report: &Value) -> String {
     let (status, answer) = post_body(site, path, ALERTS_TOKEN, report.to_string()).await;
     format!("{status} {}", answer["outcome"].as_str().unwrap_or("?"))
 }
 
-fn bad_fan(key: &str, host: &str) -> Value {
+pub(super) fn bad_fan(key: &str, host: &str) -> Value {
     json!({"source": "test", "key": key, "state": "bad", "host": host, "kind": "fan", "part": "FAN3", "text": "<b>0 rpm"})
 }
 

@@ -9,6 +9,7 @@ mod in_place;
 mod inventory;
 mod node_comparison;
 mod notices;
+mod pauses;
 mod phases;
 mod plan_journal;
 mod queue;
@@ -40,6 +41,7 @@ pub(super) use node_comparison::{
     find_losses_of_node, try_accept_difference,
 };
 pub(crate) use notices::add_case_notices;
+pub(crate) use pauses::{record_end_of_pause, record_paused_turn};
 pub(crate) use phases::handed_over::confirm_safe_to_power_off_now;
 pub(super) use phases::handed_over::unexpected_guests_wait;
 pub(super) use phases::presence::check_still_member;

@@ -58,7 +58,7 @@ fn customer_warnings(round: &Round, view: &DecisionView) -> Vec<String> {
     if round.date.is_none() {
         return vec![format!(
             "{nodes}: customers would notice the update and have to be told first, so the rolling update waits before \
-             {first} until it has a date; start it with --at TIME, or: pitlane update reschedule {name} --at TIME"
+             {first} until it has a date: pitlane update reschedule {name} --at TIME"
         )];
     }
     let emails = format!(

@@ -173,8 +173,7 @@ fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
                 outcome.downtime.0.extend(PlannedDowntime::from_plan(plan, cluster).0);
             }
             (JournalEvent::Drain(DrainEvent::DrainTimed { took, .. }), _) => {
-                let move_secs = took.until.map(|until| age_at(until, took.since).as_secs());
-                entry.guest_outcome.get_or_insert_default().move_secs = move_secs;
+                entry.guest_outcome.get_or_insert_default().move_secs = took.moving_secs();
             }
             (
                 JournalEvent::Drain(

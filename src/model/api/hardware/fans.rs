@@ -31,7 +31,7 @@ pub fn collect_own_evidence(observed: &Observed, rules: &MonitorRules) -> OwnEvi
     }
 }
 
-fn describe_bmc_fans(node: &NodeName, hardware: &NodeHardware, rules: &MonitorRules, now: Time) -> BmcFans {
+pub(super) fn describe_bmc_fans(node: &NodeName, hardware: &NodeHardware, rules: &MonitorRules, now: Time) -> BmcFans {
     let Some(status) = hardware.sources.get(&MonitorSource::BmcSummary) else { return BmcFans::Pending };
     let problem = || describe_why_fans_are_unread(node, hardware, rules, now);
     match hardware.in_band_obstacle {

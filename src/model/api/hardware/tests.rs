@@ -273,3 +273,16 @@ fn an_ignore_entry_is_shown_as_effective_only_if_it_matches() {
         );
     }
 }
+
+#[test]
+fn fans_that_an_ignore_entry_hides_are_not_blamed_on_the_bmc() {
+    let mut node = TestNode::healthy();
+    node.monitor.ignore = vec![IgnoredParts { class: Some(Fan), ..Default::default() }];
+
+    let fans = fans::describe_bmc_fans(&"pve1".into(), &node.hardware, &node.monitor, seconds(1_000));
+
+    assert!(
+        matches!(&fans, crate::fan_watch::BmcFans::Unavailable { problem } if problem.contains("monitor.ignore")),
+        "{fans:?}"
+    );
+}

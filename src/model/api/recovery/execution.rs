@@ -5,13 +5,15 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{GuestId, NodeName, Person, PlanHash};
 use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::on_off::OnOff;
-use crate::recovery::{PowerOrder, RecoveryApproval};
+use crate::recovery::{AutomaticRecoveryStage, PowerOrder, RecoveryApproval};
 use crate::text::words::capitalize_first;
 use crate::time::Time;
 
 /// Whether pitlane may bring the guests of an outage back.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecoveryApprovalView {
+    /// The same as in the node's situation.
+    pub stage: Option<AutomaticRecoveryStage>,
     /// What can be approved now. A guest that was planned again needs a new offer, so there can be one beside `given`.
     pub offer: Option<RecoveryOffer>,
     /// Why there is no offer, although guests wait for an approval.

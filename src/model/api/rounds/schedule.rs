@@ -69,7 +69,10 @@ pub struct ComingDate {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LastDate {
+    /// The day that the schedule names.
     pub day: CalendarDate,
+    /// When the work has really ended, if there was any.
+    pub ended_at: Option<Time>,
     pub outcome: DateOutcome,
     /// The result in words, such as `finished: 6 of 6 nodes done`.
     pub text: String,
@@ -170,7 +173,8 @@ fn describe_last_date(record: &DateRecord) -> LastDate {
         DateOutcome::Missed => "missed",
     };
     let text = format!("{word}{}", format_reason_as_suffix(&record.detail));
-    LastDate { day: record.date.day, outcome: record.outcome, text, round: record.round.clone() }
+    let ended_at = matches!(record.outcome, DateOutcome::Finished | DateOutcome::Stopped).then_some(record.since);
+    LastDate { day: record.date.day, ended_at, outcome: record.outcome, text, round: record.round.clone() }
 }
 
 /// Formats the schedule for the terminal.
@@ -203,7 +207,8 @@ impl ToMessage for ScheduleView {
             }
         }
         out.push(message!("  {}.\n", capitalize_first(&self.schedule.describe_approval())));
-        if let Some(LastDate { day, text, round, .. }) = &self.last {
+        if let Some(LastDate { day, ended_at, text, round, .. }) = &self.last {
+            let day = ended_at.map_or_else(|| message!("{day}"), Message::from);
             let round = round.as_ref().map(|round| message!(" ([pitlane update report {round}])")).unwrap_or_default();
             out.push(message!("  Last: {day}, {:stored}{round}.\n", join_into_one_line(text)));
         }

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use clusters::ClusterSummary;
 pub use history::{FailurePeriod, PartHistory};
-pub use moves::{GuestMove, MoveProgress, collect_guest_moves};
+pub use moves::{GuestMove, MoveProgress, collect_guest_moves, end_guest_moves};
 pub use nodes::{LastFault, LastVerdict, NodeDisplayState, NodeLoad, NodeSummary, OsdCount, VerdictOutcome};
 pub use owed::OwedView;
 pub use running_migrations::RunningMigration;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::JournalLine;
-use crate::case::{Case, Phase, PhaseName};
+use crate::case::{Case, Phase};
 use crate::ids::{GuestId, NodeName};
 use crate::journal::{DrainEvent, JournalEvent, ReturnEvent};
 use crate::owed::{GuestDebt, GuestLocation};
@@ -21,16 +21,25 @@ pub struct MoveProgress {
 }
 
 impl MoveProgress {
-    /// Counts the guests that have left during `Draining`, or returned during `GivingBack`. Returns `None` in other
+    /// Counts the guests that have left during `Draining`, or are back during `GivingBack`. Returns `None` in other
     /// phases.
     pub fn from_case(case: &Case) -> Option<Self> {
-        let done: fn(&GuestLocation) -> bool = match case.phase.name() {
-            PhaseName::Draining => |at| !matches!(at, GuestLocation::OnNode | GuestLocation::Leaving { .. }),
-            PhaseName::GivingBack => |at| matches!(at, GuestLocation::Home | GuestLocation::Stays { .. }),
+        let debts = case.owed.guests.iter();
+        let is_done: Vec<bool> = match &case.phase {
+            Phase::Draining { clearance, .. } => {
+                let moving = debts.filter(|(id, _)| !clearance.plan().stops.contains_key(id));
+                moving
+                    .map(|(_, debt)| !matches!(debt.at, GuestLocation::OnNode | GuestLocation::Leaving { .. }))
+                    .collect()
+            }
+            Phase::GivingBack { .. } => debts
+                .map(|(_, debt)| {
+                    matches!(debt.at, GuestLocation::OnNode | GuestLocation::Home | GuestLocation::Stays { .. })
+                })
+                .collect(),
             _ => return None,
         };
-        let guests = &case.owed.guests;
-        Some(Self { done: guests.values().filter(|debt| done(&debt.at)).count(), all: guests.len() })
+        Some(Self { done: is_done.iter().filter(|is_done| **is_done).count(), all: is_done.len() })
     }
 }
 
@@ -144,4 +153,25 @@ pub fn collect_guest_moves<'a>(
         |one: &GuestMove| one.began.or(one.ended).or(one.expected.map(|(begins, _)| begins)).unwrap_or(Time::MAX);
     all.sort_by_key(begins);
     all
+}
+
+/// Ends the migrations that still ran when their phase ended, as after a cancel. `later` is the rest of the journal.
+pub fn end_guest_moves(moves: &mut [GuestMove], later: &[JournalLine]) {
+    for one in moves.iter_mut().filter(|one| one.ended.is_none()) {
+        let end = later.iter().find_map(|line| match &line.note.what {
+            JournalEvent::Drain(DrainEvent::GuestArrived { guest, .. }) if *guest == one.guest => {
+                Some((line.at, false))
+            }
+            JournalEvent::Drain(DrainEvent::MoveFailed { guest, .. } | DrainEvent::MoveCancelled { guest, .. })
+                if *guest == one.guest =>
+            {
+                Some((line.at, true))
+            }
+            _ => None,
+        });
+        if let Some((at, has_failed)) = end {
+            one.ended = Some(at);
+            one.failed = has_failed;
+        }
+    }
 }

@@ -205,7 +205,11 @@ impl RoundFile {
             (!is_valid_name(&self.round, NAME_MAX), "round", NAME),
             (self.script.as_ref().is_some_and(|name| !is_valid_name(name, NAME_MAX)), "script", NAME),
             (self.check.as_ref().is_some_and(|name| !is_valid_name(name, NAME_MAX)), "check", NAME),
-            (self.check_within.is_some() && self.check.is_none(), "check_within", "which check? add check: NAME"),
+            (
+                self.check_within.is_some() && self.check.is_none(),
+                "check_within",
+                "this limits a check, but none is named; give its name as the check",
+            ),
             (
                 !(Period::mins(5)..=Period::hours(7 * 24)).contains(&self.check_time_limit()),
                 "check_within",
@@ -214,7 +218,11 @@ impl RoundFile {
             (self.refresh && !upgrades, "refresh", ONLY_UPGRADES),
             (self.in_place && !upgrades, "in_place", ONLY_UPGRADES),
             (self.after.is_some() && !upgrades, "after", ONLY_UPGRADES),
-            (scripted && self.script.is_none(), "work", "which script? add script: NAME"),
+            (
+                scripted && self.script.is_none(),
+                "work",
+                "a script is to be run, but none is named; give its name as the script",
+            ),
             (!scripted && self.script.is_some(), "script", "write work: script, or take it out"),
             (
                 self.work == RoundWork::Reboot && self.reboot_mode() == RebootMode::Never,

@@ -2,6 +2,7 @@
 
 use maud::{Html, html};
 use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryOffer};
+use pitlane_model::message::Message;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{format_count, format_list};
@@ -59,6 +60,14 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: RecoveryStage<'_>) -> H
             )
         }
         RecoveryStage::Stuck => return stuck::render_stuck_banner(page, &page.stuck_guests().collect::<Vec<_>>()),
+        RecoveryStage::Stalled => {
+            let waits = html! { @for line in page.open_guests().take(NAMES_SHOWN) {
+                @if let Some(GuestExecutionView::Queued { waits_for }) = &line.execution {
+                    p { (line.name) " waits for " (messages::format_phrase(page.now, &Message::from_stored(waits_for))) "." }
+                }
+            } };
+            (StatusMark::Warning, format!("{so_far}The recovery is waiting"), waits, html! {})
+        }
         RecoveryStage::Wait => {
             let title = format!("{so_far}Waiting for {}", list_names(page.open_guests()));
             (StatusMark::Working, title, render_work_in_progress(page), html! {})
@@ -183,7 +192,8 @@ fn render_approve_form(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Html {
     };
     let fields =
         html! { input type="hidden" name="plan" value=(offer.hash.as_str()); button.btn.main.wide { (label) } };
-    html! { @if page.caller.role.has_right(AccessRight::Approve) { (render_form_with_idempotency_key(&format!("{}/approve", page.forms.path), fields)) } }
+    let is_first_person = offer.first_approver.as_ref() == Some(&page.caller.name);
+    html! { @if page.caller.role.has_right(AccessRight::Approve) && !is_first_person { (render_form_with_idempotency_key(&format!("{}/approve", page.forms.path), fields)) } }
 }
 
 pub(super) fn render_work_in_progress(page: &OutagePage<'_>) -> Html {
@@ -211,7 +221,7 @@ pub(super) fn render_step_strip(page: &OutagePage<'_>, step: RecoveryStage<'_>) 
     let given = page.approval.given.last();
     let has_offered = plan.lines.iter().any(|line| matches!(line.execution, Some(GuestExecutionView::Offered)));
     let is_restoring = match step {
-        RecoveryStage::Stuck | RecoveryStage::Wait | RecoveryStage::AwaitBoot => true,
+        RecoveryStage::Stuck | RecoveryStage::Stalled | RecoveryStage::Wait | RecoveryStage::AwaitBoot => true,
         RecoveryStage::Blocked(_) => given.is_some(),
         RecoveryStage::ConfirmPowerOff | RecoveryStage::Approve(_) | RecoveryStage::Failback => false,
     };

@@ -152,8 +152,9 @@ impl RoundFacts<'_> {
     }
 
     fn render_approval_form(&self, hash: &PlanHash, button_class: &str, label: &str) -> Html {
+        let first_approver = self.round.plan.pending_offer().and_then(|offer| offer.first_approver.as_ref());
         html! { @if self.only_observes { p { "Nothing can be approved while the mode is observe." } }
-        @else if self.has_right(AccessRight::Approve) {
+        @else if self.has_right(AccessRight::Approve) && first_approver != Some(&self.caller.name) {
             (render_decision_form(&self.form_action("approve"), &self.round.facts(), html! {
                 input type="hidden" name="plan" value=(hash);
                 button class=(button_class) { (label) }

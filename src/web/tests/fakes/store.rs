@@ -1,6 +1,7 @@
 //! A fake store with one case, number 7, which is handed over. The store panics if the API or the console writes
 //! anything but a request.
 
+use pitlane_model::report::ReportPeriod;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
@@ -11,7 +12,7 @@ use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::case::{Case, CaseOrigin, ConversationState, Handover, Phase};
 use pitlane_model::cluster_stop::ClusterStop;
 use pitlane_model::fault::FaultKey;
-use pitlane_model::ids::{CaseId, GuestId, RequestId};
+use pitlane_model::ids::{CaseId, GuestId, NodeName, RequestId};
 use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent, PersonEvent, RepairEvent};
 use pitlane_model::owed::{Debt, FailedMigrations, Owed, WorkOrderDebt};
 use pitlane_model::part_place::PartPlace;
@@ -44,6 +45,7 @@ pub(crate) struct FakeWebStore {
     refusal: Mutex<Option<String>>,
     /// A guest of case 7 whose migration has failed.
     failed_guest: Mutex<Option<GuestId>>,
+    first_approver: Mutex<Option<pitlane_model::ids::Person>>,
     conversation: Mutex<ConversationState>,
     /// The entries that follow the usual ones in the journal of case 7.
     later_events: Mutex<Vec<JournalEvent>>,
@@ -62,7 +64,11 @@ impl FakeWebStore {
         let mut case = Case { phase: phase.unwrap_or(case.phase.clone()), ..case };
         let wait = match &case.phase {
             Phase::Preparing { shown: Some(hash), .. } => {
-                Some(Wait::Approval(ApprovalWait::Approval { hash: hash.clone() }))
+                let hash = hash.clone();
+                Some(Wait::Approval(match self.first_approver.lock().expect("no test panics holding it").clone() {
+                    Some(first) => ApprovalWait::SecondPerson { hash, besides: [first].into() },
+                    None => ApprovalWait::Approval { hash },
+                }))
             }
             _ => self.wait.lock().expect("no test panics holding it").clone(),
         };
@@ -94,6 +100,10 @@ impl FakeWebStore {
 
     pub(crate) fn change_conversation(&self, change: impl FnOnce(&mut ConversationState)) {
         change(&mut self.conversation.lock().expect("no test panics holding it"));
+    }
+
+    pub(crate) fn await_second_person_besides(&self, first: &str) {
+        *self.first_approver.lock().expect("no test panics holding it") = Some(first.into());
     }
 
     pub(crate) fn append_to_journal(&self, event: JournalEvent) {
@@ -142,7 +152,9 @@ pub(super) fn handed_over_case() -> Case {
         faults: [FaultKey { node: "pve2".into(), class: "fan".into(), component: "FAN3".into() }].into(),
         owed: Owed { maintenance: Some(debt), work_order: Some(order), ..Owed::default() },
         wait: Some(RepairWait::Technician.into()),
+        pause: None,
         drain_timer: Some(DrainTimes {
+            paused_secs: None,
             since: time_after_noon(0),
             until: Some(time_after_noon(905)),
             total_secs: None,
@@ -217,6 +229,11 @@ impl StorePort for FakeWebStore {
 impl ArchivePort for FakeWebStore {
     async fn list_matching_cases(&self, _: CaseFilter, _: usize) -> Result<Vec<Case>, PortError> {
         Ok(vec![self.current_case()])
+    }
+
+    async fn list_cases_of_period(&self, _: ReportPeriod) -> Result<Vec<(CaseId, NodeName)>, PortError> {
+        let case = self.current_case();
+        Ok(vec![(case.id, case.node)])
     }
 
     async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {

@@ -18,3 +18,4 @@ after closed 1m report 1
 until 25m
 expect journal arrived 2 before "ask resume"
 expect never did anything after "ask pause" before "ask resume"
+expect journal pause-ended 2

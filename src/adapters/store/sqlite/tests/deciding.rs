@@ -156,15 +156,23 @@ async fn a_list_of_cases_is_filtered_before_it_is_limited() {
     ];
     fixture.commit(TurnDecision { cases, ..TurnDecision::default() }).await.expect("commits");
 
-    for (filter, expected) in [
-        (CaseFilter::All, vec![1, 4]),
-        (CaseFilter::Open, vec![1]),
-        (CaseFilter::OfNode("other".into()), vec![2]),
-        (CaseFilter::OpenSince(test_time_after_secs(200)), vec![1, 2]),
-        (CaseFilter::OpenSince(Time::MIN), vec![1, 4]),
-    ] {
+    for (filter, expected) in
+        [(CaseFilter::All, vec![1, 4]), (CaseFilter::Open, vec![1]), (CaseFilter::OfNode("other".into()), vec![2])]
+    {
         let listed = fixture.store().list_matching_cases(filter.clone(), 2).await.expect("reads");
         assert_eq!(Vec::from_iter(listed.iter().map(|case| case.id.0)), expected, "{filter:?}");
+    }
+
+    let at = test_time_after_secs;
+    for (since, until, expected) in [
+        (at(200), None, vec![1, 2]),
+        (Time::MIN, None, vec![1, 4, 3, 2]),
+        (at(100), Some(at(200)), vec![4, 3]),
+        (at(101), Some(at(199)), vec![]),
+    ] {
+        let period = pitlane_model::report::ReportPeriod { since, until };
+        let listed = fixture.store().list_cases_of_period(period).await.expect("reads");
+        assert_eq!(Vec::from_iter(listed.iter().map(|(id, _)| id.0)), expected, "{period:?}");
     }
 }
 

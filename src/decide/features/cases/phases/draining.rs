@@ -190,7 +190,7 @@ fn start_drain_timer(context: &mut CaseContext) {
     // A timer that is older than this phase belongs to an earlier plan.
     if context.case.drain_timer.is_none_or(|timer| timer.since < *since) {
         let planned = clearance.plan().forecast;
-        context.case.drain_timer = Some(DrainTimes { since: context.view.now, until: None, planned, total_secs: None });
+        context.case.drain_timer = Some(DrainTimes::starting_at(context.view.now, planned));
     }
 }
 

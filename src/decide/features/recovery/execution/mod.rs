@@ -19,9 +19,7 @@ pub(super) use changed_disks::{
     adopt_moved_file, record_further_lost_disks, replan_from_reported_disks, save_found_disks,
 };
 use pitlane_model::observation::ReadPlan;
-use pitlane_model::recovery::{
-    AutomaticRecoveryStage, ExecutionEvent, GuestRestore, JobPurpose, Outage, RestoreMethod,
-};
+use pitlane_model::recovery::{ExecutionEvent, GuestRestore, JobPurpose, Outage};
 use pitlane_model::state::{StoredState, TurnDecision};
 pub(super) use put_back::{can_put_back, is_leftover_of_other_outage};
 pub(super) use requests::{
@@ -34,7 +32,7 @@ pub(super) use scripts::{
 };
 pub(super) use view::{add_execution_to_lines, approval_instructions, build_approval_view};
 
-use super::plan::{RecoveryFacts, failed_target, forget_superseded_recoveries, why_script_is_not_used};
+use super::plan::{RecoveryFacts, forget_superseded_recoveries};
 use super::steps::guard_settings_for_recovery;
 use crate::gate::ClearedActions;
 use crate::rules::node_off::may_run_recovery_commands;
@@ -102,41 +100,8 @@ pub(super) fn run_approved_recoveries(
             tracking::send_unreported_jobs(outage, facts, actions);
         }
         scripts::report_silent_scripts(outage, cluster, actions, facts, decision);
-        let stage = find_stage(outage, may_act, facts);
+        let stage = view::find_stage(outage, facts);
         decision.display.automatic_recoveries.extend(stage.map(|stage| (outage.node.clone(), stage)));
-    }
-}
-
-/// Returns `None` if no guest is down, or if pitlane has no part in bringing them back.
-fn find_stage(outage: &Outage, may_act: bool, facts: &RecoveryFacts) -> Option<AutomaticRecoveryStage> {
-    if outage.guests_still_down().count() == 0 {
-        return None;
-    }
-
-    let is_any_down = |test: fn(&GuestRestore) -> bool| outage.guests_still_down().any(test);
-    let can_approve = outage.is_cause_present()
-        && why_script_is_not_used(facts.view).is_none()
-        && offer::guests_awaiting_approval(outage, facts).iter().any(|restore| restore.recovery_info.was_running);
-    let has_failed_target =
-        outage.guests_still_down().any(|restore| failed_target(restore, outage, facts.view).is_some());
-
-    if can_approve {
-        Some(AutomaticRecoveryStage::AwaitsApproval)
-    } else if outage.execution.approvals.is_empty() || !outage.is_cause_present() {
-        None
-    } else if has_failed_target
-        || is_any_down(|restore| {
-            restore.execution.failure.is_some() || restore.execution.next_storage_retry().is_some()
-        })
-    {
-        Some(AutomaticRecoveryStage::NeedsOperator)
-    } else if !may_act && is_any_down(|restore| restore.execution.is_queued()) {
-        Some(AutomaticRecoveryStage::HeldBack)
-    } else if is_any_down(|restore| restore.execution.approved.is_some()) {
-        Some(AutomaticRecoveryStage::AtWork)
-    } else {
-        is_any_down(|restore| restore.restore_plan.way != RestoreMethod::Ha)
-            .then_some(AutomaticRecoveryStage::NeedsOperator)
     }
 }
 

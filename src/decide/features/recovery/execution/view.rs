@@ -10,8 +10,8 @@ use pitlane_model::api::recovery::{
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::{JoinMessages, Message, message};
 use pitlane_model::recovery::{
-    DataState, FailedAttempt, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreMethod, RestoreResult,
-    RestoreStep,
+    AutomaticRecoveryStage, DataState, FailedAttempt, GuestRestore, JobFailure, JobPurpose, JobRun, Outage,
+    RestoreMethod, RestoreResult, RestoreStep,
 };
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::{Period, age_at};
@@ -64,7 +64,42 @@ pub(crate) fn build_approval_view(
         outage.lines.iter().any(|one| one.execution.is_queued() || one.execution.run.as_ref().is_some_and(is_unsent));
     let held_back = if has_work { why_held_back(outage, facts) } else { None };
 
-    Some(RecoveryApprovalView { offer, why_no_offer, given: outage.execution.approvals.clone(), held_back })
+    let given = outage.execution.approvals.clone();
+    Some(RecoveryApprovalView { stage: find_stage(outage, facts), offer, why_no_offer, given, held_back })
+}
+
+/// Who has to act, for the overview and the outage's page alike. Returns `None` if no guest is down, or if pitlane has no
+/// part in bringing them back.
+pub(super) fn find_stage(outage: &Outage, facts: &RecoveryFacts) -> Option<AutomaticRecoveryStage> {
+    outage.guests_still_down().next()?;
+
+    let is_any_down = |test: &dyn Fn(&GuestRestore) -> bool| outage.guests_still_down().any(test);
+    let can_approve = outage.is_cause_present()
+        && why_script_is_not_used(facts.view).is_none()
+        && guests_awaiting_approval(outage, facts).iter().any(|restore| restore.recovery_info.was_running);
+    let needs_person = |restore: &GuestRestore| {
+        failed_target(restore, outage, facts.view).is_some()
+            || restore.execution.next_storage_retry().is_some()
+            || matches!(
+                describe_execution(restore, outage, None, facts),
+                Some(GuestExecutionView::NeedsPerson { .. } | GuestExecutionView::Failed { .. })
+            )
+    };
+
+    if can_approve {
+        Some(AutomaticRecoveryStage::AwaitsApproval)
+    } else if outage.execution.approvals.is_empty() || !outage.is_cause_present() {
+        None
+    } else if is_any_down(&needs_person) {
+        Some(AutomaticRecoveryStage::NeedsOperator)
+    } else if why_held_back(outage, facts).is_some() && is_any_down(&|restore| restore.execution.is_queued()) {
+        Some(AutomaticRecoveryStage::HeldBack)
+    } else if is_any_down(&|restore| restore.execution.approved.is_some()) {
+        Some(AutomaticRecoveryStage::AtWork)
+    } else {
+        is_any_down(&|restore| restore.restore_plan.way != RestoreMethod::Ha)
+            .then_some(AutomaticRecoveryStage::NeedsOperator)
+    }
 }
 
 fn why_held_back(outage: &Outage, facts: &RecoveryFacts) -> Option<Message> {
