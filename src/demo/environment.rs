@@ -105,6 +105,7 @@ impl DemoEnvironment {
             sensors: Some(Arc::new(ports.clone())),
             alarms: None,
             alerts_missed: Arc::default(),
+            shared_links: None,
             lease: Arc::new(pitlane_ports::FileLock),
             bmc: None,
             restore: Some(Arc::new(ports.clone())),

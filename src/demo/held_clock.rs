@@ -41,6 +41,11 @@ impl LiveQueries for QueriesWithClockHeld {
         self.reconciler.preview_cluster_stop(options).await
     }
 
+    async fn assess_nodes(&self, nodes: &[NodeName]) -> Result<Vec<VerdictWithPlan>, PortError> {
+        let _held = self.clock_lock.read().await;
+        self.reconciler.assess_nodes(nodes).await
+    }
+
     async fn assess_drain(&self, node: &NodeName, shut_down: &BTreeSet<GuestId>) -> Result<VerdictWithPlan, PortError> {
         let _held = self.clock_lock.read().await;
         LiveQueries::assess_drain(&*self.reconciler, node, shut_down).await

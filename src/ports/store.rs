@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
-use pitlane_model::api::views::{OwedView, UnreadableDeliveries};
+use pitlane_model::api::views::{CaseListEntry, OwedView, UnreadableDeliveries};
 use pitlane_model::case::Case;
 use pitlane_model::cluster_stop::ClusterStop;
 use pitlane_model::ids::{CaseId, NodeName, RequestId};
@@ -119,6 +119,16 @@ pub trait ArchivePort: Send + Sync {
     async fn list_matching_cases(&self, filter: CaseFilter, limit: usize) -> Result<Vec<Case>, PortError>;
     async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError> {
         self.list_matching_cases(CaseFilter::All, limit).await
+    }
+    /// The same cases as short entries. A store can make them one by one, and so never hold a thousand whole cases.
+    async fn list_case_entries(
+        &self,
+        filter: CaseFilter,
+        limit: usize,
+        now: Time,
+    ) -> Result<Vec<CaseListEntry>, PortError> {
+        let cases = self.list_matching_cases(filter, limit).await?;
+        Ok(cases.iter().map(|case| CaseListEntry::from_case(case, now)).collect())
     }
     /// Lists every case of a period in the same order, without reading its document.
     async fn list_cases_of_period(&self, period: ReportPeriod) -> Result<Vec<(CaseId, NodeName)>, PortError>;

@@ -102,6 +102,7 @@ pub use readings::KeptReadings;
 pub use stagger::TurnOffset;
 use store_cache::StoreCache;
 pub use stored_catalog::load_recovery_catalog;
+pub use target_links::SharedLinks;
 use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, error, info, info_span};
@@ -126,6 +127,8 @@ pub struct Ports {
     /// Set when Alertmanager left alerts out of a webhook delivery. The next turn then polls Alertmanager, however
     /// recent the last poll is.
     pub alerts_missed: Arc<AtomicBool>,
+    /// Set only for the verdicts of one request.
+    pub shared_links: Option<Arc<SharedLinks>>,
     pub bmc: Option<Arc<dyn BmcPort>>,
     /// The monitor uses its two ports only as far as `Rules::monitor` switches them on.
     pub disk_monitor: Option<Arc<dyn DiskMonitorPort>>,

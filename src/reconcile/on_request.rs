@@ -12,10 +12,11 @@ use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
 use pitlane_model::wait::Wait;
 
-use super::{BackupLister, Reconciler, TurnInputs, observe, survey};
+use super::{BackupLister, Ports, Reconciler, SharedLinks, TurnInputs, observe, survey};
 
-/// Most calls for a verdict concern its own node, and the adapter limits the calls in flight for each node.
-const NODES_AT_ONCE: usize = 8;
+/// Most calls for a verdict concern its own node, and the adapter limits the calls in flight for each node. The
+/// overview asks for at most this many, so they share one reading of the members.
+const NODES_AT_ONCE: usize = 12;
 
 impl Reconciler {
     /// Assesses a drain of each node alone against `state`, which may come from another process's store.
@@ -30,13 +31,14 @@ impl Reconciler {
         Box::pin(async move {
             let lister = &BackupLister::from_ports(&self.current_inputs().ports);
             let no_guests = &BTreeSet::new();
+            let links = &Arc::default();
             let mut checks = Vec::new();
             for node in nodes {
                 checks.push(async move {
                     self.prepare_verdict_of_command(node, lister).await;
                     let last_turn = Arc::clone(&self.snapshot.borrow());
                     let (observed, assessed) =
-                        self.assess_node_once(node, no_guests, state, &last_turn.observed).await?;
+                        self.assess_node_once(node, no_guests, state, &last_turn.observed, links).await?;
                     Ok::<_, PortError>((is_refused_for_late_source(&assessed).then_some(observed), assessed))
                 });
             }
@@ -50,8 +52,9 @@ impl Reconciler {
                 let (late_reading, mut assessed) = result?;
                 if let Some(observed) = late_reading.filter(|_| !is_source_silent) {
                     let node = assessed.verdict.node.clone();
-                    (_, assessed) =
-                        self.assess_node_once(&node, no_guests, state, &self.prepare_second_reading(observed)).await?;
+                    (_, assessed) = self
+                        .assess_node_once(&node, no_guests, state, &self.prepare_second_reading(observed), links)
+                        .await?;
                     is_source_silent = is_refused_for_late_source(&assessed);
                 }
                 verdicts.push(assessed);
@@ -72,9 +75,13 @@ impl Reconciler {
     ) -> BoxFuture<'a, Result<(Observed, VerdictWithPlan), PortError>> {
         Box::pin(async move {
             let last_turn = Arc::clone(&self.snapshot.borrow());
-            let (observed, assessed) = self.assess_node_once(node, shut_down, state, &last_turn.observed).await?;
+            let links = &Arc::default();
+            let (observed, assessed) =
+                self.assess_node_once(node, shut_down, state, &last_turn.observed, links).await?;
             if is_refused_for_late_source(&assessed) {
-                return self.assess_node_once(node, shut_down, state, &self.prepare_second_reading(observed)).await;
+                return self
+                    .assess_node_once(node, shut_down, state, &self.prepare_second_reading(observed), links)
+                    .await;
             }
             Ok((observed, assessed))
         })
@@ -95,11 +102,12 @@ impl Reconciler {
         shut_down: &'a BTreeSet<GuestId>,
         state: &'a StoredState,
         previous: &'a Observed,
+        links: &'a Arc<SharedLinks>,
     ) -> BoxFuture<'a, Result<(Observed, VerdictWithPlan), PortError>> {
         Box::pin(async move {
             let inputs = self.current_inputs();
             let TurnInputs { ports, rules } = &*inputs;
-            let ports = &ports.for_reading();
+            let ports = &Ports { shared_links: Some(Arc::clone(links)), ..ports.for_reading() };
             let mut read_plan = pitlane_decide::plan_reads(state);
             read_plan.nodes.insert(node.clone());
             read_plan.surveys.insert(node.clone());

@@ -2,23 +2,42 @@
 //! survey, and again only while one of its bridges has no link.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::description::LinkReading;
+use pitlane_model::locks::MutexExt;
+use pitlane_model::observed::description::{LinkReading, NodeLinks};
 use pitlane_model::observed::{NodeCapabilities, NodeSurvey};
 use pitlane_model::seen::Seen;
 use pitlane_model::time::{Time, age_at};
+use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use super::Ports;
 use super::descriptions::read_node_links;
-use super::reader::{Reads, TimeLimit};
+use super::reader::{Reader, Reads, TimeLimit};
 use super::rounds::SSH_CALLS_MAX;
 
 /// For all members together. It is short, because a verdict does not need the links.
 const LINKS_TIMEOUT: Duration = Duration::from_secs(3);
 const REREAD_UNLINKED_AFTER: Duration = Duration::from_secs(30);
+
+/// Lets the verdicts of several nodes ask each member once. A member that did not answer is asked again.
+#[derive(Default)]
+pub struct SharedLinks(Mutex<BTreeMap<NodeName, Arc<OnceCell<Seen<NodeLinks>>>>>);
+
+async fn read_or_share_links(ports: &Ports, reader: Reader<'_>, node: &NodeName) -> Seen<NodeLinks> {
+    let Some(shared) = &ports.shared_links else { return read_node_links(ports, reader, node).await };
+    let cell = Arc::clone(shared.0.lock_ignoring_poison().entry(node.clone()).or_default());
+    let read = async {
+        match read_node_links(ports, reader, node).await {
+            known @ Seen::Known { .. } => Ok(known),
+            unknown => Err(unknown),
+        }
+    };
+    cell.get_or_try_init(|| read).await.map_or_else(|unknown| unknown, Seen::clone)
+}
 
 pub(super) async fn add_links(surveys: &mut BTreeMap<NodeName, NodeSurvey>, ports: &Ports, deadline: Instant) {
     let now = ports.clock.now();
@@ -28,7 +47,7 @@ pub(super) async fn add_links(surveys: &mut BTreeMap<NodeName, NodeSurvey>, port
     // A node for which too little time is left is asked in the next turn.
     let mut reads = Reads::at_once(SSH_CALLS_MAX).begun_by(deadline - LINKS_TIMEOUT / 2);
     for node in &due {
-        reads.add(node, read_node_links(ports, reader, node));
+        reads.add(node, read_or_share_links(ports, reader, node));
     }
     let answers = reads.collect().await;
 

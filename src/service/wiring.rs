@@ -121,6 +121,7 @@ pub(crate) fn build_adapters(
         sensors: build_sensor_port(config, context)?,
         alarms: build_alarm_port(config, clock.clone())?.map(|all| filter_alarms_by_cluster(all, context)),
         alerts_missed: context.alerts_missed.clone(),
+        shared_links: None,
         lease: stored.lease.clone(),
         bmc: bmcs.clone().map(|bmcs| bmcs as Arc<dyn BmcPort>),
         restore: restore.map(|script| Arc::new(script) as Arc<dyn RestorePort>),

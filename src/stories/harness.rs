@@ -462,6 +462,7 @@ pub fn build_ports(
         sensors: has_prometheus.then(|| crashing.clone() as Arc<dyn pitlane_ports::SensorPort>),
         alarms: (rules.alarms == AlarmsSetup::Polled).then(|| crashing.clone() as Arc<dyn pitlane_ports::AlarmPort>),
         alerts_missed: Arc::clone(missed),
+        shared_links: None,
         lease: Arc::new(pitlane_ports::FileLock),
         bmc: Some(crashing.clone()),
         restore: rules.recovery.has_restore_key.then(|| crashing.clone() as Arc<dyn pitlane_ports::RestorePort>),

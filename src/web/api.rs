@@ -195,10 +195,9 @@ pub(crate) async fn get_cases(
 ) -> JsonResult<Vec<CaseListEntry>> {
     let node = query.node.as_deref().map(parse_node_name).transpose()?;
     let filter = node.map_or(CaseFilter::All, CaseFilter::OfNode);
-    let cases = web_state.archive.list_matching_cases(filter, page.capped_limit()).await?;
-    let now = web_state.clock.now();
+    let cases = web_state.archive.list_case_entries(filter, page.capped_limit(), web_state.clock.now()).await?;
     let snapshot = web_state.last_turn.borrow().clone();
-    Ok(Json(cases.iter().map(|case| CaseListEntry::from_case(case, now).with_time_box(&snapshot.display)).collect()))
+    Ok(Json(cases.into_iter().map(|case| case.with_time_box(&snapshot.display)).collect()))
 }
 
 pub(crate) async fn get_case(

@@ -16,9 +16,10 @@ use pitlane_model::turn_snapshot::TurnSnapshot;
 
 use super::WebState;
 
-const OUTDATED_AFTER: Duration = Duration::from_secs(300);
+/// A verdict costs dozens of calls, and a wall screen shows the overview all day. A drain never rests on these.
+const OUTDATED_AFTER: Duration = Duration::from_mins(15);
 /// Earlier, so that a page which somebody watches always has a verdict.
-const REFRESH_AFTER: Duration = Duration::from_secs(240);
+const REFRESH_AFTER: Duration = Duration::from_mins(14);
 
 #[derive(Default)]
 pub(crate) struct RecentVerdicts {
@@ -154,8 +155,8 @@ mod tests {
         let verdict = Verdict { node: "pve1".into(), at: Time::UNIX_EPOCH, checks: Vec::new(), cards: Vec::new() };
         let judged = VerdictWithPlan::new(verdict.clone(), None);
         for (change, later, secs, is_kept) in [
-            ("none", snapshot_with(true, true), 300, true),
-            ("too old", snapshot_with(true, true), 301, false),
+            ("none", snapshot_with(true, true), 900, true),
+            ("too old", snapshot_with(true, true), 901, false),
             ("a node is offline", snapshot_with(true, false), 1, false),
             ("no quorum", snapshot_with(false, true), 1, false),
             ("nothing is read", TurnSnapshot::before_first_turn(), 1, false),

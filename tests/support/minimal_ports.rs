@@ -16,6 +16,7 @@ pub fn minimal_ports(ports: &SimulatedPorts, store: &SqlStore) -> Ports {
         sensors: None,
         alarms: None,
         alerts_missed: Arc::default(),
+        shared_links: None,
         lease: Arc::new(FileLock),
         bmc: None,
         restore: None,

@@ -92,14 +92,27 @@ pub(crate) fn export_numbered_json_lines(
     limit: usize,
 ) -> Result<Vec<(u64, String)>, StoreError> {
     let begin = recorded_head_before_first_entry(&MetaTable::load(tx)?)?;
-    let entries = query!(
-        "SELECT it.seq, it.case_id, it.at, it.doc, it.hash, previous.hash FROM journal AS it
-         LEFT JOIN journal AS previous ON previous.cluster = it.cluster AND previous.seq = it.seq - 1
-         WHERE it.cluster = ?1 AND it.seq > ?2 AND (?4 IS NULL OR it.case_id = ?4) ORDER BY it.seq LIMIT ?3",
-        after_seq,
-        limit,
-        case.map(|case| case.0),
-    );
+    // With one query for both, the database would not use its index of cases.
+    macro_rules! select_entries {
+        ($condition:literal $(, $value:expr)?) => {
+            query!(
+                concat!(
+                    "SELECT it.seq, it.case_id, it.at, it.doc, it.hash, previous.hash FROM journal AS it
+                     LEFT JOIN journal AS previous ON previous.cluster = it.cluster AND previous.seq = it.seq - 1
+                     WHERE it.cluster = ?1 AND it.seq > ?2 ",
+                    $condition,
+                    " ORDER BY it.seq LIMIT ?3"
+                ),
+                after_seq,
+                limit
+                $(, $value)?
+            )
+        };
+    }
+    let entries = match case {
+        Some(case) => select_entries!("AND it.case_id = ?4", case.0),
+        None => select_entries!(""),
+    };
     let line = |row: &SqlRow| {
         let (entry, hash) = parse_journal_row(row)?;
         let before = match row.get_optional_bytes(5)? {

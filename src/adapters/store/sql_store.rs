@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
-use pitlane_model::api::views::UnreadableDeliveries;
+use pitlane_model::api::views::{CaseListEntry, UnreadableDeliveries};
 use pitlane_model::case::Case;
 use pitlane_model::cluster_stop::ClusterStop;
 use pitlane_model::ids::{CaseId, NodeName, RequestId};
@@ -336,7 +336,20 @@ impl RecordPort for SqlStore {
 impl ArchivePort for SqlStore {
     async fn list_matching_cases(&self, filter: CaseFilter, limit: usize) -> Result<Vec<Case>, PortError> {
         let cache = self.shared.documents.clone();
-        let list = move |tx: &mut dyn SqlTransaction| state::list_cases(tx, &filter, limit, &cache);
+        let list = move |tx: &mut dyn SqlTransaction| state::list_cases(tx, &filter, limit, &cache, |case| case);
+        Ok(self.database().run_transaction(TransactionMode::Read, "listing cases", list).await?)
+    }
+
+    async fn list_case_entries(
+        &self,
+        filter: CaseFilter,
+        limit: usize,
+        now: Time,
+    ) -> Result<Vec<CaseListEntry>, PortError> {
+        let cache = self.shared.documents.clone();
+        let list = move |tx: &mut dyn SqlTransaction| {
+            state::list_cases(tx, &filter, limit, &cache, |case| CaseListEntry::from_case(&case, now))
+        };
         Ok(self.database().run_transaction(TransactionMode::Read, "listing cases", list).await?)
     }
 

@@ -167,15 +167,21 @@ fn add_letters_of_closed_outage_cases(tx: &mut dyn SqlTransaction, state: &mut S
     Ok(())
 }
 
-/// Lists open cases before closed ones, newest first within each group.
-pub(super) fn list_cases(
+/// Lists open cases before closed ones, newest first within each group. Each is reduced as soon as it is read.
+pub(super) fn list_cases<T>(
     tx: &mut dyn SqlTransaction,
     filter: &CaseFilter,
     limit: usize,
     cache: &DocumentCache,
-) -> Result<Vec<Case>, StoreError> {
-    let rows = tx.query_rows(cases::newest_cases_query(filter, limit))?;
-    Ok(cases::parse_cases_with_drain_starts(&rows, cache)?.into_iter().map(|(case, _)| case).collect())
+    reduce: impl Fn(Case) -> T,
+) -> Result<Vec<T>, StoreError> {
+    let mut listed = Vec::new();
+    tx.for_each_row(cases::newest_cases_query(filter, limit), &mut |row| {
+        let parsed = cases::parse_cases_with_drain_starts(std::slice::from_ref(row), cache)?;
+        listed.extend(parsed.into_iter().map(|(case, _)| reduce(case)));
+        Ok(())
+    })?;
+    Ok(listed)
 }
 
 pub(super) fn list_outages(tx: &mut dyn SqlTransaction) -> Result<Vec<Outage>, StoreError> {

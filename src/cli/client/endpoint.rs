@@ -14,6 +14,8 @@ use crate::args::GlobalArgs;
 use crate::exit::{CliError, CliExit};
 
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// Reading the machine's certificates would take a third of a short command's time.
+const PLAIN_HTTP: TlsTrust = TlsTrust::Authorities(Vec::new());
 /// The timeout for a response. It is longer than the 20 s within which the service responds or gives up.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(25);
 /// The size limit of a response in bytes. Even years of journal entries are smaller.
@@ -56,6 +58,7 @@ impl Endpoint {
         };
         let token = read_token(global.token_file.as_deref())?;
         let trust = match (&global.ca_file, configured_address.ok().and_then(|address| address.certificate)) {
+            (None, _) if base.starts_with("http://") => PLAIN_HTTP,
             (Some(file), _) => TlsTrust::SystemAndFile(file.clone()),
             (None, Some(file)) => TlsTrust::ServersOwnFile(file),
             (None, None) => TlsTrust::System,
@@ -65,7 +68,7 @@ impl Endpoint {
     }
 
     pub(super) fn of_command(url: String, token: String) -> Result<Self, CliError> {
-        let http = build_http_client(token, TlsTrust::System)?;
+        let http = build_http_client(token, PLAIN_HTTP)?;
         Ok(Self { http, base: url, is_service: false, is_configured_here: false })
     }
 

@@ -78,6 +78,10 @@ impl Default for HttpClientSettings {
     }
 }
 
+/// For each host. One Proxmox member relays the concurrent calls for all others, and each connection beyond this number
+/// would cost both sides a TLS handshake for a single call.
+const IDLE_CONNECTIONS_MAX: usize = 64;
+
 /// An HTTP client for one external system, which may have several hosts.
 pub struct HttpClient {
     client: reqwest::Client,
@@ -107,7 +111,7 @@ impl HttpClient {
             .referer(false)
             .connect_timeout(settings.connect_timeout)
             .pool_idle_timeout(settings.idle_timeout)
-            .pool_max_idle_per_host(if settings.idle_timeout.is_zero() { 0 } else { 2 })
+            .pool_max_idle_per_host(if settings.idle_timeout.is_zero() { 0 } else { IDLE_CONNECTIONS_MAX })
             .tcp_nodelay(true)
             .user_agent(concat!("pitlane/", env!("CARGO_PKG_VERSION")))
             .default_headers(headers);

@@ -5,11 +5,11 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
 use pitlane_model::api::recovery::{MonthlyRecoveryReport, MonthlyReportInputs, RecoveryQuery, ReportMonth};
-use pitlane_model::guest_watch::GuestWatch;
 use pitlane_model::ids::CustomerId;
 use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::record::RecordFilter;
 use pitlane_model::recovery::{GuestOutcome, GuestRecoveryInfo, PastRestoreTest};
+use pitlane_model::report::ReportPeriod;
 use pitlane_model::time::{Period, Time, time_after};
 use serde::Deserialize;
 
@@ -88,7 +88,10 @@ async fn load_monthly_report(
     let recovery_info: Vec<GuestRecoveryInfo> = web_state.records.read_records(RecordFilter::All).await?;
     let mut outcomes = read_ended_outages(web_state, &period).await?;
     outcomes.extend(outcomes_of_lasting_outages(web_state));
-    let watches: Vec<GuestWatch> = web_state.records.read_records(RecordFilter::All).await?;
+    let mut moved_guests = Vec::new();
+    for (case, _) in web_state.archive.list_cases_of_period(ReportPeriod { since: period.since, until: None }).await? {
+        moved_guests.extend(crate::api::load_moved_guests(web_state, case).await?);
+    }
     Ok(MonthlyRecoveryReport::new(MonthlyReportInputs {
         customer_name: find_customer_name(web_state, customer.as_ref()).await,
         cards: &view.cards,
@@ -99,7 +102,7 @@ async fn load_monthly_report(
         read_at,
         tests,
         outcomes,
-        moved_guests: watches.iter().flat_map(GuestWatch::list_moved_guests).collect(),
+        moved_guests,
     }))
 }
 

@@ -166,7 +166,7 @@ async fn a_refresh_has_the_whole_page_with_the_last_verdict_and_says_when_that_i
     assert_eq!(without_keys(&refreshed), without_keys(&page));
     assert_says(&refreshed, &["Checked at"]);
 
-    fixture.clock.set_time(time_after_noon(301));
-    fixture.change_snapshot(|snapshot| snapshot.turn_at = time_after_noon(301));
+    fixture.clock.set_time(time_after_noon(901));
+    fixture.change_snapshot(|snapshot| snapshot.turn_at = time_after_noon(901));
     assert_says(&fetch_page_of_pve1(&router, true).await, &["This check is out of date."]);
 }

@@ -19,8 +19,11 @@ use serving_demo::ServingDemo;
 /// The nodes and the closed cases of each site.
 const SITES: [(u32, u32); 3] = [(5, 5), (5, 2_000), (100, 2_000)];
 const SAMPLES_MAX: usize = 21;
-const SAMPLES_MIN: usize = 3;
-const TIME_PER_SUBJECT: Duration = Duration::from_secs(1);
+/// A slow subject gets fewer samples.
+const TIME_PER_SUBJECT: Duration = Duration::from_secs(2);
+/// The service refuses more than 100 requests a second from one person.
+const BETWEEN_SAMPLES: Duration = Duration::from_millis(12);
+const HAND_OVER_SKIPS_MAX: usize = 20;
 
 /// A stream has no end.
 const UNTIMED_PATHS: [&str; 1] = ["/api/v1/events"];
@@ -62,9 +65,8 @@ impl Site {
         let round = play("scheduled-update");
         let case = play("plan-maintenance");
         play("break-fan");
-        let code = site.read_text("show 1", "sheet_link").rsplit('/').next().unwrap_or_default().to_owned();
 
-        site.subjects = [("{round}", round), ("{case}", case), ("{code}", code)].into();
+        site.subjects = [("{round}", round), ("{case}", case)].into();
         let fixed = [("{node}", "pve3"), ("{guest}", "304"), ("{customer}", "acme"), ("{name}", "monthly")];
         site.subjects.extend(fixed.map(|(placeholder, subject)| (placeholder, subject.to_owned())));
         site
@@ -104,19 +106,14 @@ impl Site {
         builder().default_headers(headers.into_iter().collect()).build().expect("a client")
     }
 
-    async fn time_all_subjects(&self) -> BTreeMap<String, Timing> {
+    async fn time_all_subjects(&mut self) -> BTreeMap<String, Timing> {
         let mut timings = BTreeMap::new();
         let client = self.sign_in().await;
         let paths = pitlane::web::list_readable_paths().into_iter().filter(|path| !UNTIMED_PATHS.contains(path));
-        for path in paths.chain(PATHS_WITH_QUERY) {
-            let url = format!("{}{}", self.demo.url(), self.fill_placeholders(path));
-            let request = async || {
-                let answer = client.get(&url).send().await.expect("served");
-                let status = answer.status();
-                answer.bytes().await.expect("a whole body");
-                (!status.is_success()).then(|| status.as_u16().into())
-            };
-            timings.insert(format!("GET {path}"), time_repeatedly(request).await);
+        let (of_sheet, others): (Vec<_>, Vec<_>) =
+            paths.chain(PATHS_WITH_QUERY).partition(|path| path.contains("{code}"));
+        for path in others {
+            timings.insert(format!("GET {path}"), self.time_path(&client, path).await);
         }
 
         for command in READING_COMMANDS.split(", ") {
@@ -124,7 +121,34 @@ impl Site {
             let run = async || self.run_command(command).status.code().filter(|code| ![0, 3, 4].contains(code));
             timings.insert(format!("pitlane {command}"), time_repeatedly(run).await);
         }
+
+        // This comes last, because a node that is out cuts the other nodes' verdicts short.
+        self.subjects.insert("{code}", self.hand_over_node());
+        for path in of_sheet {
+            timings.insert(format!("GET {path}"), self.time_path(&client, path).await);
+        }
         timings
+    }
+
+    async fn time_path(&self, client: &reqwest::Client, path: &str) -> Timing {
+        let url = format!("{}{}", self.demo.url(), self.fill_placeholders(path));
+        let request = async || {
+            let answer = client.get(&url).send().await.expect("served");
+            let status = answer.status();
+            answer.bytes().await.expect("a whole body");
+            (!status.is_success()).then(|| status.as_u16().into())
+        };
+        time_repeatedly(request).await
+    }
+
+    /// Drains the node whose fan is broken, and returns the code of its job sheet.
+    fn hand_over_node(&self) -> String {
+        self.run_command("drain pve2 --yes");
+        let link = (0..HAND_OVER_SKIPS_MAX).find_map(|_| {
+            self.run_command("demo skip 30s");
+            Some(self.read_text("show pve2", "sheet_link")).filter(|link| !link.is_empty())
+        });
+        link.unwrap_or_default().rsplit('/').next().unwrap_or_default().to_owned()
     }
 
     fn peak_memory(&self) -> String {
@@ -142,9 +166,8 @@ struct Timing {
 async fn time_repeatedly(run: impl AsyncFn() -> Option<i32>) -> Timing {
     let mut samples = Vec::new();
     let mut failure = None;
-    while samples.len() < SAMPLES_MIN
-        || (samples.len() < SAMPLES_MAX && samples.iter().sum::<Duration>() < TIME_PER_SUBJECT)
-    {
+    while samples.len() < SAMPLES_MAX && samples.iter().sum::<Duration>() < TIME_PER_SUBJECT {
+        tokio::time::sleep(BETWEEN_SAMPLES).await;
         let began = Instant::now();
         failure = run().await.or(failure);
         samples.push(began.elapsed());
@@ -158,7 +181,7 @@ async fn main() {
     pitlane_net::tls::install_crypto_provider();
     let mut rows: BTreeMap<String, Vec<Timing>> = BTreeMap::new();
     for (nodes, cases) in SITES {
-        let site = Site::start(nodes, cases).await;
+        let mut site = Site::start(nodes, cases).await;
         for (subject, timing) in site.time_all_subjects().await {
             rows.entry(subject).or_default().push(timing);
         }
