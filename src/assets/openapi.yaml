@@ -1337,6 +1337,7 @@ components:
         moved_while_off: {type: boolean}
         shut_down: {type: boolean}
         restarts: {type: integer}
+        is_restart_measured: {type: boolean, description: "Otherwise `restarting` is the time between polls"}
         locked: {$ref: "#/components/schemas/Span"}
         paused: {$ref: "#/components/schemas/Span"}
         restarting: {$ref: "#/components/schemas/Span"}
@@ -1361,6 +1362,8 @@ components:
             stay: {type: integer}
             interrupted: {type: integer}
             interrupted_secs: {type: integer}
+            longest_interruption_secs: {type: integer}
+            outages: {type: integer}
         since: {$ref: "#/components/schemas/Time"}
         until: {$ref: "#/components/schemas/Time"}
         cases:

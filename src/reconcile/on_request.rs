@@ -75,7 +75,7 @@ impl Reconciler {
     ) -> BoxFuture<'a, Result<(Observed, VerdictWithPlan), PortError>> {
         Box::pin(async move {
             let last_turn = Arc::clone(&self.snapshot.borrow());
-            let links = &Arc::default();
+            let links = &self.current_inputs().ports.shared_links.clone().unwrap_or_default();
             let (observed, assessed) =
                 self.assess_node_once(node, shut_down, state, &last_turn.observed, links).await?;
             if is_refused_for_late_source(&assessed) {

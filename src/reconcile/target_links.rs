@@ -23,20 +23,14 @@ use super::rounds::SSH_CALLS_MAX;
 const LINKS_TIMEOUT: Duration = Duration::from_secs(3);
 const REREAD_UNLINKED_AFTER: Duration = Duration::from_secs(30);
 
-/// Lets the verdicts of several nodes ask each member once. A member that did not answer is asked again.
+/// Lets the verdicts of several nodes ask each member once.
 #[derive(Default)]
 pub struct SharedLinks(Mutex<BTreeMap<NodeName, Arc<OnceCell<Seen<NodeLinks>>>>>);
 
 async fn read_or_share_links(ports: &Ports, reader: Reader<'_>, node: &NodeName) -> Seen<NodeLinks> {
     let Some(shared) = &ports.shared_links else { return read_node_links(ports, reader, node).await };
     let cell = Arc::clone(shared.0.lock_ignoring_poison().entry(node.clone()).or_default());
-    let read = async {
-        match read_node_links(ports, reader, node).await {
-            known @ Seen::Known { .. } => Ok(known),
-            unknown => Err(unknown),
-        }
-    };
-    cell.get_or_try_init(|| read).await.map_or_else(|unknown| unknown, Seen::clone)
+    cell.get_or_init(|| read_node_links(ports, reader, node)).await.clone()
 }
 
 pub(super) async fn add_links(surveys: &mut BTreeMap<NodeName, NodeSurvey>, ports: &Ports, deadline: Instant) {

@@ -37,6 +37,8 @@ pub struct GuestImpact {
     pub paused: Period,
     /// The guest was being stopped, moved and started again.
     pub restarting: Period,
+    /// `restarting` comes from the logs of the migrations, and not from the times of two polls.
+    pub is_restart_measured: bool,
     /// The guest was shut down for the work, or down or frozen after its migration.
     pub off: Period,
     /// The guest was found down, so it was off for longer than `off`.
@@ -119,6 +121,7 @@ impl GuestHistory {
             locked: zero,
             paused: zero,
             restarting: zero,
+            is_restart_measured: false,
             off: zero,
             was_found_down: false,
         };
@@ -150,6 +153,7 @@ impl GuestHistory {
         let seen_by_turns = Period(impact.restarting.0 + std::mem::take(&mut impact.locked).0);
         let is_all_measured = measured.total_pause_ms().is_some() && !self.has_failed_move;
         impact.restarting = if is_all_measured { known_pause } else { seen_by_turns.max(known_pause) };
+        impact.is_restart_measured = is_all_measured;
         impact.restarts = impact.restarts.max(measured.moves.len());
     }
 
@@ -316,9 +320,13 @@ impl GuestImpact {
     /// For example: `off for 2h, off for 26s in 2 restarts`.
     pub fn describe_downtime(&self) -> String {
         let at_least = if self.was_found_down { "at least " } else { "" };
+        let about = if self.is_restart_measured { "" } else { "about " };
         let parts = [
             (self.off, format!("off for {at_least}{}", self.off)),
-            (self.restarting, format!("off for {} in {}", self.restarting, format_count(self.restarts, "restart"))),
+            (
+                self.restarting,
+                format!("off for {about}{} in {}", self.restarting, format_count(self.restarts, "restart")),
+            ),
             (self.paused, format!("paused for {}", self.paused)),
         ];
         let texts: Vec<String> =
@@ -331,6 +339,7 @@ impl GuestImpact {
         self.moved_while_off |= other.moved_while_off;
         self.shut_down |= other.shut_down;
         self.was_found_down |= other.was_found_down;
+        self.is_restart_measured &= other.is_restart_measured;
         self.restarts += other.restarts;
         self.locked.0 += other.locked.0;
         self.paused.0 += other.paused.0;

@@ -37,7 +37,29 @@ pub struct PeriodTotals {
     pub interrupted: usize,
     /// Of the interruptions that have ended.
     pub interrupted_secs: u64,
+    pub longest_interruption_secs: u64,
+    pub outages: usize,
     pub measured: MoveSummary,
+}
+
+impl PeriodTotals {
+    pub fn describe_interruptions(&self) -> String {
+        if self.interrupted == 0 {
+            return "No guest was interrupted.".to_owned();
+        }
+        let count = format_count(self.interrupted, "interruption");
+        let all = Period::secs(self.interrupted_secs);
+        let longest = Period::secs(self.longest_interruption_secs);
+        let outages = format_count(self.outages, "outage");
+        format!("Guests had {count} of {all} in all, and the longest lasted {longest}. The period had {outages}.")
+    }
+
+    pub fn describe_moves(&self) -> Option<String> {
+        Some(format!(
+            "In the migrations alone, with each guest counted once for each case: {}",
+            self.measured.to_sentence()?
+        ))
+    }
 }
 
 /// A guest that stood still for a second or more.
@@ -104,7 +126,7 @@ pub struct CaseSummary {
 impl CaseSummary {
     /// It is shown wherever both durations appear.
     pub const DURATIONS_LEGEND: &str = "“Took” is the whole case, including confirming the alert and waiting for approval. “Out of \
-         service” is the part of it in which pitlane held something: HA maintenance, noout or a work order.";
+         service” is the part of it in which the node had failed, or pitlane held HA maintenance, noout or a work order.";
 
     pub fn from_report(report: &CaseReport) -> Self {
         let promises = |kept: bool| report.promises.iter().filter(move |promise| promise.kept == Some(kept));
@@ -176,6 +198,9 @@ impl CaseReportList {
         totals.stay += case.stay;
         totals.interrupted += case.interrupted.len();
         totals.interrupted_secs += case.interrupted.iter().filter_map(|one| one.secs).sum::<u64>();
+        let longest = case.interrupted.iter().filter_map(|one| one.secs).max();
+        totals.longest_interruption_secs = totals.longest_interruption_secs.max(longest.unwrap_or(0));
+        totals.outages += usize::from(case.outage.is_some());
         totals.measured = totals.measured.combined_with(case.measured);
 
         if self.cases.len() < ROWS_MAX {
@@ -200,14 +225,13 @@ impl CaseReportList {
 
     fn describe_totals(&self) -> Message {
         let PeriodTotals { cases, open, promised, kept, moved, restarted, shut_down, stay, .. } = self.totals;
-        let interruptions = format_count(self.totals.interrupted, "interruption");
         let mut out = Message::new();
         out.push(message!("- cases: {cases}, of these still open: {open}\n"));
         out.push(message!("- guests moved: {moved}, of these with a restart: {restarted}\n"));
         out.push(message!("- guests shut down for the work: {shut_down}, not moved back: {stay}\n"));
-        out.push(message!("- {interruptions} of guests, {} s in all\n", self.totals.interrupted_secs));
         out.push(message!("- durations as expected: {kept} of {promised}\n"));
-        out.extend(self.totals.measured.to_sentence().map(|summary| message!("\n{summary}\n")));
+        out.push(message!("\n{}\n", self.totals.describe_interruptions()));
+        out.extend(self.totals.describe_moves().map(|summary| message!("\n{summary}\n")));
         out.extend(self.describe_cut().map(|cut| message!("\n{cut}\n")));
         out
     }

@@ -59,9 +59,9 @@ pub struct CaseReport {
     pub closed_at: Option<Time>,
     /// A description of the ending; empty while the case is open.
     pub ending: String,
-    /// From the opening until the closing, or until now.
+    /// From the opening, or an earlier failure, until the closing, or until now.
     pub took: Period,
-    /// From the first change that pitlane made until the last was undone.
+    /// From a failure, or the first change that pitlane made, until the last was undone.
     pub held_for: Period,
     pub promises: Vec<PromisedDuration>,
     /// The checks and other waits that blocked the case, longest first.
@@ -181,7 +181,10 @@ impl CaseReport {
         ]
         .concat();
         let held = held_items::collect_held_items(entries);
-        let held_since = held.iter().map(|held| held.since).min();
+        let outage = recovery::outage_period(entries);
+        let failed_at = outage.map(|outage| outage.since);
+        let began = entries.first().map(|entry| entry.at).into_iter().chain(failed_at).min();
+        let held_since = held.iter().map(|held| held.since).chain(failed_at).min();
         let held_until = held.iter().map(|held| held.until.unwrap_or(end)).max();
         let touched = guest_impact::collect_guest_impacts(entries, &moved_guests, end);
         Self {
@@ -191,7 +194,7 @@ impl CaseReport {
             opened_at: entries.first().map(|entry| entry.at),
             closed_at: closed.as_ref().map(|(at, _)| *at),
             ending: closed.map(|(_, ending)| ending).unwrap_or_default(),
-            took: period_between(entries.first().map_or(end, |entry| entry.at), end),
+            took: period_between(began.unwrap_or(end), end),
             held_for: period_between(held_since.unwrap_or(end), held_until.unwrap_or(end)),
             promises,
             waits: waits::summarize_waits(entries, end),
@@ -199,7 +202,7 @@ impl CaseReport {
             guests: count_guests(entries, &touched),
             touched,
             moved_guests,
-            outage: recovery::outage_period(entries),
+            outage,
             recovered: recovery::guest_outcomes(entries),
             milestones: outage::collect_outage_milestones(entries),
             vendor: recovery::vendor_updates(entries),

@@ -29,10 +29,13 @@ impl ReportPeriod {
         let ends = until.map(|until| read_end("until", until)).transpose()?.map(|range| range.end);
 
         if begins > now {
-            return Err(format!("since: {since} has not begun; write an earlier day or month"));
+            return Err(format!("{since} has not begun; write an earlier day or month"));
         }
         if ends.is_some_and(|ends| ends <= begins) {
-            return Err(format!("until: {} is not after {since}; write a later end", until.unwrap_or_default()));
+            return Err(format!(
+                "the period would end ({}) before it begins ({since}); write a later end",
+                until.unwrap_or_default()
+            ));
         }
         Ok(Self { since: begins, until: ends.filter(|ends| *ends < now) })
     }
@@ -105,8 +108,8 @@ mod tests {
             ("", None, "since: \"\" is no span"),
             ("2026-13", None, "since: \"2026-13\" is no span"),
             ("2026-02", Some("2026-02-30"), "until: \"2026-02-30\" is no span"),
-            ("2027-02", None, "since: 2027-02 has not begun"),
-            ("2026-12", Some("2026-11"), "until: 2026-11 is not after 2026-12"),
+            ("2027-02", None, "2027-02 has not begun"),
+            ("2026-12", Some("2026-11"), "the period would end (2026-11) before it begins (2026-12)"),
         ] {
             let error = read_in_berlin(since, until).expect_err(since);
             assert!(error.starts_with(start_of_error), "{error}");

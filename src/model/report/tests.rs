@@ -220,7 +220,7 @@ fn a_period_has_each_case_and_each_interrupted_guest() {
         "- cases: 2, of these still open: 1",
         "- durations as expected: 0 of 1",
         "- guests moved: 2, of these with a restart: 2",
-        "- 2 interruptions of guests, 60 s in all",
+        "Guests had 2 interruptions of 1m in all, and the longest lasted 30s. The period had no outages.",
         "| 2026-03-01T10:07:40Z | pve2 | 1 | fan | the node is back in service | 7m40s | 5m30s | 1 |",
         "| 2026-03-01T10:00:00Z | pve3 | 2 | fan | still open | 2h46m39s | 2h44m49s | 1 |",
         "| 2026-03-01T10:07:40Z | pve2 | 1 | 7 (c) | maintenance | 30 |",
@@ -343,7 +343,7 @@ fn interruptions_are_summed_per_guest() {
     ];
     let report = build_report(&entries, 400);
     let touched: Vec<String> = report.interrupted_guests().map(ToString::to_string).collect();
-    assert_eq!(touched, ["3 (c): off for 3m1s", "2 (c): off for 30s in 1 restart"]);
+    assert_eq!(touched, ["3 (c): off for 3m1s", "2 (c): off for about 30s in 1 restart"]);
     assert_eq!(report.touched[2].locked, Period::secs(65));
 
     assert_eq!(report.guests.moved, 3);

@@ -21,6 +21,8 @@ use crate::service::standalone::build_standalone_ports;
 use crate::service::store_handles::StoreHandles;
 
 const SURVEY_TIMEOUT: Duration = Duration::from_secs(10);
+/// Every survey has all members, and those that run together ask them once.
+const SURVEYS_AT_ONCE: usize = 8;
 
 /// Open cases are left out: they decide whether a node may leave, but not whether it can be judged.
 pub(super) async fn judge_online_nodes(
@@ -42,7 +44,8 @@ async fn add_verdicts_and_readings(
     clock: Arc<dyn Clock>,
 ) -> Result<(), PortError> {
     let memory = StoreHandles::from_sqlite(&SqlStore::in_memory(clock.clone()), None);
-    let ports = build_standalone_ports(config, memory).map_err(|why| PortError::NotConfigured(why.to_string()))?;
+    let mut ports = build_standalone_ports(config, memory).map_err(|why| PortError::NotConfigured(why.to_string()))?;
+    ports.shared_links = Some(Arc::default());
     let pve = ports.pve.clone();
     let reconciler = Reconciler::new(ports, config.rules.clone(), Arc::default());
 
@@ -60,20 +63,22 @@ async fn add_verdicts_and_readings(
     judged.offline_nodes = offline;
     judged.endpoint_failures = find_endpoint_failures(&*pve, &online).await;
 
-    // One node at a time: Ceph's client runs one command at once, and sshd drops too many simultaneous logins.
     let state = StoredState::default();
     let mut ceph = None;
     let mut machines = BTreeMap::new();
-    for node in &online {
+    for batch in Vec::from_iter(&online).chunks(SURVEYS_AT_ONCE) {
         // If a storage hangs, the verdict reads its own survey without waiting for it.
-        let survey = reconciler.prefetch_survey(node, lister, judged.privileges.as_ref());
-        let _ = tokio::time::timeout(SURVEY_TIMEOUT, survey).await;
+        let surveys = batch.iter().map(|node| reconciler.prefetch_survey(node, lister, judged.privileges.as_ref()));
+        let _ = tokio::time::timeout(SURVEY_TIMEOUT, join_all(surveys)).await;
 
-        let (observed, assessed) = reconciler.observe_and_assess_node(node, &no_guests, &state).await?;
-        judged.verdicts.push(assessed.verdict);
-        ceph = ceph.or_else(|| observed.ceph.last_value().cloned());
-        let machine = observed.surveys.get(node).and_then(|survey| survey.machines.get(node));
-        machines.extend(machine.map(|machine| (node.clone(), machine.clone())));
+        // One node at a time: Ceph's client runs one command at once, and sshd drops too many simultaneous logins.
+        for node in batch.iter().copied() {
+            let (observed, assessed) = reconciler.observe_and_assess_node(node, &no_guests, &state).await?;
+            judged.verdicts.push(assessed.verdict);
+            ceph = ceph.or_else(|| observed.ceph.last_value().cloned());
+            let machine = observed.surveys.get(node).and_then(|survey| survey.machines.get(node));
+            machines.extend(machine.map(|machine| (node.clone(), machine.clone())));
+        }
     }
 
     judged.skipped_checks = describe_skipped_checks(&machines);

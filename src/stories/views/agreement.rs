@@ -205,7 +205,12 @@ impl Comparison<'_> {
         let moves = cluster.tasks.iter().filter(has_succeeded).filter(|task| task.migration_target().is_some());
         let of_case =
             moves.filter(|task| task.node == case.node && task.started >= case.opened_at && task.by != SimActor::Human);
-        of_case.filter_map(|task| task.guest).filter(|guest| case.owed.guests.contains_key(guest)).collect()
+        // Another case may take a guest that it has brought here back to its first home.
+        let is_own = |task: &&SimTask| {
+            let debt = task.guest.and_then(|guest| case.owed.guests.get(&guest));
+            debt.is_some_and(|debt| debt.first_home.as_ref() != task.migration_target())
+        };
+        of_case.filter(is_own).filter_map(|task| task.guest).collect()
     }
 
     async fn compare_round(&mut self, round: &Round, status: &ServiceStatus) -> Result<(), String> {
@@ -226,7 +231,9 @@ impl Comparison<'_> {
     async fn compare_outage(&mut self, outage: &Outage, status: &ServiceStatus) -> Result<(), String> {
         let banners = self.open(&format!("/recovery/{}", outage.node)).await?;
         let situation = status.nodes.iter().find(|situation| situation.node == outage.node);
-        let stage = situation.and_then(|situation| situation.failure.as_ref()?.automatic);
+        // While the node starts, every view says that instead of the stage.
+        let failure = situation.and_then(|situation| situation.failure.as_ref()).filter(|failure| !failure.is_starting);
+        let stage = failure.and_then(|failure| failure.automatic);
         if let Some(stage) = stage.filter(|_| !banners.is_empty()) {
             let needs_person = stage != AutomaticRecoveryStage::AtWork;
             let is_alarming = banners.iter().any(Banner::is_alarming);

@@ -85,6 +85,11 @@ pub(crate) async fn show_report_list(
     Query(format_query): Query<ReportFormatQuery>,
 ) -> Response {
     let found = load_period_reports(&web_state, &period_query).await;
+    if let Err(refusal @ HttpRefusal::Malformed(why)) = &found {
+        let main = period::render_refused_period(&web_state.base_path(), &period_query, why, web_state.clock.now());
+        let about = PageMeta { title: "Reports", tab: NavTab::Reports };
+        return (refusal.status_code(), render_still_page(&web_state, &caller, &about, main)).into_response();
+    }
     if let (Some(form), Ok(reports)) = (format_query.form, &found) {
         return match form {
             ReportFormat::Json => Json(reports).into_response(),

@@ -125,3 +125,16 @@ async fn one_guest_is_counted_in_the_singular() {
     fixture.make_case_await_approval();
     assert_says(&open_page(&fixture, "/cases/7").await, &[r#"<dt>keeps running</dt><dd class="big">1</dd>"#]);
 }
+
+#[tokio::test]
+async fn a_refused_period_comes_back_in_its_form() {
+    let path = "/reports?since=2026-01-10&until=2026-01-05";
+
+    let (status, page) = open_as(&web_fixture(), Role::Operate, path).await;
+
+    assert_eq!(status, StatusCode::BAD_REQUEST);
+    assert_says(
+        &page,
+        &["before it begins", r#"name="since" value="2026-01-10""#, r#"name="until" value="2026-01-05""#],
+    );
+}

@@ -40,7 +40,7 @@ async fn the_verdicts_of_one_request_read_the_links_of_each_member_once() {
     assert!(one > MEMBER_COUNT && two - one < MEMBER_COUNT, "{one} reads for one verdict, and {two} for two");
 }
 
-fn start_loop() -> (SimulatedPorts, StoryStore, Reconciler) {
+fn start_loop() -> (SimulatedPorts, Arc<StoryStore>, Reconciler) {
     let script = parse_story_script(&format!("nodes {MEMBER_COUNT}\nvm 101 on pve2\nvm 102 on pve3\n"));
     let (world, rules) = build_cluster_and_rules(&script.expect("a scene")).expect("a scene");
     let cluster = SimulatedPorts::new(world);

@@ -28,16 +28,13 @@ pub(super) fn render_period_report(
             dl.nums {
                 div { dt { "cases" } dd.big { (totals.cases) } }
                 div { dt { "guests moved" } dd.big { (totals.moved) } }
-                div { dt { "guests interrupted" } dd.big { (totals.interrupted) } }
+                div { dt { "interruptions" } dd.big { (totals.interrupted) } }
                 div { dt { "durations as expected" } dd.big { (totals.kept) " of " (totals.promised) } }
             }
-            @if let Some(summary) = totals.measured.to_sentence() { p { (summary) } }
+            p { b { (totals.describe_interruptions()) } }
+            @if let Some(summary) = totals.describe_moves() { p { (summary) } }
             @if let Some(cut) = reports.describe_cut() { p.dim { (cut) } }
-            form.row.screen method="get" action={ (base_path) "/reports" } {
-                label { "From" input type="date" name="since" value=(format_day(reports.since)) required; }
-                label { "To" input type="date" name="until" value=(format_day(last_second)); }
-                button.btn { "Show" }
-            }
+            (render_period_form(base_path, &format_day(reports.since), &format_day(last_second)))
         }
         section.card { h2 { "Cases" }
             @if reports.cases.is_empty() { p.dim { "No case ended in this period." } }
@@ -46,6 +43,25 @@ pub(super) fn render_period_report(
         @if reports.interruptions().next().is_some() { (render_interruptions(reports, now)) }
         p.row.screen { a href={ (download) "markdown" } { "As Markdown" } a href={ (download) "json" } { "As JSON" } }
     }
+}
+
+/// The form comes back with what was typed.
+pub(super) fn render_refused_period(base_path: &str, query: &ReportPeriodQuery, why: &str, now: Time) -> Html {
+    html! {
+        div.head { h1 { "Reports" } (render_usual_periods(base_path, query, now)) }
+        section.card {
+            p role="alert" { (StatusMark::Warning.render_inline(&words::to_sentence(why, 400))) "." }
+            (render_period_form(base_path, &query.since, &query.until))
+        }
+    }
+}
+
+fn render_period_form(base_path: &str, since: &str, until: &str) -> Html {
+    html! { form.row.screen method="get" action={ (base_path) "/reports" } {
+        label { "From" input type="date" name="since" value=(since) required; }
+        label { "To" input type="date" name="until" value=(until); }
+        button.btn { "Show" }
+    } }
 }
 
 fn build_link(base_path: &str, query: &ReportPeriodQuery) -> String {
@@ -99,6 +115,7 @@ fn render_guest_counts(case: &CaseSummary) -> Html {
     html! { @if let Some(outage) = case.outage {
         (outage.stopped) " stopped"
         @if outage.not_back > 0 { ", " (outage.not_back) " not back" }
+        @if case.moved > 0 { ", " (case.moved) " moved" }
         @if let Some(longest) = outage.longest_downtime { br; small { "longest downtime " (formatting::format_period(longest)) } }
     } @else {
         (case.moved) " moved"
@@ -109,7 +126,7 @@ fn render_guest_counts(case: &CaseSummary) -> Html {
 
 fn render_interruptions(reports: &CaseReportList, now: Time) -> Html {
     html! { section.card {
-        div.head { h2 { "Guests that were interrupted" } small { (reports.totals.interrupted_secs) " s in all" } }
+        h2 { "Guests that were interrupted" }
         table.stack.tight {
             thead { tr { @for head in ["Guest", "When", "Cause", "Seconds"] { th scope="col" { (head) } } } }
             tbody { @for (case, guest) in reports.interruptions() { tr {

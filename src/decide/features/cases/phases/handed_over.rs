@@ -4,6 +4,7 @@
 //! After an abort the guests stay away until a technician confirms "hands off", because somebody may still be working
 //! in the machine. The node is then proved without the checks of the part, since nothing was repaired.
 
+use crate::rules::node_off::may_run_recovery_commands;
 use pitlane_model::case::{Case, ClaimSource, DoneClaim, Handover, Phase};
 use pitlane_model::ids::{GuestId, Person, TicketRef};
 use pitlane_model::journal::RepairEvent;
@@ -342,7 +343,11 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
     }
 
     check_is_member(&case.node, view)?;
-    confirm_node_is_empty(&case.node, view)?;
+    match confirm_node_is_empty(&case.node, view) {
+        Ok(_) => {}
+        Err(Wait::Drain(DrainWait::GuestsStillOnNode { guests })) if are_left_on_dead_node(&guests, case, view) => {}
+        Err(wait) => return Err(wait),
+    }
     if let Phase::HandedOver { handover: Handover::Drained { proof }, .. } = &case.phase {
         wait_for_unknown_targets(&case.node, proof.empty_since(), view)?;
     }
@@ -380,6 +385,13 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
     }
 
     Ok(view.now)
+}
+
+/// Whether the node is proved off, and none of these guests awaits its recovery. They stay listed until the repair.
+fn are_left_on_dead_node(guests: &[GuestId], case: &Case, view: &DecisionView) -> bool {
+    let outages = view.state.outages.iter().filter(|outage| outage.node == case.node && outage.is_node_offline());
+    let mut proved_off = outages.filter(|outage| may_run_recovery_commands(outage, view));
+    proved_off.any(|outage| outage.guests_still_down().all(|down| !guests.contains(&down.recovery_info.guest)))
 }
 
 #[cfg(test)]

@@ -59,11 +59,7 @@ pub(crate) fn build_approval_view(
         }
     });
 
-    let is_unsent = |run: &JobRun| run.steps_done.is_none();
-    let has_work =
-        outage.lines.iter().any(|one| one.execution.is_queued() || one.execution.run.as_ref().is_some_and(is_unsent));
-    let held_back = if has_work { why_held_back(outage, facts) } else { None };
-
+    let held_back = why_due_work_is_held_back(outage, facts);
     let given = outage.execution.approvals.clone();
     Some(RecoveryApprovalView { stage: find_stage(outage, facts), offer, why_no_offer, given, held_back })
 }
@@ -92,7 +88,7 @@ pub(super) fn find_stage(outage: &Outage, facts: &RecoveryFacts) -> Option<Autom
         None
     } else if is_any_down(&needs_person) {
         Some(AutomaticRecoveryStage::NeedsOperator)
-    } else if why_held_back(outage, facts).is_some() && is_any_down(&|restore| restore.execution.is_queued()) {
+    } else if why_due_work_is_held_back(outage, facts).is_some() {
         Some(AutomaticRecoveryStage::HeldBack)
     } else if is_any_down(&|restore| restore.execution.approved.is_some()) {
         Some(AutomaticRecoveryStage::AtWork)
@@ -100,6 +96,13 @@ pub(super) fn find_stage(outage: &Outage, facts: &RecoveryFacts) -> Option<Autom
         is_any_down(&|restore| restore.restore_plan.way != RestoreMethod::Ha)
             .then_some(AutomaticRecoveryStage::NeedsOperator)
     }
+}
+
+fn why_due_work_is_held_back(outage: &Outage, facts: &RecoveryFacts) -> Option<Message> {
+    let is_unsent = |run: &JobRun| run.steps_done.is_none();
+    let has_work =
+        outage.lines.iter().any(|one| one.execution.is_queued() || one.execution.run.as_ref().is_some_and(is_unsent));
+    if has_work { why_held_back(outage, facts) } else { None }
 }
 
 fn why_held_back(outage: &Outage, facts: &RecoveryFacts) -> Option<Message> {
