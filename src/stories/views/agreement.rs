@@ -191,7 +191,8 @@ impl Comparison<'_> {
         self.require(left_away.iter().all(is_told), "a closed case hides guests that stayed away", &banners);
 
         let report: CaseReport = self.site.read_json(&format!("/api/v1/cases/{id}/report")).await?;
-        let listed = report.touched.iter().filter(|one| one.moved).map(|one| one.guest).collect();
+        // A guest that this case has shut down may be moved by another, which had brought it here.
+        let listed = report.touched.iter().filter(|one| one.moved || one.shut_down).map(|one| one.guest).collect();
         let missing: Vec<_> = self.list_guests_moved_for(&view.case).difference(&listed).copied().collect();
         self.require(missing.is_empty(), &format!("the report lacks the moved guests {missing:?}"), &[]);
         Ok(())
@@ -205,12 +206,7 @@ impl Comparison<'_> {
         let moves = cluster.tasks.iter().filter(has_succeeded).filter(|task| task.migration_target().is_some());
         let of_case =
             moves.filter(|task| task.node == case.node && task.started >= case.opened_at && task.by != SimActor::Human);
-        // Another case may take a guest that it has brought here back to its first home.
-        let is_own = |task: &&SimTask| {
-            let debt = task.guest.and_then(|guest| case.owed.guests.get(&guest));
-            debt.is_some_and(|debt| debt.first_home.as_ref() != task.migration_target())
-        };
-        of_case.filter(is_own).filter_map(|task| task.guest).collect()
+        of_case.filter_map(|task| task.guest).filter(|guest| case.owed.guests.contains_key(guest)).collect()
     }
 
     async fn compare_round(&mut self, round: &Round, status: &ServiceStatus) -> Result<(), String> {

@@ -128,13 +128,13 @@ async fn one_guest_is_counted_in_the_singular() {
 
 #[tokio::test]
 async fn a_refused_period_comes_back_in_its_form() {
-    let path = "/reports?since=2026-01-10&until=2026-01-05";
+    let path = "/reports?since=2025-01-10&until=2025-01-05";
 
     let (status, page) = open_as(&web_fixture(), Role::Operate, path).await;
 
     assert_eq!(status, StatusCode::BAD_REQUEST);
     assert_says(
         &page,
-        &["before it begins", r#"name="since" value="2026-01-10""#, r#"name="until" value="2026-01-05""#],
+        &["before it begins", r#"name="since" value="2025-01-10""#, r#"name="until" value="2025-01-05""#],
     );
 }
