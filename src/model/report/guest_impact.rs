@@ -1,6 +1,7 @@
 //! What happened to each guest of a case: whether it moved, and how long it was locked, restarting or off. The journal has
 //! the failed migrations too, and the watch has the exact pauses.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
@@ -75,7 +76,9 @@ pub(super) fn collect_guest_impacts(entries: &[JournalEntry], measured: &[MovedG
     }
 
     let is_affected = |one: &GuestImpact| one.moved || one.shut_down || one.is_interrupted() || !one.locked.0.is_zero();
-    sort_by_downtime(all.into_values().map(|history| history.impact).filter(is_affected))
+    let mut all: Vec<GuestImpact> = all.into_values().map(|history| history.impact).filter(is_affected).collect();
+    all.sort_by_key(|one| Reverse((one.total_downtime(), one.locked)));
+    all
 }
 
 /// Sums each guest's impacts over several cases, because a guest that makes room can move in more than one.
@@ -84,12 +87,8 @@ pub(super) fn sum_guest_impacts<'a>(impacts: impl Iterator<Item = &'a GuestImpac
     for one in impacts {
         all.entry(one.guest).and_modify(|sum| sum.add(one)).or_insert_with(|| one.clone());
     }
-    sort_by_downtime(all.into_values())
-}
-
-fn sort_by_downtime(impacts: impl Iterator<Item = GuestImpact>) -> Vec<GuestImpact> {
-    let mut all: Vec<GuestImpact> = impacts.collect();
-    all.sort_by_key(|one| (std::cmp::Reverse((one.total_downtime(), one.locked)), one.guest));
+    let mut all: Vec<GuestImpact> = all.into_values().collect();
+    all.sort_by_key(|one| (Reverse(one.total_downtime()), !one.is_interrupted() && one.locked.0.is_zero()));
     all
 }
 
