@@ -1378,16 +1378,7 @@ components:
               closed_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
               ending: {type: string}
               took: {$ref: "#/components/schemas/Span"}
-              interrupted:
-                type: array
-                items:
-                  type: object
-                  properties:
-                    guest: {type: integer}
-                    name: {type: string}
-                    secs: {type: [integer, "null"], description: Null if it was not recovered}
-                    is_lower_bound: {type: boolean}
-                    by_outage: {type: boolean}
+              interrupted: {$ref: "#/components/schemas/InterruptedGuests"}
               held_for: {$ref: "#/components/schemas/Span"}
               promised: {type: integer}
               kept: {type: integer}
@@ -1400,10 +1391,31 @@ components:
               outage:
                 type: object
                 properties:
+                  since: {$ref: "#/components/schemas/Time"}
                   stopped: {type: integer}
                   not_back: {type: integer}
                   longest_downtime: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
         cut: {type: boolean}
+        outages_without_case:
+          type: array
+          description: The outages that ended before anybody began a recovery
+          items:
+            type: object
+            properties:
+              node: {type: string}
+              since: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
+              ended_at: {$ref: "#/components/schemas/Time"}
+              interrupted: {$ref: "#/components/schemas/InterruptedGuests"}
+    InterruptedGuests:
+      type: array
+      items:
+        type: object
+        properties:
+          guest: {type: integer}
+          name: {type: string}
+          secs: {type: [integer, "null"], description: Null if it was not recovered}
+          is_lower_bound: {type: boolean}
+          by_outage: {type: boolean}
     Owed:
       type: object
       required: [case, node, owed, shell]

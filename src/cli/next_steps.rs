@@ -247,6 +247,10 @@ pub(crate) fn format_next_commands(view: &CaseView) -> Message {
                 case.command_to_keep_date().unwrap_or_default(),
                 case.command_to_begin_at_once()
             ),
+            OperatorNeed::GuestDown { waiting_for_ha: None } if let Some(guest) = case.owed.find_reported_guest() => {
+                out.push(message!("{}. {}", capitalize_first(&guest.headline), format_remedy(view, &guest.wait)));
+                continue;
+            }
             OperatorNeed::Quorum { .. }
             | OperatorNeed::Paged
             | OperatorNeed::Reboot

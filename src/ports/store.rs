@@ -132,6 +132,8 @@ pub trait ArchivePort: Send + Sync {
     }
     /// Lists every case of a period in the same order, without reading its document.
     async fn list_cases_of_period(&self, period: ReportPeriod) -> Result<Vec<(CaseId, NodeName)>, PortError>;
+    /// The journal's entries about the end of an outage, oldest first. An outage need not have a case.
+    async fn list_outage_ends(&self, period: ReportPeriod) -> Result<Vec<JournalEntry>, PortError>;
     /// Lists the copies of restore tests that are not known to be removed.
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError>;
     /// Lists the outages that are not finished, oldest first.

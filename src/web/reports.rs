@@ -64,6 +64,7 @@ pub(crate) async fn load_period_reports(
     for (id, node) in web_state.archive.list_cases_of_period(period).await? {
         reports.add_case(CaseSummary::from_report(&build_case_report(web_state, id, node).await?));
     }
+    reports.add_outages_without_case(&web_state.archive.list_outage_ends(period).await?);
     Ok(reports)
 }
 

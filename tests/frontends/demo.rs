@@ -206,6 +206,7 @@ fn a_guest_hangs_and_a_repair_fails_before_the_case_closes() {
     demo.run_command(approve.trim_start_matches("pitlane ").trim_end_matches(" --wait"));
 
     demo.skip_until("the guest hangs", || shows("Guest 204 ran before and hangs"));
+    assert_eq!(demo.read_json("show 2")["concern"]["headline"], "Guest 204 (web2) hangs on pve3");
     demo.run_command("demo skip 61m");
     demo.skip_until("the node is handed over", || demo.read_phase("2") == "handed-over");
 
@@ -217,6 +218,26 @@ fn a_guest_hangs_and_a_repair_fails_before_the_case_closes() {
     demo.run_command("demo skip 25m");
     demo.skip_until("the case closes", || demo.read_phase("2") == "closed");
     assert!(demo.run_command("report 2").contains("204 (web2): off for at least"));
+    let report = demo.read_json("report 2");
+    assert!(report["waits"][0]["what"].as_str().is_some_and(|what| what.contains("hangs")), "{report}");
+    let moving = report["promises"][0]["took"].as_str().expect("the drain's duration");
+    assert!(!moving.contains('h'), "the hang of an hour counts as moving: {moving}");
+}
+
+#[test]
+fn an_outage_that_nobody_attended_is_in_the_report_of_its_period() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let demo = DemoOperator::start_after_scripted_part(dir.path());
+    let report = || demo.read_json("report --since 1d");
+    demo.run_command("demo kill-node");
+    demo.run_command("demo skip 3m");
+    demo.run_command("demo revive-node");
+    demo.run_command("demo skip 15m");
+    demo.skip_until("the outage is over", || report()["totals"]["outages"] == 1);
+
+    let outage = &report()["outages_without_case"][0];
+    assert_eq!(outage["node"], "pve3");
+    assert!(outage["interrupted"][0]["by_outage"] == true, "{outage}");
 }
 
 #[tokio::test]

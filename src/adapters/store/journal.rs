@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::JournalEntry;
+use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
+use pitlane_model::report::ReportPeriod;
+use pitlane_model::time::format_timestamp;
 
 use super::documents::{from_json, to_json};
 use super::error::StoreError;
@@ -76,6 +78,27 @@ pub(crate) fn read_numbered_journal_entries(
         Ok((seq, from_json(&format!("journal entry {seq}"), row.get_text(1)?)?))
     };
     tx.query_rows(found)?.iter().map(entry).collect()
+}
+
+pub(crate) fn list_outage_ends(
+    tx: &mut dyn SqlTransaction,
+    period: ReportPeriod,
+) -> Result<Vec<JournalEntry>, StoreError> {
+    let rows = tx.query_rows(query!(
+        "SELECT doc FROM journal WHERE cluster = ?1 AND at >= ?2 AND doc LIKE '%outage-over%' ORDER BY seq",
+        format_timestamp(period.since),
+    ))?;
+
+    let mut ends = Vec::new();
+    for row in &rows {
+        let entry: JournalEntry = from_json("the end of an outage", row.get_text(0)?)?;
+        // A person's note may have the same words.
+        let is_end = matches!(entry.what, JournalEvent::Recovery(RecoveryEvent::OutageOver { .. }));
+        if is_end && period.until.is_none_or(|until| entry.at < until) {
+            ends.push(entry);
+        }
+    }
+    Ok(ends)
 }
 
 /// The last entry's number, or 0 if the journal is empty.

@@ -358,6 +358,11 @@ impl ArchivePort for SqlStore {
         Ok(self.database().run_transaction(TransactionMode::Read, "listing a period's cases", list).await?)
     }
 
+    async fn list_outage_ends(&self, period: ReportPeriod) -> Result<Vec<JournalEntry>, PortError> {
+        let list = move |tx: &mut dyn SqlTransaction| super::journal::list_outage_ends(tx, period);
+        Ok(self.database().run_transaction(TransactionMode::Read, "listing a period's outages", list).await?)
+    }
+
     async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {
         Ok(self.database().run_transaction(TransactionMode::Read, "listing outages", state::list_outages).await?)
     }

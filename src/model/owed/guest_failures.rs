@@ -1,5 +1,7 @@
 //! Failed migrations and unhealthy guests. They are stored with the debts, so they survive a restart of pitlane.
 
+use crate::text::sanitize::sanitize_name;
+use crate::wait::{GuestDownCause, GuestWait, Wait};
 use serde::{Deserialize, Serialize};
 
 use super::Owed;
@@ -46,6 +48,9 @@ pub struct UnhealthyGuest {
     /// A notice about this guest was sent.
     #[serde(rename = "told", default)]
     pub is_reported: bool,
+    /// QEMU's run state, while the VM hangs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hung_state: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,6 +69,25 @@ impl Owed {
         self.failed_arrivals.iter().filter(|(_, arrival)| !arrival.retried).map(|(id, arrival)| (*id, &arrival.node))
     }
 
+    /// The first guest that is reported as not running.
+    pub fn find_reported_guest(&self) -> Option<ReportedGuest> {
+        let (&guest, unhealthy) = self.unhealthy.iter().find(|(_, unhealthy)| unhealthy.is_reported)?;
+        let debt = self.guests.get(&guest)?;
+        let node = unhealthy.node.clone();
+        let down = |why| GuestWait::GuestDown { guest, kind: debt.kind, node: node.clone(), why };
+        let (verb, wait) = match (unhealthy.how, &unhealthy.hung_state) {
+            (GuestProblem::Frozen, _) => ("is frozen", GuestWait::GuestFrozen { guest, node: node.clone() }),
+            (_, Some(state)) => ("hangs", down(GuestDownCause::Hung(state.clone()))),
+            (_, None) => ("is off", down(GuestDownCause::NotStarted)),
+        };
+        let headline = format!("guest {guest} ({}) {verb} on {node}", sanitize_name(&debt.name));
+        Some(ReportedGuest { headline, wait: wait.into() })
+    }
+
+    pub fn is_hung(&self, guest: GuestId) -> bool {
+        self.unhealthy.get(&guest).is_some_and(|unhealthy| unhealthy.hung_state.is_some())
+    }
+
     /// Names the guests that should run and do not: `guest 101 does not run`.
     pub fn describe_down_guests(&self) -> Option<String> {
         // Every migration freezes a VM for a moment, and restarts a container.
@@ -76,4 +100,12 @@ impl Owed {
         let verb = if guests.len() == 1 { "does" } else { "do" };
         (!guests.is_empty()).then(|| format!("{} {verb} not run", format_guest_ids(&guests)))
     }
+}
+
+/// What people are told of a guest that does not run, whatever its case waits for.
+pub struct ReportedGuest {
+    /// For example `guest 204 (web2) hangs on pve3`.
+    pub headline: String,
+    /// It has the remedy. Only the case's own wait knows why a start has failed.
+    pub wait: Wait,
 }

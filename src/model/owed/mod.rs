@@ -10,7 +10,7 @@ pub mod undo_commands;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use guest_failures::{FailedArrival, FailedMigrations, GuestProblem, UnhealthyGuest};
+pub use guest_failures::{FailedArrival, FailedMigrations, GuestProblem, ReportedGuest, UnhealthyGuest};
 use serde::{Deserialize, Serialize};
 
 use super::alert::silence::DesiredSilence;

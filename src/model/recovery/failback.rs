@@ -10,7 +10,7 @@ use super::RestoreJob;
 use crate::ids::{GuestId, Person};
 use crate::seen::PortError;
 use crate::text::words::format_guest_ids;
-use crate::time::Time;
+use crate::time::{Period, Time};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -97,6 +97,9 @@ pub enum FailbackEvent {
     Moved {
         guest: GuestId,
         name: String,
+        /// For a container that pitlane has moved with a restart: the time from its order to its arrival.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        restart: Option<Period>,
     },
     Failed {
         guest: GuestId,
@@ -132,7 +135,7 @@ impl fmt::Display for FailbackEvent {
             Self::FreesCloudinitDrive { guest } => {
                 write!(f, "The old cloud-init drive of {guest} is to be freed on its original node.")
             }
-            Self::Moved { guest, name } => write!(f, "{guest} ({name}) has moved back to its original node."),
+            Self::Moved { guest, name, .. } => write!(f, "{guest} ({name}) has moved back to its original node."),
             Self::Failed { guest, name, cause } => write!(f, "{guest} ({name}) could not be moved back: {cause}."),
             Self::CalledOff { guests, why } => {
                 write!(f, "pitlane does not move {} back: {why}.", format_guest_ids(guests))

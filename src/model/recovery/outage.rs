@@ -280,6 +280,13 @@ impl Outage {
         !self.is_cause_present() && self.guests_still_down().all(|restore| restore.progress.running_since().is_some())
     }
 
+    /// For example `bring 3 guests back and move 1 stopped guest`.
+    pub fn describe_recovery_of(ran: usize, stopped: usize) -> String {
+        let bring_back = (ran > 0).then(|| format!("bring {} back", format_count(ran, "guest")));
+        let move_stopped = (stopped > 0).then(|| format!("move {}", format_count(stopped, "stopped guest")));
+        format_list(bring_back.into_iter().chain(move_stopped))
+    }
+
     pub fn headline(&self) -> String {
         let skipped: Vec<_> = self.skipped_guests().map(|restore| restore.recovery_info.id_and_name()).collect();
         let is_away = |restore: &GuestRestore| {
@@ -291,6 +298,7 @@ impl Outage {
             (0, [guest]) => format!("{guest} is left out"),
             (0, [_, ..]) => format!("{} are left out", format_count(skipped.len(), "guest")),
             (0, []) if self.is_cause_present() => "its guests are back, and the repair is next".to_owned(),
+            (0, []) if self.failback.is_running() => "pitlane moves its guests back".to_owned(),
             (0, []) if self.lines.iter().any(is_away) => "only the failback is left".to_owned(),
             (0, []) => "only closing its recovery is left".to_owned(),
             _ if self.is_back_with_guests_running() => "pitlane checks that its guests keep running".to_owned(),

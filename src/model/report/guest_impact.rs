@@ -17,7 +17,7 @@ use crate::plan::MoveMethod;
 use crate::recovery::FailbackEvent;
 use crate::text::sanitize::sanitize_name;
 use crate::text::words::format_count;
-use crate::time::{Period, Time};
+use crate::time::{Period, Time, time_before};
 use crate::wait::{GuestWait, Wait};
 
 /// One guest's moves and interruptions, summed over the whole case.
@@ -161,7 +161,9 @@ impl GuestHistory {
         let is_off = current == Some(Interruption::Off);
         let unexpected_start = self.unexpected_start.take();
         self.impact.was_found_down |= current.is_none() && matches!(change, ImpactChange::Begins(Interruption::Off));
-        self.impact.moved |= matches!(change, ImpactChange::Arrived);
+        self.impact.moved |= matches!(change, ImpactChange::Arrived | ImpactChange::ArrivedAfterRestart(_));
+        // After a restart of pitlane, HA may have brought a guest back whose arrival nobody saw.
+        self.impact.moved |= matches!(change, ImpactChange::Home) && current == Some(Interruption::Locked);
         self.impact.moved_while_off |= matches!(change, ImpactChange::LeavesWhileOff);
         self.has_failed_move |= matches!(change, ImpactChange::MoveFailed);
 
@@ -202,7 +204,11 @@ impl GuestHistory {
                 }
                 self.end_interruption(at);
             }
-            ImpactChange::Over => self.end_interruption(at),
+            ImpactChange::ArrivedAfterRestart(took) => {
+                self.begin_interruption(Interruption::Restarting, time_before(at, took.0));
+                self.end_interruption(at);
+            }
+            ImpactChange::Home | ImpactChange::Over => self.end_interruption(at),
             // What remains is the beginning of an offline migration, or the end of any.
             _ if is_off => {}
             _ => self.end_interruption(at),
@@ -241,11 +247,13 @@ enum ImpactChange {
     ReturnsWhileOff,
     /// It is on another node.
     Arrived,
+    ArrivedAfterRestart(Period),
     /// Its migration has failed or was cancelled.
     MoveFailed,
     /// The guest was seen running after it had been down.
     RunsAgain,
-    /// The guest is back, gone, or meant to be off.
+    Home,
+    /// The guest is gone, or meant to be off.
     Over,
 }
 
@@ -286,6 +294,10 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
             trouble: GuestTrouble::Off | GuestTrouble::Hung(_),
             ..
         }) => (*guest, None, ImpactChange::Begins(Interruption::Off)),
+        JournalEvent::Recovery(RecoveryEvent::Failback {
+            progress: FailbackEvent::Moved { guest, name, restart: Some(took) },
+            ..
+        }) => (*guest, Some(name), ImpactChange::ArrivedAfterRestart(*took)),
         JournalEvent::Drain(
             DrainEvent::GuestArrived { guest, name, .. }
             | DrainEvent::MovedByOthers { guest, name, .. }
@@ -297,9 +309,8 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
         JournalEvent::Drain(DrainEvent::MoveFailed { guest, .. } | DrainEvent::MoveCancelled { guest, .. }) => {
             (*guest, None, ImpactChange::MoveFailed)
         }
-        JournalEvent::Return(
-            ReturnEvent::GuestHome { guest, name, .. } | ReturnEvent::StoppedByOwner { guest, name, .. },
-        )
+        JournalEvent::Return(ReturnEvent::GuestHome { guest, name, .. }) => (*guest, Some(name), ImpactChange::Home),
+        JournalEvent::Return(ReturnEvent::StoppedByOwner { guest, name, .. })
         | JournalEvent::Drain(DrainEvent::GuestGone { guest, name }) => (*guest, Some(name), ImpactChange::Over),
         JournalEvent::Drain(DrainEvent::RunsAgain { guest, name }) => (*guest, Some(name), ImpactChange::RunsAgain),
         _ => return None,

@@ -2,11 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CaseReport, OutageSummary, PromisedDuration};
+use super::interruptions::{list_interrupted_guests, list_outages_without_case};
+use super::{CaseReport, InterruptedGuest, InterruptionRow, OutageSummary, OutageWithoutCase, PromisedDuration};
 use crate::guest_watch::MoveSummary;
-use crate::ids::{CaseId, GuestId, NodeName};
+use crate::ids::{CaseId, NodeName};
+use crate::journal::JournalEntry;
 use crate::message::{Message, ToMessage, display_as_message, message};
-use crate::text::sanitize::{escape_markdown, sanitize_name};
+use crate::text::sanitize::escape_markdown;
 use crate::text::words::format_count;
 use crate::time::{Period, Time};
 
@@ -21,6 +23,8 @@ pub struct CaseReportList {
     pub cases: Vec<CaseSummary>,
     /// `cases` lacks the oldest ones. The totals have them.
     pub cut: bool,
+    /// The newest first.
+    pub outages_without_case: Vec<OutageWithoutCase>,
 }
 
 /// A guest counts once for each case.
@@ -43,6 +47,14 @@ pub struct PeriodTotals {
 }
 
 impl PeriodTotals {
+    fn add_interruptions(&mut self, guests: &[InterruptedGuest]) {
+        self.interrupted += guests.len();
+        for secs in guests.iter().filter_map(|one| one.secs) {
+            self.interrupted_secs += secs;
+            self.longest_interruption_secs = self.longest_interruption_secs.max(secs);
+        }
+    }
+
     pub fn describe_interruptions(&self) -> String {
         if self.interrupted == 0 {
             return "No guest was interrupted.".to_owned();
@@ -59,32 +71,6 @@ impl PeriodTotals {
             "In the migrations alone, with each guest counted once for each case: {}",
             self.measured.to_sentence()?
         ))
-    }
-}
-
-/// A guest that stood still for a second or more.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InterruptedGuest {
-    pub guest: GuestId,
-    pub name: String,
-    /// `None` if an outage has stopped it, and it was not recovered.
-    pub secs: Option<u64>,
-    /// It was found down, and nobody saw it stop.
-    pub is_lower_bound: bool,
-    pub by_outage: bool,
-}
-
-impl InterruptedGuest {
-    pub fn describe_secs(&self) -> String {
-        match self.secs {
-            None => "not recovered".to_owned(),
-            Some(secs) if self.is_lower_bound => format!("at least {secs}"),
-            Some(secs) => secs.to_string(),
-        }
-    }
-
-    pub fn describe_cause(&self) -> &'static str {
-        if self.by_outage { "outage" } else { "maintenance" }
     }
 }
 
@@ -126,7 +112,7 @@ pub struct CaseSummary {
 impl CaseSummary {
     /// It is shown wherever both durations appear.
     pub const DURATIONS_LEGEND: &str = "“Took” is the whole case, including confirming the alert and waiting for approval. “Out of \
-         service” is the part of it in which the node had failed, or pitlane held HA maintenance, noout or a work order.";
+         service” is the part of it in which the node had failed, was drained, or had noout or a work order.";
 
     pub fn from_report(report: &CaseReport) -> Self {
         let promises = |kept: bool| report.promises.iter().filter(move |promise| promise.kept == Some(kept));
@@ -159,30 +145,16 @@ impl CaseSummary {
     }
 }
 
-fn list_interrupted_guests(report: &CaseReport) -> Vec<InterruptedGuest> {
-    let of_outage = report.recovered.iter().map(|one| InterruptedGuest {
-        guest: one.guest,
-        name: sanitize_name(&one.name),
-        secs: one.down.map(|down| down.0.as_secs()),
-        is_lower_bound: false,
-        by_outage: true,
-    });
-    let of_maintenance = report.interrupted_guests().filter(|_| !report.is_outage_only()).map(|one| InterruptedGuest {
-        guest: one.guest,
-        name: one.name.clone(),
-        secs: Some(one.total_downtime().as_secs()),
-        is_lower_bound: one.was_found_down,
-        by_outage: false,
-    });
-
-    let mut all: Vec<InterruptedGuest> = of_outage.chain(of_maintenance).collect();
-    all.sort_by_key(|one| std::cmp::Reverse(one.secs.unwrap_or(u64::MAX)));
-    all
-}
-
 impl CaseReportList {
     pub fn new(since: Time, until: Time) -> Self {
-        Self { since, until, totals: PeriodTotals::default(), cases: Vec::new(), cut: false }
+        Self {
+            since,
+            until,
+            totals: PeriodTotals::default(),
+            cases: Vec::new(),
+            cut: false,
+            outages_without_case: Vec::new(),
+        }
     }
 
     /// Adds a case to the totals, and to the rows while there is room.
@@ -196,10 +168,7 @@ impl CaseReportList {
         totals.restarted += case.restarted;
         totals.shut_down += case.shut_down;
         totals.stay += case.stay;
-        totals.interrupted += case.interrupted.len();
-        totals.interrupted_secs += case.interrupted.iter().filter_map(|one| one.secs).sum::<u64>();
-        let longest = case.interrupted.iter().filter_map(|one| one.secs).max();
-        totals.longest_interruption_secs = totals.longest_interruption_secs.max(longest.unwrap_or(0));
+        totals.add_interruptions(&case.interrupted);
         totals.outages += usize::from(case.outage.is_some());
         totals.measured = totals.measured.combined_with(case.measured);
 
@@ -210,8 +179,32 @@ impl CaseReportList {
         }
     }
 
-    pub fn interruptions(&self) -> impl Iterator<Item = (&CaseSummary, &InterruptedGuest)> {
-        self.cases.iter().flat_map(|case| case.interrupted.iter().map(move |guest| (case, guest)))
+    /// Call it after the cases are added. `ends` has the journal's entries about the period's outages.
+    pub fn add_outages_without_case(&mut self, ends: &[JournalEntry]) {
+        self.outages_without_case = list_outages_without_case(ends);
+        for outage in &self.outages_without_case {
+            // A recovery may be begun for the repair alone, when all guests are back.
+            let has_later_case = self.cases.iter().any(|case| {
+                case.node == outage.node && case.outage.is_some_and(|of_case| Some(of_case.since) == outage.since)
+            });
+            self.totals.outages += usize::from(!has_later_case);
+            self.totals.add_interruptions(&outage.interrupted);
+        }
+    }
+
+    /// The newest first.
+    pub fn list_interruptions(&self) -> Vec<InterruptionRow<'_>> {
+        let mut rows = Vec::new();
+        for case in &self.cases {
+            let row = |guest| InterruptionRow { at: case.listed_at(), node: &case.node, case: Some(case.case), guest };
+            rows.extend(case.interrupted.iter().map(row));
+        }
+        for outage in &self.outages_without_case {
+            let row = |guest| InterruptionRow { at: Some(outage.ended_at), node: &outage.node, case: None, guest };
+            rows.extend(outage.interrupted.iter().map(row));
+        }
+        rows.sort_by_key(|row| std::cmp::Reverse(row.at));
+        rows
     }
 
     /// `None` if every case has its row.
@@ -244,7 +237,7 @@ impl CaseReportList {
         out.push(message!("|---|---|---|---|---|---|---|---|\n"));
         for one in &self.cases {
             let CaseSummary { case, node, took, held_for, moved, .. } = one;
-            let date = describe_date(one);
+            let date = describe_date(one.listed_at());
             let why = escape_cell(&one.why);
             let ending = escape_cell(if one.closed_at.is_none() { "still open" } else { &one.ending });
             out.push(message!("| {date} | {node} | {case} | {why} | {ending} | {took} | {held_for} | {moved} |\n"));
@@ -256,9 +249,10 @@ impl CaseReportList {
     fn describe_interruptions(&self) -> Message {
         let mut out = message!("\n## Guests that were interrupted\n\n");
         out.push(message!("| date | node | case | guest | cause | seconds |\n|---|---|---|---|---|---|\n"));
-        for (case, guest) in self.interruptions() {
+        for InterruptionRow { at, node, case, guest } in self.list_interruptions() {
             let name = escape_cell(&guest.name);
-            out.push(message!("| {} | {} | {} ", describe_date(case), case.node, case.case));
+            let case = case.map_or_else(|| "-".to_owned(), |case| case.to_string());
+            out.push(message!("| {} | {node} | {case} ", describe_date(at)));
             out.push(message!(
                 "| {} ({name}) | {} | {} |\n",
                 guest.guest,
@@ -270,8 +264,8 @@ impl CaseReportList {
     }
 }
 
-fn describe_date(case: &CaseSummary) -> Message {
-    case.listed_at().map_or_else(|| message!("-"), Message::from)
+fn describe_date(at: Option<Time>) -> Message {
+    at.map_or_else(|| message!("-"), Message::from)
 }
 
 fn escape_cell(text: &str) -> String {
@@ -285,13 +279,13 @@ impl ToMessage for CaseReportList {
         if !self.cases.is_empty() {
             out.push(self.describe_cases());
         }
-        if self.interruptions().next().is_some() {
+        if self.totals.interrupted > 0 {
             out.push(self.describe_interruptions());
         }
 
         let broken: Vec<_> = self.cases.iter().filter(|one| !one.broken.is_empty()).collect();
         if !broken.is_empty() {
-            out.push(message!("\n## What took longer than expected\n\n"));
+            out.push(message!("\n## What took longer than expected\n\n{}\n\n", PromisedDuration::TOLERANCE_LEGEND));
         }
         for one in broken {
             for promise in &one.broken {

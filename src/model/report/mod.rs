@@ -4,12 +4,15 @@
 
 mod guest_impact;
 mod held_items;
+mod interruptions;
 mod list;
 mod moves;
 mod outage;
 mod pauses;
 mod people;
 mod period;
+#[cfg(test)]
+mod period_tests;
 mod post_mortem;
 mod promises;
 mod recovery;
@@ -22,7 +25,8 @@ mod waits;
 use std::collections::BTreeSet;
 
 pub use guest_impact::GuestImpact;
-pub use list::{CaseReportList, CaseSummary, InterruptedGuest, PeriodTotals};
+pub use interruptions::{InterruptedGuest, InterruptionRow, OutageWithoutCase};
+pub use list::{CaseReportList, CaseSummary, PeriodTotals};
 pub use outage::OutageSummary;
 pub use pauses::paused_between;
 pub use people::WrittenNote;
@@ -184,8 +188,11 @@ impl CaseReport {
         let outage = recovery::outage_period(entries);
         let failed_at = outage.map(|outage| outage.since);
         let began = entries.first().map(|entry| entry.at).into_iter().chain(failed_at).min();
-        let held_since = held.iter().map(|held| held.since).chain(failed_at).min();
-        let held_until = held.iter().map(|held| held.until.unwrap_or(end)).max();
+        // A node is out during its drain even if the cluster has neither HA nor Ceph, so that nothing is held.
+        let drain =
+            entries.iter().find(|entry| matches!(entry.what, JournalEvent::Drain(DrainEvent::DrainBegins { .. })));
+        let held_since = held.iter().map(|held| held.since).chain(failed_at).chain(drain.map(|entry| entry.at)).min();
+        let held_until = held.iter().map(|held| held.until.unwrap_or(end)).chain(drain.map(|_| end)).max();
         let touched = guest_impact::collect_guest_impacts(entries, &moved_guests, end);
         Self {
             case,

@@ -14,6 +14,7 @@ use crate::timeline::TimelineEntry;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutageSummary {
+    pub since: Time,
     /// The guests that ran at the failure.
     pub stopped: usize,
     /// The guests that were left out, and have not run since.
@@ -27,7 +28,8 @@ impl CaseReport {
     pub fn summarize_outage(&self) -> Option<OutageSummary> {
         // A guest that was down twice has two outcomes, of which the last is its present state.
         let downtimes: BTreeMap<_, _> = self.recovered.iter().map(|outcome| (outcome.guest, outcome.down)).collect();
-        self.outage.map(|_| OutageSummary {
+        self.outage.map(|outage| OutageSummary {
+            since: outage.since,
             stopped: self.guests.aboard_when_it_died,
             not_back: downtimes.values().filter(|down| down.is_none()).count(),
             longest_downtime: self.recovered.iter().filter_map(|outcome| outcome.down).max(),

@@ -22,6 +22,11 @@ impl CaseReport {
     }
 }
 
+impl PromisedDuration {
+    pub const TOLERANCE_LEGEND: &str =
+        "A forecast counts as kept with a delay of up to 5 %, but always with 15 s and never with more than a minute.";
+}
+
 /// Compares a promised duration with the actual one.
 pub(super) fn compare_promised_with_actual_duration(
     activity: &str,
@@ -46,6 +51,8 @@ pub(super) fn collect_promised_durations(
     let mut all = Vec::new();
     let mut soaking: Option<(Time, Period)> = None;
     let mut is_after_pause = false;
+    let is_update = entries.iter().any(|entry| matches!(entry.what, JournalEvent::Work(_)));
+    let soak_name = if is_update { "verifying the update" } else { "verifying the repair" };
     for entry in entries {
         match &entry.what {
             JournalEvent::Case(CaseEvent::PauseEnded { .. }) => is_after_pause = true,
@@ -68,12 +75,12 @@ pub(super) fn collect_promised_durations(
                     let unpaused = Period(whole.0.saturating_sub(paused_between(entries, since, entry.at).0));
                     // A soak goes on during a short pause.
                     let took = unpaused.max(promised).min(whole);
-                    all.push(compare_promised_with_actual_duration("verifying the repair", promised, took));
+                    all.push(compare_promised_with_actual_duration(soak_name, promised, took));
                 }
             }
             JournalEvent::Repair(RepairEvent::ProofBroken { .. }) => {
                 if let Some((_, promised)) = soaking.take() {
-                    let what = "verifying the repair".to_owned();
+                    let what = soak_name.to_owned();
                     all.push(PromisedDuration { what, promised, by: None, took: None, kept: Some(false) });
                 }
             }

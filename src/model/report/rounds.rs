@@ -13,7 +13,7 @@ use crate::message::{Message, ToMessage, display_as_message, message};
 use crate::rounds::{Round, RoundSummaryLine};
 use crate::text::sanitize::escape_markdown;
 use crate::text::words::format_list;
-use crate::time::{Period, age_at, format_timestamp};
+use crate::time::{Period, format_timestamp};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RoundReport {
@@ -36,10 +36,9 @@ impl RoundReport {
     /// Builds a round's report from the reports of its cases.
     pub fn from_round(round: &Round, view: RoundView, case_reports: &[CaseReport]) -> Self {
         let mut out = BTreeMap::new();
-        for node in &round.nodes {
-            let took =
-                node.done_at().zip(node.work_began_at).map(|(done, left)| Period::secs(age_at(done, left).as_secs()));
-            out.extend(took.filter(|_| !node.result.in_place).map(|took| (node.node.clone(), took)));
+        for node in round.nodes.iter().filter(|node| node.done_at().is_some() && !node.result.in_place) {
+            let held = case_reports.iter().filter(|case| case.node == node.node).map(|case| case.held_for.0);
+            out.extend(node.work_began_at.map(|_| (node.node.clone(), Period(held.sum()))));
         }
         let installed = round.nodes_by_installed_package().into_iter();
         let mut refused = round.latest_plan().map(|plan| plan.refusals.clone()).unwrap_or_default();
@@ -67,7 +66,7 @@ impl ToMessage for RoundReport {
         let mut out = Message::new();
         out.push(message!("# Rolling update {}\n", self.round.line));
         let nodes = self.round.nodes.iter().map(|line| {
-            let out = self.out.get(&line.node).map(|took| format!("; out for {took}")).unwrap_or_default();
+            let out = self.out.get(&line.node).map(|took| format!("; out of service for {took}")).unwrap_or_default();
             format!("{} {}: {}{out}", line.node, line.state, line.text)
         });
         let summary = self.summary.iter().map(|line| format!("{}: {}", line.label, line.text));

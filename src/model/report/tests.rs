@@ -13,15 +13,15 @@ use crate::rules::ProofCheck;
 use crate::time::time_after;
 use crate::wait::{CheckWait, ClusterWait, DrainWait, GuestWait, HaWait, Wait};
 
-fn test_time_at_second(secs: u64) -> Time {
+pub(super) fn test_time_at_second(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
-fn journal_entry(secs: u64, event: impl Into<JournalEvent>) -> JournalEntry {
+pub(super) fn journal_entry(secs: u64, event: impl Into<JournalEvent>) -> JournalEntry {
     JournalEntry { at: test_time_at_second(secs), case: Some(CaseId(1)), what: event.into() }
 }
 
-fn build_report(entries: &[JournalEntry], now_secs: u64) -> CaseReport {
+pub(super) fn build_report(entries: &[JournalEntry], now_secs: u64) -> CaseReport {
     CaseReport::new(CaseId(1), "pve2".into(), entries, Vec::new(), test_time_at_second(now_secs))
 }
 

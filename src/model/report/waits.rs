@@ -1,22 +1,27 @@
 //! What blocked a case, and for how long.
 
+use crate::ids::GuestId;
 use std::time::Duration;
 
 use super::{LINES_MAX, WaitSummary, phase_started_by};
 use crate::case::PhaseName;
 use crate::journal::{
     CaseEvent, DrainEvent, JournalEntry, JournalEvent, NoticeEvent, PersonEvent, PlanEvent, RecoveryEvent, RepairEvent,
+    ReturnEvent,
 };
 use crate::time::{Period, Time, age_at};
-use crate::wait::{ApprovalWait, CheckWait, DrainWait, GuestWait, RepairWait, Wait};
+use crate::wait::{ApprovalWait, CheckWait, DrainWait, GuestDownCause, GuestWait, RepairWait, Wait};
 
 /// Sums up the waits. Each lasts from its journal entry to the next entry that ends a wait.
 pub(super) fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
     let mut all: Vec<WaitSummary> = Vec::new();
+    let mut phase = None;
     for (n, entry) in entries.iter().enumerate() {
-        let Some(wait) = wait_started_by(&entry.what) else { continue };
-        let over =
-            entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what, wait)).map_or(end, |later| later.at);
+        phase = phase_started_by(&entry.what).or(phase);
+        let Some(wait) = wait_started_by(&entry.what, phase) else { continue };
+        let ending = entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what, wait));
+        let over = ending.map_or(end, |later| later.at);
+        let wait = &with_final_reason(wait, ending);
         let reasons: Vec<&Wait> = match wait {
             Wait::Check(
                 CheckWait::Verdict { reasons, .. }
@@ -47,16 +52,42 @@ pub(super) fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSu
             }
         }
     }
+    all.retain(|waited| !waited.took.0.is_zero() || waited.would_have.is_some());
     all.sort_by_key(|waited| (std::cmp::Reverse(waited.took), waited.first));
     all.truncate(LINES_MAX);
     all
 }
 
-fn wait_started_by(event: &JournalEvent) -> Option<&Wait> {
+fn wait_started_by(event: &JournalEvent, phase: Option<PhaseName>) -> Option<&Wait> {
+    let are_guests_moving = matches!(phase, Some(PhaseName::Draining | PhaseName::GivingBack));
     match event {
         JournalEvent::Case(CaseEvent::Waits { wait }) => Some(wait),
-        // It holds back the other guests, and gets no entry as a wait.
-        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait }) if is_failed_arrival(wait) => Some(wait),
+        // These hold back the other guests or the hand-over, and get no entry as a wait.
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy { wait })
+            if is_failed_arrival(wait) || (are_guests_moving && find_stuck_guest(wait).is_some()) =>
+        {
+            Some(wait)
+        }
+        _ => None,
+    }
+}
+
+/// A health check is journaled with its first reason, which is often only that its reading is too old.
+fn with_final_reason(wait: &Wait, ending: Option<&JournalEntry>) -> Wait {
+    match (wait, ending.map(|entry| &entry.what)) {
+        (
+            Wait::Repair(RepairWait::Unproved { .. }),
+            Some(JournalEvent::Repair(RepairEvent::ProofBroken { check, why })),
+        ) => RepairWait::Unproved { check: *check, why: why.clone(), delay: None }.into(),
+        _ => wait.clone(),
+    }
+}
+
+fn find_stuck_guest(wait: &Wait) -> Option<GuestId> {
+    match wait {
+        Wait::Guest(
+            GuestWait::GuestFrozen { guest, .. } | GuestWait::GuestDown { guest, why: GuestDownCause::Hung(_), .. },
+        ) => Some(*guest),
         _ => None,
     }
 }
@@ -82,6 +113,14 @@ fn is_end_of_wait(event: &JournalEvent, wait: &Wait) -> bool {
     if is_wait_for_recovery(wait) {
         return matches!(event, JournalEvent::Case(CaseEvent::Waits { .. } | CaseEvent::Closed { .. }))
             || phase_started_by(event).is_some_and(|phase| phase != PhaseName::Stranded);
+    }
+    if let Some(stuck) = find_stuck_guest(wait) {
+        return match event {
+            JournalEvent::Drain(DrainEvent::RunsAgain { guest, .. } | DrainEvent::GuestGone { guest, .. })
+            | JournalEvent::Return(ReturnEvent::StoppedByOwner { guest, .. }) => *guest == stuck,
+            JournalEvent::Case(CaseEvent::Closed { .. }) => true,
+            _ => phase_started_by(event).is_some(),
+        };
     }
     // The guest's restart and the migrations that were running are journaled meanwhile.
     if is_failed_arrival(wait) {

@@ -145,7 +145,11 @@ impl Round {
         let begins = slots.first()?.begins;
         let ends = slots.iter().map(|slot| slot.ends).max()?;
         let took = Period::secs(age_at(ends, begins).as_secs());
-        Some(format!("{took}, from {} to {}", format_timestamp(begins), format_timestamp(ends)))
+        Some(format!(
+            "{took}, from {} to the last node's return at {}",
+            format_timestamp(begins),
+            format_timestamp(ends)
+        ))
     }
 
     fn describe_guest_outcome(&self) -> Option<String> {

@@ -70,7 +70,7 @@ async fn render_case_page(
         (render_request_result(web_state, query.request).await?)
         div.head { h1 { (words::case_heading(case)) }
             span.dim { @if case.schedule.date.is_some() { "opened " } @else { "began " } (formatting::render_time_and_age(now, case.opened_at)) @if let CaseOrigin::Person { by, .. } = &case.origin { ", asked for by " (by) }
-                @if let Some(took) = case.drain_timer.filter(|timer| timer.until.is_some()) { ". Drain " (took) } } }
+                @if let Some(took) = case.drain_timer.filter(|timer| timer.until.is_some() && !matches!(case.phase, Phase::Draining { .. })) { ". Drain " (took) } } }
         @if let Some(paused) = &paused { (paused) } @else if !conversation.replaces_case_banner(case_view.situation.as_ref()) { (banner.render()) }
         (conversation.render_banner())
         (render_newest_note(&case_view))

@@ -134,9 +134,10 @@ pub(crate) fn render_decline_card(base_path: &str, caller: &Caller, case: &Case)
     }
 }
 
-/// The guests whose move or start has failed, each with what is wrong.
+/// The guests for which a retry changes something, each with what is wrong.
 pub(crate) fn describe_troubled_guests(case: &Case) -> BTreeMap<GuestId, &str> {
-    let unhealthy = case.owed.unhealthy.keys().map(|guest| (*guest, "it does not run"));
+    let unhealthy =
+        case.owed.unhealthy.keys().filter(|guest| !case.owed.is_hung(**guest)).map(|guest| (*guest, "it does not run"));
     let stranded = case.owed.guests.iter().filter_map(|(guest, debt)| match &debt.at {
         GuestLocation::Stays { node: Some(_), why } => Some((*guest, why.as_str())),
         _ => None,
@@ -169,7 +170,9 @@ pub(crate) fn render_retry_card(
         ul.list { @for (guest, why) in troubled.iter().take(TROUBLED_GUESTS_SHOWN) { li {
             @let name = words::guest_display_name(*guest, cluster);
             p { b { (name) } br; small { (words::to_sentence(why, 200)) } }
-            @if operates { button.btn.whole name="guest" value=(guest) { "Try " (name) " again" } }
+            @if operates { button.btn.whole name="guest" value=(guest) {
+                @if case.owed.is_hung(*guest) { "Let other guests go to its node" } @else { "Try " (name) " again" }
+            } }
         } } }
         @if operates && troubled.len() > 1 { button.btn.wide { "Try all " (troubled.len()) " again now" } }
     };

@@ -4,6 +4,7 @@ use maud::{Html, html};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::assessment::{Concern, ConcernKind, NextStep};
 use pitlane_model::case::{Case, CaseEnding, Phase};
+use pitlane_model::console_page::ConsolePage;
 use pitlane_model::node_state::NodeSituation;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
@@ -59,6 +60,9 @@ impl CaseBanner<'_> {
                         (planned_work::render_objections(need, &view.objections, now))
                         @if caller.role.has_right(AccessRight::Approve) { p { a href={ (base_path) "/cases/" (case.id) "/customers" } { "Call them, and write down their answer" } } }
                     }
+                    @if let Some(work) = case.work.as_ref().filter(|_| case.has_work_to_repeat()) {
+                        p { a.btn.main href={ (base_path) (ConsolePage::Round(work.round.clone()).path()) } { "See the cause and the choices" } }
+                    }
                     @if situation.and_then(|situation| situation.failure.as_ref()).is_some_and(|failure| failure.has_plan) {
                         p { a.btn.main href={ (base_path) "/recovery/" (case.node) } { "Open the recovery plan" } }
                     }
@@ -87,6 +91,8 @@ impl CaseBanner<'_> {
             (NextStep::ConfirmHandsOff, _) if let Some(off) = case.pending_cancellation() => html! {
                 (off.by) " cancelled it" @if !off.reason.is_empty() { ": “" (words::truncate_line(&off.reason, 400)) "”" } ". " (detail)
             },
+            // The update's page has the cause, and a form for each choice.
+            (NextStep::Other, ConcernKind::Blocked) if case.has_work_to_repeat() => detail,
             (NextStep::Other, ConcernKind::Blocked | ConcernKind::Waiting | ConcernKind::DownDuringUpdate) => {
                 html! { (date) (detail) (remedy) }
             }
@@ -100,6 +106,9 @@ impl CaseBanner<'_> {
                 }
             }
             (_, ConcernKind::LostQuorum) => html! { (detail) a href={ (base_path) "/" } { "See what to do" } },
+            (_, ConcernKind::GuestDown) if case.owed.find_reported_guest().is_some() => {
+                html! { (detail) (words::describe_remedy_for_guest(case)) }
+            }
             (_, ConcernKind::GuestDown | ConcernKind::CustomersObject) => {
                 html! { (detail) (date) (self.render_wait()) }
             }

@@ -8,6 +8,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::pause::OperatorPause;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
+use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::marks::StatusMark;
 use super::overview_banner::mark_of_concern;
@@ -82,7 +83,12 @@ impl ConcernList<'_> {
     }
 
     fn render_need_rows(&self) -> Vec<Html> {
-        self.assessment.operator_concerns().map(|concern| self.render_need(concern)).collect()
+        // The pause has a row of its own.
+        let is_paused = |case: &Case| matches!(case.wait, Some(Wait::Approval(ApprovalWait::Paused { .. })));
+        let repeats_pause =
+            |concern: &Concern| concern.kind == ConcernKind::Blocked && self.find_case(concern).is_some_and(is_paused);
+        let needs = self.assessment.operator_concerns().filter(|concern| !repeats_pause(concern));
+        needs.map(|concern| self.render_need(concern)).collect()
     }
 
     fn render_need(&self, concern: &Concern) -> Html {

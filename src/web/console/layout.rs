@@ -122,7 +122,7 @@ fn render_stale_note() -> Html {
 fn render_place_for_kept_forms() -> Html {
     html! {
         aside.card.screen #kept aria-label="Not sent" { div.head {
-            b { "The page has changed, and this was not sent. Copy what you still need." }
+            b { "The form below has left the page, and was not sent. Copy what you still need." }
             button.btn type="button" data-discard { "Discard it" }
         } }
         template #unanswered { (render_reply(&html! {
@@ -240,7 +240,7 @@ fn render_pause_button(base_path: &str) -> Html {
         details.kill {
             summary.btn { span { "Pause" span.m { " pitlane" } } }
             form.card method="post" action={ (base_path) "/pause" } {
-                p { "It finishes the current step, and starts nothing new. It undoes no changes either." }
+                p { "It finishes the current step, and starts nothing new. It undoes no changes either, so HA goes on emptying a node that is in maintenance." }
                 label { "Reason" input name="text" required maxlength="400"; }
                 button.btn.danger.wide { "Pause pitlane now" }
             }

@@ -18,11 +18,11 @@ pub(crate) fn format_phrase(now: Time, message: &Message) -> String {
 /// Like [`format_phrase`], for a log entry. In an entry of another day, a bare `22:00` would be read as a time of that
 /// day, so every time has its date.
 pub(crate) fn format_log_entry(now: Time, written_at: Time, message: &Message) -> String {
-    if formatting::is_same_day(now, written_at) {
-        format_phrase(now, message)
-    } else {
-        rewrite_spans(message, None, formatting::format_day_and_time).into()
-    }
+    if formatting::is_same_day(now, written_at) { format_phrase(now, message) } else { format_with_dates(message) }
+}
+
+pub(crate) fn format_with_dates(message: &Message) -> String {
+    rewrite_spans(message, None, formatting::format_day_and_time).into()
 }
 
 /// Like [`format_phrase`], as one line with a capital letter. With `cluster`, each guest has its name: `405 (cache4)`.

@@ -73,7 +73,7 @@ pub(super) fn title_of_concern(concern: &Concern, caller: &Caller) -> String {
     let needs = if caller.role.has_right(AccessRight::Operate) { "needs you" } else { "needs an operator" };
     match (concern.kind, &concern.node) {
         _ if concern.step != NextStep::Other => concern.headline.clone(),
-        (ConcernKind::Blocked | ConcernKind::GuestDown, Some(node)) if concern.needs_operator() => {
+        (ConcernKind::Blocked, Some(node)) if concern.needs_operator() => {
             format!("{node} {needs}")
         }
         (ConcernKind::CustomersObject, Some(node)) => format!("{node} {needs}: {}", concern.headline),
@@ -133,6 +133,7 @@ impl OverviewFacts<'_> {
                 @if let Some(since) = concern.since { "Since " (formatting::render_time_and_age(now, since)) ". " }
                 (self.render_detail(concern))
                 @if let Some(wait) = blocked.and_then(|case| case.wait.as_ref()) { (words::describe_remedy(wait, case)) }
+                @if concern.kind == ConcernKind::GuestDown { (case.map(words::describe_remedy_for_guest).unwrap_or_default()) }
                 @if let Some(last) = last_seen { "What follows is from " (formatting::render_time_and_age(now, last.at)) "." }
             }
             @if concern.kind == ConcernKind::CustomersObject { (self.render_objections(concern)) }
@@ -261,6 +262,7 @@ impl OverviewFacts<'_> {
             1 => "The node is in service".to_owned(),
             all => format!("All {all} nodes are in service"),
         };
+        let state = &self.snapshot.state;
         let faults = self.nodes.iter().filter_map(|node| Some((&node.name, tiles::find_firing_fault(node)?)));
         let faults: Vec<String> = faults.map(|(node, fault)| format!("{} of {node}", fault.what)).collect();
         let text = html! {
@@ -268,6 +270,9 @@ impl OverviewFacts<'_> {
             p {
                 @if self.open_cases.is_empty() { "Nobody is needed, and there are no changes to undo." }
                 @else { "Nobody is needed now. " (describe_waiting_cases(self.open_cases.len())) }
+            }
+            @for outage in state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery() && outage.only_failback_remains()) {
+                p { a href={ (self.web_state.base_path()) "/recovery/" (outage.node) } { (state.outage_headline(outage)) } "." }
             }
             @for warning in self.snapshot.watch_warnings() {
                 p { (messages::format_sentence(&(warning.capitalized() + "."), None, self.now)) }

@@ -218,7 +218,8 @@ fn render_promised_durations_table(promises: &[PromisedDuration], now: Time) -> 
             td data-of="Took" { @match promise.took { Some(took) => (formatting::format_duration(took.0.as_secs())), None => "not finished" } }
             td { @match promise.kept { Some(true) => (StatusMark::Good.render_inline("yes")), Some(false) => (StatusMark::Warning.render_inline("no")), None => "no result" } }
         } } }
-    } }
+    }
+    p { small { (PromisedDuration::TOLERANCE_LEGEND) } } }
 }
 
 fn render_guest_downtime(report: &CaseReport) -> Html {

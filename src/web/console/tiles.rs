@@ -152,7 +152,7 @@ fn render_node_tile(
                     (Some(fault), _) if fault.fires => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", now" }
                     (_, Some(failure)) => { (word) ", " (formatting::format_time_ago(now, failure.since)) }
                     (Some(fault), None) => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", " (formatting::format_time_ago(now, fault.at)) }
-                    (None, None) => "None reported in 7 days",
+                    (None, None) => "No failed part in 7 days",
                 } }
             }
             p.may { @match failure {

@@ -106,6 +106,11 @@ pub(crate) fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
     messages::format_advice(&remedy)
 }
 
+/// Empty unless a guest of the case is reported as not running.
+pub(crate) fn describe_remedy_for_guest(case: &Case) -> String {
+    case.owed.find_reported_guest().map(|guest| describe_remedy(&guest.wait, Some(case))).unwrap_or_default()
+}
+
 /// Lists what pitlane still owes the cluster for these cases.
 pub(crate) fn render_debts(cases: &[Case], now: Time) -> Html {
     let lines: Vec<Html> = cases.iter().flat_map(|case| render_case_debts(case, now)).collect();

@@ -1,5 +1,6 @@
 //! The recovery forms and their handlers.
 
+use crate::console::messages::format_with_dates;
 use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
@@ -216,7 +217,7 @@ pub(crate) fn render_instruction(
         }
     });
     match form {
-        Some(form) => html! { div.advice { p.whole { (step.text) } (form) } },
+        Some(form) => html! { div.advice { p.whole { (format_with_dates(&step.text)) } (form) } },
         None => render_command_block(&step.text, &step.commands),
     }
 }

@@ -10,20 +10,16 @@ use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::record::RecordFilter;
 use pitlane_model::recovery::{GuestOutcome, GuestRecoveryInfo, PastRestoreTest};
 use pitlane_model::report::ReportPeriod;
-use pitlane_model::time::{Period, Time, time_after};
+use pitlane_model::time::Time;
 use serde::Deserialize;
 
 use super::api::load_recovery_view;
 use super::report_page::report_as_html;
 use crate::WebState;
-use crate::api::LIST_MAX;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::Query;
 use crate::json::Json;
-
-/// How far beyond the month the journal is searched for the end of an outage that began in it.
-const OUTAGE_END_SEARCHED_FOR: Period = Period::hours(62 * 24);
 
 /// A form sends an empty value for a field that was left empty.
 #[derive(Default, Deserialize)]
@@ -119,36 +115,16 @@ async fn read_ended_outages(
     web_state: &WebState,
     period: &ReportMonth,
 ) -> Result<Vec<(Option<Time>, GuestOutcome)>, HttpRefusal> {
-    let mut after = find_last_sequence_before(web_state, period.since).await?;
-    let mut outcomes = Vec::new();
-    let until = time_after(period.until, OUTAGE_END_SEARCHED_FOR.0);
-    loop {
-        let page = web_state.archive.read_journal(None, after, LIST_MAX).await?;
-        let is_last = page.len() < LIST_MAX || page.last().is_some_and(|(_, entry)| entry.at >= until);
-        for (sequence, entry) in page {
-            after = sequence;
-            if let JournalEvent::Recovery(RecoveryEvent::OutageOver { guests, .. }) = entry.what {
-                outcomes.extend(guests.into_iter().map(|outcome| (Some(entry.at), outcome)));
-            }
-        }
-        if is_last {
-            return Ok(outcomes);
-        }
-    }
-}
+    // An outage that began in the month may have ended after it.
+    let ends = web_state.archive.list_outage_ends(ReportPeriod { since: period.since, until: None }).await?;
 
-/// Searches by halving, because the journal can hold years and has no index by time.
-async fn find_last_sequence_before(web_state: &WebState, time: Time) -> Result<u64, HttpRefusal> {
-    let mut low = 0;
-    let mut high = web_state.archive.last_journal_sequence().await?;
-    while low < high {
-        let middle = low + (high - low) / 2;
-        match web_state.archive.read_journal(None, middle, 1).await?.first() {
-            Some((_, next)) if next.at < time => low = middle + 1,
-            _ => high = middle,
+    let mut outcomes = Vec::new();
+    for entry in ends {
+        if let JournalEvent::Recovery(RecoveryEvent::OutageOver { guests, .. }) = entry.what {
+            outcomes.extend(guests.into_iter().map(|outcome| (Some(entry.at), outcome)));
         }
     }
-    Ok(low)
+    Ok(outcomes)
 }
 
 fn outcomes_of_lasting_outages(web_state: &WebState) -> Vec<(Option<Time>, GuestOutcome)> {

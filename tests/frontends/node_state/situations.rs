@@ -157,7 +157,13 @@ pub fn with_technician() -> TurnSnapshot {
 pub fn guest_down_in_observe() -> TurnSnapshot {
     let mut turn = quiet();
     add_case(&mut turn, "pve2", "new fan", Phase::new_preparing(noon()), Wait::Approval(ApprovalWait::ObserveOnly));
-    let down = UnhealthyGuest { since: noon(), node: "pve2".into(), how: GuestProblem::Down, is_reported: false };
+    let down = UnhealthyGuest {
+        since: noon(),
+        node: "pve2".into(),
+        how: GuestProblem::Down,
+        is_reported: false,
+        hung_state: None,
+    };
     state_of(&mut turn).cases[0].owed.unhealthy.insert(GuestId(101), down);
     turn
 }

@@ -25,7 +25,7 @@ pub(crate) fn record_end_of_pause(context: &mut CaseContext) {
 
     let is_draining = matches!(case.phase, Phase::Draining { .. });
     let is_moving = case.owed.guests.values().any(|debt| matches!(debt.at, GuestLocation::Leaving { to: Some(_), .. }));
-    if let Some(timer) = case.drain_timer.as_mut().filter(|_| is_draining && !is_moving) {
+    if let Some(timer) = case.drain_timer.as_mut().filter(|timer| is_draining && !is_moving && timer.until.is_none()) {
         *timer.paused_secs.get_or_insert(0) += age_at(now, idle_since).as_secs();
     }
     context.record_event(CaseEvent::PauseEnded { since, took: whole_seconds(age_at(now, since)) });

@@ -6,7 +6,7 @@ use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::need::NoticeKind::{self, Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{GuestRestore, Outage, PowerOrderState, RestoreMethod};
+use pitlane_model::recovery::{GuestRestore, Outage, PowerOrderState, RestoreMethod, RestoreResult};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::words::{format_count, format_list};
 
@@ -55,6 +55,12 @@ pub(crate) fn add_outage_notice(
 
     let (urgency, subject, does, todo) = match event {
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if outage.response.is_closed() => return,
+        // The notice that the outage is over follows within a minute.
+        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. })
+            if !at_work && outage.guests_settled_at.is_none() && outage.is_back_with_guests_running() =>
+        {
+            return;
+        }
         // The node was back before its failure was reported, as after a quick reboot, or a failback went wrong. Either
         // way, guests are stopped on a node that works.
         JournalEvent::Recovery(RecoveryEvent::OutageSeen { .. }) if !outage.is_cause_present() => {
@@ -127,6 +133,9 @@ pub(crate) fn add_outage_notice(
                 format!("resolve it yourself if nobody waits for that guest, and read the failback steps: {plan}");
             (Tell, "over", does.to_owned(), todo)
         }
+        JournalEvent::Recovery(RecoveryEvent::OutageOver { .. }) if !outage.is_cause_present() => {
+            (Tell, "over", "moves and starts no guest by itself.".to_owned(), advise_after_return(outage))
+        }
         JournalEvent::Recovery(RecoveryEvent::OutageOver { .. }) => {
             let todo = format!("read the failback steps before {node} or its storage returns: {plan}");
             (Tell, "over", "moves none of these guests.".to_owned(), todo)
@@ -140,6 +149,10 @@ pub(crate) fn add_outage_notice(
         (JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }), _) if outage.guests_settled_at.is_some() => {
             format!("{node} works again")
         }
+        (JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }), _) if !at_work => {
+            let down = outage.guests_still_down().filter(|restore| restore.progress.running_since().is_none());
+            format!("{node} works again; {} not running yet", format_count(down.count(), "guest"))
+        }
         _ => event.to_string().trim_end_matches('.').to_owned(),
     };
     let text = notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, &does, todo);
@@ -148,6 +161,18 @@ pub(crate) fn add_outage_notice(
     } else {
         add_recovery_notice(text, Some(node), true, view, decision);
     }
+}
+
+fn advise_after_return(outage: &Outage) -> String {
+    let node = &outage.node;
+    let off: Vec<String> = outage.skipped_guests().map(|restore| restore.recovery_info.id_and_name()).collect();
+    if !off.is_empty() {
+        return format!("start what should run of {}; see pitlane recovery {node}", format_list(off));
+    }
+    if outage.lines.iter().any(|restore| restore.progress.result() == Some(RestoreResult::Elsewhere)) {
+        return format!("move the guests back when you trust {node}: pitlane recovery {node}");
+    }
+    format!("find out why {node} failed")
 }
 
 fn describe_down_guests(outage: &Outage, view: &DecisionView) -> String {

@@ -13,7 +13,7 @@ use pitlane_model::owed::GuestLocation::{Leaving, ShutDown};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{capitalize_first, format_guest_ids};
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestWait, Wait};
 
 use super::fault_before_date::assess_fault_before_date;
 use crate::rules::emptiness::is_back_empty_after_failure;
@@ -70,6 +70,11 @@ fn assess_need(
         {
             concern
         }
+        OperatorNeed::Blocked | OperatorNeed::GuestDown { waiting_for_ha: None }
+            if let Some(concern) = assess_down_guest(need, case?) =>
+        {
+            concern
+        }
         OperatorNeed::Approval => {
             let case = case?;
             let concern = Concern::new(ConcernKind::Approval, format!("{node} waits for an approval"), Message::new());
@@ -121,6 +126,22 @@ fn assess_question(case: &Case) -> Concern {
     };
     let concern = Concern::new(ConcernKind::Question, headline, detail);
     concern.with_link("Open the case", ConsolePage::Case(*id), Some(message!("[pitlane conversation {id}]")))
+}
+
+/// `None` if the case needs an operator for another reason.
+fn assess_down_guest(need: OperatorNeed, case: &Case) -> Option<Concern> {
+    let waits_for_guest =
+        matches!(case.wait, Some(Wait::Guest(GuestWait::GuestDown { .. } | GuestWait::GuestFrozen { .. })));
+    if need == OperatorNeed::Blocked && !waits_for_guest {
+        return None;
+    }
+
+    let reported = case.owed.find_reported_guest()?;
+    let detail =
+        if waits_for_guest { describe_wait(case) } else { message!("It ran before the work on {}.", case.node) };
+    let concern = Concern::new(ConcernKind::GuestDown, capitalize_first(&reported.headline), detail);
+    let guests_down = case.owed.unhealthy.values().filter(|guest| guest.is_reported).count();
+    Some(Concern { guests_down, ..concern }.linked_to(ConsolePage::Case(case.id)))
 }
 
 fn assess_blocked_case(case: &Case) -> Concern {

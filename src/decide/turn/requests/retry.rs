@@ -64,13 +64,15 @@ fn failed_guests(context: &CaseContext) -> BTreeSet<GuestId> {
         matches!(debt.at, GuestLocation::Leaving { to: None, .. })
             && context.attempt_count(&StepKey::Shutdown(**id)) >= max
     });
+    // pitlane does nothing with a VM that hangs.
+    let startable = owed.unhealthy.iter().filter(|(id, guest)| guest.how != GuestProblem::Off && !owed.is_hung(**id));
 
     tried
         .chain(ignoring_shutdown.map(|(id, _)| *id))
         .chain(left.map(|(id, _)| *id))
         .chain(refused.copied())
         .chain(owed.unanswered_failed_arrivals().map(|(id, _)| id))
-        .chain(owed.unhealthy.iter().filter(|(_, unhealthy)| unhealthy.how != GuestProblem::Off).map(|(id, _)| *id))
+        .chain(startable.map(|(id, _)| *id))
         .collect()
 }
 

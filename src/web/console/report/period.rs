@@ -5,7 +5,7 @@ use std::time::Duration;
 use jiff::tz::TimeZone;
 use maud::{Html, html};
 use pitlane_model::api::recovery::ReportMonth;
-use pitlane_model::report::{CaseReportList, CaseSummary};
+use pitlane_model::report::{CaseReportList, CaseSummary, InterruptionRow, PromisedDuration};
 use pitlane_model::time::{Time, time_before};
 
 use crate::console::formatting::{self, format_date_with_year, format_duration};
@@ -40,7 +40,7 @@ pub(super) fn render_period_report(
             @if reports.cases.is_empty() { p.dim { "No case ended in this period." } }
             @else { (render_cases(base_path, &reports.cases, now)) }
         }
-        @if reports.interruptions().next().is_some() { (render_interruptions(reports, now)) }
+        @if totals.interrupted > 0 { (render_interruptions(reports, now)) }
         p.row.screen { a href={ (download) "markdown" } { "As Markdown" } a href={ (download) "json" } { "As JSON" } }
     }
 }
@@ -85,8 +85,8 @@ fn render_usual_periods(base_path: &str, selected: &ReportPeriodQuery, now: Time
     } } }
 }
 
-fn render_date(case: &CaseSummary, now: Time) -> Html {
-    html! { @if let Some(at) = case.listed_at() { (formatting::render_short_date(now, at)) } }
+fn render_date(at: Option<Time>, now: Time) -> Html {
+    html! { @if let Some(at) = at { (formatting::render_short_date(now, at)) } }
 }
 
 fn render_cases(base_path: &str, cases: &[CaseSummary], now: Time) -> Html {
@@ -96,7 +96,7 @@ fn render_cases(base_path: &str, cases: &[CaseSummary], now: Time) -> Html {
             thead { tr { @for head in heads { th scope="col" { (head) } } } }
             tbody { @for case in cases { tr {
                 th scope="row" { a href={ (base_path) "/cases/" (case.case) "/report" } { (case.node) } }
-                td { (render_date(case, now)) }
+                td { (render_date(case.listed_at(), now)) }
                 td { @if case.outage.is_some() { (StatusMark::Stop.render_inline("Outage")) br; } (words::to_sentence(&case.why, 200)) }
                 td {
                     @if case.ending.is_empty() { "Open" } @else { (words::to_sentence(&case.ending, 200)) }
@@ -107,7 +107,7 @@ fn render_cases(base_path: &str, cases: &[CaseSummary], now: Time) -> Html {
                 td { (render_guest_counts(case)) }
             } } }
         }
-        p { small { (CaseSummary::DURATIONS_LEGEND) } }
+        p { small { (CaseSummary::DURATIONS_LEGEND) " " (PromisedDuration::TOLERANCE_LEGEND) } }
     }
 }
 
@@ -129,10 +129,10 @@ fn render_interruptions(reports: &CaseReportList, now: Time) -> Html {
         h2 { "Guests that were interrupted" }
         table.stack.tight {
             thead { tr { @for head in ["Guest", "When", "Cause", "Seconds"] { th scope="col" { (head) } } } }
-            tbody { @for (case, guest) in reports.interruptions() { tr {
+            tbody { @for InterruptionRow { at, node, guest, .. } in reports.list_interruptions() { tr {
                 th scope="row" { (guest.name) " " small { (guest.guest) } }
-                td { (render_date(case, now)) }
-                td { (guest.describe_cause()) " of " (case.node) }
+                td { (render_date(at, now)) }
+                td { (guest.describe_cause()) " of " (node) }
                 td data-of="Seconds" { (guest.describe_secs()) }
             } } }
         }

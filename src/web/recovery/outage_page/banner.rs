@@ -4,6 +4,7 @@ use maud::{Html, html};
 use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryOffer};
 use pitlane_model::message::Message;
 use pitlane_model::on_off::OnOff;
+use pitlane_model::recovery::Outage;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{format_count, format_list};
 
@@ -121,10 +122,7 @@ fn count_offered_stopped_guests(page: &OutagePage<'_>, offer: &RecoveryOffer) ->
 
 fn describe_offered_work(page: &OutagePage<'_>, offer: &RecoveryOffer) -> String {
     let stopped = count_offered_stopped_guests(page, offer);
-    let ran = offer.guests.len() - stopped;
-    let bring_back = (ran > 0).then(|| format!("bring {} back", format_count(ran, "guest")));
-    let move_stopped = (stopped > 0).then(|| format!("move {}", format_count(stopped, "stopped guest")));
-    format_list(bring_back.into_iter().chain(move_stopped))
+    Outage::describe_recovery_of(offer.guests.len() - stopped, stopped)
 }
 
 fn list_names<'a>(lines: impl Iterator<Item = &'a GuestRestoreView>) -> String {

@@ -41,7 +41,7 @@ pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Html {
     html! { section.card #guests { @if !lines.is_empty() {
         div.head {
             h2 { (describe_guest_table(page, ran.len())) }
-            small { "in this order" @if !has_begun { "; times from your approval" } }
+            small { @if !ran.is_empty() && !were_off.is_empty() { "and " (format_count(were_off.len(), "stopped guest")) ", " } "in this order" @if !has_begun { "; times from your approval" } }
         }
         (render_totals(page, &ran, has_begun))
         (render_guest_rows(page, &[ran.as_slice(), &were_off].concat(), has_begun))

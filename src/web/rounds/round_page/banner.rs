@@ -273,11 +273,9 @@ impl RoundFacts<'_> {
             RoundEnding::Finished if done == 0 => (StatusMark::Good, "Finished: there was nothing to do".to_owned()),
             RoundEnding::Finished => (StatusMark::Good, format!("Finished: {updated}")),
         };
-        let began = self.round.nodes.iter().filter_map(|node| node.work_began_at).min();
         let text = html! {
             p {
                 "It ended at " (formatting::render_time_and_age(self.now, end.at)) "."
-                @if let Some(at) = began { " It took " (formatting::format_rough_duration(age_at(end.at, at).as_secs())) "." }
                 @if done > 0 && !left_out.is_empty() { " " b { "Not updated: " (format_list(&left_out)) "." } }
             }
             @if let Some(stop) = self.round.status.stop_request() { p { (stop.by) " stopped it: “" (words::truncate_line(&stop.reason, 400)) "”" } }

@@ -236,6 +236,10 @@ impl ArchivePort for FakeWebStore {
         Ok(vec![(case.id, case.node)])
     }
 
+    async fn list_outage_ends(&self, _: ReportPeriod) -> Result<Vec<JournalEntry>, PortError> {
+        Ok(self.read_journal(None, 0, usize::MAX).await?.into_iter().map(|(_, entry)| entry).collect())
+    }
+
     async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {
         Ok(Vec::new())
     }

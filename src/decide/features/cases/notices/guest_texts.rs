@@ -1,5 +1,6 @@
 //! Notices about a guest that is down or frozen while its case is open, and what the closing notice says of the guests.
 
+use pitlane_model::text::sanitize::sanitize_name;
 use std::time::Duration;
 
 use pitlane_model::guest_watch::{GuestWatch, MoveSummary, MovedGuest};
@@ -130,7 +131,7 @@ fn page_for_unhealthy_guest(wait: &Wait, context: &CaseContext) -> Option<Notice
                         continues.";
             page(PageCause::GuestDown, subject_for_frozen_guest(*guest), does)
         }
-        Wait::Guest(GuestWait::GuestDown { guest, why, .. }) => {
+        Wait::Guest(GuestWait::GuestDown { guest, node, why, .. }) => {
             let is_managed_by_ha = case.owed.guests.get(guest).is_some_and(|debt| debt.ha);
             let does = match why {
                 GuestDownCause::Locked { .. } => "starts it when it is unlocked.",
@@ -141,7 +142,18 @@ fn page_for_unhealthy_guest(wait: &Wait, context: &CaseContext) -> Option<Notice
                 }
             };
             let text = page(PageCause::GuestDown, subject_for_down_guest(*guest), does);
-            with_last_move(text, *guest, why, context)
+            let text = with_last_move(text, *guest, why, context);
+            match (why, case.owed.guests.get(guest)) {
+                (GuestDownCause::Hung(_), Some(debt)) => NoticeText {
+                    title: format!(
+                        "guest {guest} ({}) hangs on {node}; resume or restart it",
+                        sanitize_name(&debt.name)
+                    ),
+                    facts: [vec![format_line("Why", &why.to_string())], text.facts].concat(),
+                    ..text
+                },
+                _ => text,
+            }
         }
         Wait::Guest(GuestWait::ArrivalFailed { guest, .. }) => {
             let does = "tries to start that guest if it is off; it may stay down. Guests that were to follow it stay where \

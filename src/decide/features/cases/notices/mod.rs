@@ -57,7 +57,7 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
             continue;
         }
         if wait.is_some_and(|wait| {
-            wait.is_refusal_for_late_answers() || repetition::is_approval_request_delayed(wait, case)
+            wait.is_refusal_for_late_answers() || repetition::find_notice_delay(wait, case).is_some()
         }) {
             continue;
         }
@@ -79,7 +79,7 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
     }
 
     let delayed = repetition::find_refusal_after_late_answers(context)
-        .or_else(|| repetition::find_due_approval_request(context))
+        .or_else(|| repetition::find_wait_with_due_notice(context))
         .and_then(|wait| find_notice_text(&CaseEvent::Waits { wait: wait.clone() }.into(), context));
     let lasting = planned::planned_date_notices(context)
         .into_iter()

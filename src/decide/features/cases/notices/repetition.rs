@@ -6,12 +6,13 @@ use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::need::{NoticeKind, PageCause};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{ApprovalWait, Wait};
+use pitlane_model::wait::{ApprovalWait, CheckWait, GuestWait, Wait};
 
 use crate::features::case_context::CaseContext;
 use crate::features::notices::NoticeText;
 
 const APPROVAL_REQUEST_DELAY: Duration = Duration::from_secs(30);
+const BACKUP_WAIT_DELAY: Duration = Duration::from_secs(30 * 60);
 /// A late survey is used again for a minute, so one late answer can hold a verdict up for that long.
 const LATE_ANSWER_EXCUSED_FOR: Duration = Duration::from_secs(90);
 
@@ -30,20 +31,32 @@ pub(super) fn find_refusal_after_late_answers<'c>(context: &'c CaseContext) -> O
     (matches!(wait, Wait::Check(_)) && !wait.needs_detailed_read() && !is_excused).then_some(wait)
 }
 
-/// Whoever has just asked for a drain usually approves its plan at once, so the others are asked a little later.
-pub(super) fn is_approval_request_delayed(wait: &Wait, case: &Case) -> bool {
-    matches!(wait, Wait::Approval(ApprovalWait::Approval { .. }))
-        && matches!(case.origin, CaseOrigin::Person { .. })
-        && !case.belongs_to_round()
-        && !case.has_old_approval
+/// For how long after a person's last decision the wait is no news to anybody. `None` if it is reported at once.
+pub(super) fn find_notice_delay(wait: &Wait, case: &Case) -> Option<Duration> {
+    match wait {
+        // Whoever has just asked for a drain usually approves its plan at once.
+        Wait::Approval(ApprovalWait::Approval { .. }) => {
+            let is_asked_for = matches!(case.origin, CaseOrigin::Person { .. }) && !case.belongs_to_round();
+            (is_asked_for && !case.has_old_approval).then_some(APPROVAL_REQUEST_DELAY)
+        }
+        Wait::Check(CheckWait::Verdict { reasons, .. }) if case.last_decision.is_some() => {
+            let is_backup = |reason: &Wait| match reason {
+                Wait::Guest(GuestWait::BackupRunning { .. }) => true,
+                Wait::Guest(GuestWait::GuestLocked { lock, has_no_task, .. }) => lock == "backup" && !has_no_task,
+                _ => false,
+            };
+            (!reasons.is_empty() && reasons.iter().all(is_backup)).then_some(BACKUP_WAIT_DELAY)
+        }
+        _ => None,
+    }
 }
 
-/// The case's wait, if that is a delayed request for approval whose time has come.
-pub(super) fn find_due_approval_request<'c>(context: &'c CaseContext) -> Option<&'c Wait> {
+/// The case's wait, if its notice was delayed and its time has come.
+pub(super) fn find_wait_with_due_notice<'c>(context: &'c CaseContext) -> Option<&'c Wait> {
     let case = &context.case;
-    let asked_at = case.last_decision.as_ref().map_or(case.opened_at, |decision| decision.at);
-    let is_due = age_at(context.view.now, asked_at) >= APPROVAL_REQUEST_DELAY;
-    case.wait.as_ref().filter(|wait| is_due && is_approval_request_delayed(wait, case))
+    let decided_at = case.last_decision.as_ref().map_or(case.opened_at, |decision| decision.at);
+    let age = age_at(context.view.now, decided_at);
+    case.wait.as_ref().filter(|wait| find_notice_delay(wait, case).is_some_and(|delay| age >= delay))
 }
 
 /// Whether a newly journaled wait is news, even if a notice with this subject was sent before.

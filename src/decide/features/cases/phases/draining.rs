@@ -4,6 +4,7 @@
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::journal::{DiskEvent, DrainEvent, JournalEvent, PlanEvent, RepairEvent, WorkEvent};
 use pitlane_model::observed::PowerState;
+use pitlane_model::owed::GuestLocation;
 use pitlane_model::proof::{DrainedProof, EmptyObservation};
 use pitlane_model::rates::DrainTimes;
 use pitlane_model::time::age_at;
@@ -84,6 +85,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
 
     record_guest_homes(context)?;
     track_migrations(context)?;
+    stop_drain_timer_if_all_have_left(context)?;
     record_ties_of_containers(context);
     if let Phase::Draining { clearance, .. } = &context.case.phase {
         context.case.is_unread_drbd_accepted = clearance.plan().warnings.iter().any(is_unread_drbd_warning);
@@ -122,7 +124,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     let node = context.case.node.clone();
     context.record_event(DrainEvent::NodeEmpty { node: node.clone(), has_task_evidence: proof.has_task_evidence() });
     if let Some(timer) = context.case.drain_timer.as_mut() {
-        timer.until = Some(proof.empty_since());
+        timer.until = timer.until.into_iter().chain([proof.empty_since()]).min();
         timer.total_secs = Some(age_at(context.view.now, context.case.phase.since()).as_secs());
         let took = *timer;
         // Journal the drain's duration only if it had a forecast. A plan without guests to move has none.
@@ -192,6 +194,18 @@ fn start_drain_timer(context: &mut CaseContext) {
         let planned = clearance.plan().forecast;
         context.case.drain_timer = Some(DrainTimes::starting_at(context.view.now, planned));
     }
+}
+
+/// A guest that hangs on its target delays the hand-over, which is no time of moving.
+fn stop_drain_timer_if_all_have_left(context: &mut CaseContext) -> Result<(), Wait> {
+    let case = &mut context.case;
+    let runs_on_node =
+        context.view.cluster()?.guests_on(&case.node).any(|(_, guest)| guest.power != PowerState::Stopped);
+    let is_leaving = case.owed.guests.values().any(|debt| matches!(debt.at, GuestLocation::Leaving { .. }));
+    if let Some(timer) = &mut case.drain_timer {
+        timer.until = if runs_on_node || is_leaving { None } else { timer.until.or(Some(context.view.now)) };
+    }
+    Ok(())
 }
 
 /// Hands disks over without moving guests: sets noout, and asks Ceph once more whether their OSDs may stop.

@@ -13,7 +13,7 @@ use pitlane_model::recovery::{
     AutomaticRecoveryStage, DataState, FailedAttempt, GuestRestore, JobFailure, JobPurpose, JobRun, Outage,
     RestoreMethod, RestoreResult, RestoreStep,
 };
-use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::Wait;
 
@@ -182,9 +182,11 @@ pub(crate) fn approval_instructions(
         };
         let second = offer.first_approver.as_ref().map(|by| format!(" {by} has approved; a second person has to."));
         let consequences = std::iter::once(&offer.data_loss).chain(&offer.warnings);
+        let ran =
+            outage.guests_that_ran().filter(|restore| offer.guests.contains(&restore.recovery_info.guest)).count();
         let text = message!(
-            "pitlane can bring {} back. {}{begins}{} To approve:",
-            format_count(offer.guests.len(), "guest"),
+            "pitlane can {}. {}{begins}{} To approve:",
+            Outage::describe_recovery_of(ran, offer.guests.len() - ran),
             consequences.join_messages(" "),
             second.unwrap_or_default()
         );

@@ -1,12 +1,15 @@
 //! Moves recovered guests back to their original node, one at a time, on an operator's order. The script
 //! `pitlane-restore` migrates the guests that it has recovered, and Proxmox's API all others.
 
+use crate::view::whole_seconds;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observation::ReadPlan;
+use pitlane_model::observed::GuestKind;
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::recovery::{FailbackEvent, FailbackMigration, FailbackRequests, Outage, RecoveryRequest};
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::time::age_at;
 use pitlane_model::wait::{AccessWait, GuestWait, ReadingSource, Wait};
 
 use super::api_migration::{advance_api_migration, store_request_error};
@@ -149,7 +152,11 @@ fn finish_migration(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
-    outage.failback.current = None;
+    let of_container = outage.failback.current.take().filter(|migration| migration.job.kind == GuestKind::Lxc);
+    let restarted_at =
+        of_container.filter(|_| is_running_at_home(guest, outage, cluster)).and_then(|one| one.planned_at);
+    let restart = restarted_at.map(|since| whole_seconds(age_at(facts.view.now, since)));
+
     let failure = match end {
         MigrationEnd::Arrived => None,
         MigrationEnd::Failed(cause) => Some(cause),
@@ -163,7 +170,7 @@ fn finish_migration(
         Some(cause) if !is_running_at_home(guest, outage, cluster) => {
             record_failure(outage, guest, &cause, facts, decision)
         }
-        _ => record_arrival(outage, guest, facts, decision),
+        _ => record_arrival(outage, guest, restart, facts, decision),
     }
 }
 

@@ -7,14 +7,21 @@ use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{FailbackEvent, Outage};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::time::Period;
 
 use crate::features::notices::notice_text;
 use crate::features::recovery::notices::add_recovery_notice;
 use crate::features::recovery::plan::RecoveryFacts;
 
-pub(super) fn record_arrival(outage: &mut Outage, guest: GuestId, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+pub(super) fn record_arrival(
+    outage: &mut Outage,
+    guest: GuestId,
+    restart: Option<Period>,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
     outage.failback.moved_back.insert(guest);
-    record_event(outage, FailbackEvent::Moved { guest, name: guest_name(guest, outage) }, facts, decision);
+    record_event(outage, FailbackEvent::Moved { guest, name: guest_name(guest, outage), restart }, facts, decision);
 }
 
 pub(super) fn record_failure(

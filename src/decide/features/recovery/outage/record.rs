@@ -86,7 +86,7 @@ pub(super) fn journal_guests_moved_back(
         let is_new = outage.failback.moved_back.insert(guest);
         let is_own_migration = outage.failback.current.as_ref().is_some_and(|migration| migration.job.guest == guest);
         if is_new && !is_own_migration {
-            let progress = FailbackEvent::Moved { guest, name: restore.recovery_info.name.clone() };
+            let progress = FailbackEvent::Moved { guest, name: restore.recovery_info.name.clone(), restart: None };
             let event = RecoveryEvent::Failback { node: outage.node.clone(), progress };
             decision.notes.push(JournalEntry { at: view.now, case: outage.case, what: event.into() });
         }

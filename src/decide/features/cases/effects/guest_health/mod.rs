@@ -101,6 +101,7 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
                 node: guest.node.clone(),
                 how: GuestProblem::Off,
                 is_reported: false,
+                hung_state: None,
             };
             context.case.owed.unhealthy.insert(id, unhealthy);
             continue;
@@ -110,6 +111,11 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
         let is_down = matches!(health, GuestHealth::Unhealthy(GuestProblem::Down));
         if is_down && failed_arrivals::has_arrival_failed(context, id, guest, &debt) {
             failed_arrivals::record_failed_arrival(context, id, &guest.node);
+        }
+
+        let hung_state = hung_guests::find_hung_state(context, id, guest).map(str::to_owned);
+        if let Some(unhealthy) = context.case.owed.unhealthy.get_mut(&id).filter(|_| is_down) {
+            unhealthy.hung_state.clone_from(&hung_state);
         }
 
         match (health, known) {
@@ -133,8 +139,13 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
                 }
             }
             (GuestHealth::Unhealthy(how), _) => {
-                let unhealthy =
-                    UnhealthyGuest { since: context.view.now, node: guest.node.clone(), how, is_reported: false };
+                let unhealthy = UnhealthyGuest {
+                    since: context.view.now,
+                    node: guest.node.clone(),
+                    how,
+                    is_reported: false,
+                    hung_state,
+                };
                 context.case.owed.unhealthy.insert(id, unhealthy);
                 // On its way or during the drain, the guest is reported as a failed arrival.
                 let has_settled_in = matches!(debt.at, GuestLocation::Away { .. })
@@ -166,7 +177,8 @@ fn accept_intended_stop(
     if !runs_in_the_end || !is_on_evacuation_target(context, guest, debt) {
         context.case.owed.unhealthy.remove(&id);
     } else if unhealthy.how != GuestProblem::Off {
-        let unhealthy = UnhealthyGuest { how: GuestProblem::Off, is_reported: false, ..unhealthy.clone() };
+        let unhealthy =
+            UnhealthyGuest { how: GuestProblem::Off, is_reported: false, hung_state: None, ..unhealthy.clone() };
         context.case.owed.unhealthy.insert(id, unhealthy);
     }
 }
