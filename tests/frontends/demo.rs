@@ -219,7 +219,9 @@ fn a_guest_hangs_and_a_repair_fails_before_the_case_closes() {
     demo.skip_until("the case closes", || demo.read_phase("2") == "closed");
     assert!(demo.run_command("report 2").contains("204 (web2): off for at least"));
     let report = demo.read_json("report 2");
-    assert!(report["waits"][0]["what"].as_str().is_some_and(|what| what.contains("hangs")), "{report}");
+    let mut waits = report["waits"].as_array().into_iter().flatten();
+    let hang = waits.find(|wait| wait["what"].as_str().is_some_and(|what| what.contains("hangs")));
+    assert!(hang.and_then(|wait| wait["took"].as_str()).is_some_and(|took| took.starts_with("1h")), "{report}");
     let moving = report["promises"][0]["took"].as_str().expect("the drain's duration");
     assert!(!moving.contains('h'), "the hang of an hour counts as moving: {moving}");
 }

@@ -17,7 +17,7 @@ pub(super) fn find_sheet_link(order: &WorkOrder) -> Option<&str> {
     order.body.lines().find_map(|line| line.strip_prefix(LINK_LABEL))
 }
 
-/// A ticket port that puts the job sheet's link into each new work order. Without a configured URL for the web pages it
+/// A ticket port that puts the job sheet's link into each new work order and each later message. Without a configured URL for the web pages it
 /// adds nothing.
 pub struct JobLinkTickets {
     pub tickets: Arc<dyn TicketPort>,
@@ -26,11 +26,23 @@ pub struct JobLinkTickets {
     pub archive: Arc<dyn ArchivePort>,
 }
 
+impl JobLinkTickets {
+    async fn find_link(&self, case: CaseId) -> Result<Option<String>, PortError> {
+        Ok(self.archive.find_case(case).await?.and_then(|stored| self.jobs.sheet_url(&stored)))
+    }
+
+    async fn append_link(&self, case: CaseId, text: &str) -> Result<String, PortError> {
+        let link = self.find_link(case).await?.map(|link| format!("\n\n{LINK_LABEL}{link}"));
+        Ok(text.to_owned() + &link.unwrap_or_default())
+    }
+}
+
 #[async_trait]
 impl TicketPort for JobLinkTickets {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
-        let link = self.archive.find_case(case).await?.and_then(|stored| self.jobs.sheet_url(&stored));
-        let Some(link) = link else { return self.tickets.open_work_order(key, case, order).await };
+        let Some(link) = self.find_link(case).await? else {
+            return self.tickets.open_work_order(key, case, order).await;
+        };
         // The first paragraph says which server is meant, and the next one refers to the sheet.
         let (server, precautions) = order.body.split_once("\n\n").unwrap_or((&order.body, ""));
         let body = format!("{server}\n\n{LINK_LABEL}{link}\n\n{precautions}");
@@ -38,11 +50,11 @@ impl TicketPort for JobLinkTickets {
     }
 
     async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
-        self.tickets.reopen_work_order(key, case, text).await
+        self.tickets.reopen_work_order(key, case, &self.append_link(case, text).await?).await
     }
 
     async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
-        self.tickets.add_comment(key, case, text).await
+        self.tickets.add_comment(key, case, &self.append_link(case, text).await?).await
     }
 
     async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {

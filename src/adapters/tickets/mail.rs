@@ -130,12 +130,20 @@ impl TicketPort for MailTickets {
         self.board.reopen_work_order(key, case, text).await?;
         let text =
             format!("{}\n\n{NO_REPLIES} When the work is done, report it as the first mail says.", text.trim_end());
-        self.send_follow_up(key, case, "the work is not done", &text).await
+        self.send_follow_up(key, case, "the work is not done; go back to the server", &text).await
     }
 
     async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         self.board.add_comment(key, case, text).await?;
-        self.send_follow_up(key, case, "update on the work", &format!("{}\n\n{NO_REPLIES}", text.trim_end())).await
+        // A locked phone shows only the subject, and the comment may be one that stops the work.
+        let first_sentence = text.lines().flat_map(|line| line.split(". ")).next().unwrap_or_default();
+        self.send_follow_up(
+            key,
+            case,
+            first_sentence.trim_end_matches('.'),
+            &format!("{}\n\n{NO_REPLIES}", text.trim_end()),
+        )
+        .await
     }
 
     async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {

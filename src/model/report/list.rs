@@ -87,7 +87,7 @@ pub struct CaseSummary {
     pub closed_at: Option<Time>,
     pub ending: String,
     pub took: Period,
-    /// The time from the case's first debt until its last debt was undone. It is zero if the case had no debts.
+    /// As in [`CaseReport`].
     pub held_for: Period,
     /// The number of promises with a known result. `kept` counts those that were kept.
     pub promised: usize,
@@ -112,7 +112,7 @@ pub struct CaseSummary {
 impl CaseSummary {
     /// It is shown wherever both durations appear.
     pub const DURATIONS_LEGEND: &str = "“Took” is the whole case, including confirming the alert and waiting for approval. “Out of \
-         service” is the part of it in which the node had failed, was drained, or had noout or a work order.";
+         service” is the part of it from the start of the drain, or from the node's failure.";
 
     pub fn from_report(report: &CaseReport) -> Self {
         let promises = |kept: bool| report.promises.iter().filter(move |promise| promise.kept == Some(kept));

@@ -65,7 +65,7 @@ pub struct CaseReport {
     pub ending: String,
     /// From the opening, or an earlier failure, until the closing, or until now.
     pub took: Period,
-    /// From a failure, or the first change that pitlane made, until the last was undone.
+    /// From a failure or the start of the drain until the closing. It is zero if the node stayed in service.
     pub held_for: Period,
     pub promises: Vec<PromisedDuration>,
     /// The checks and other waits that blocked the case, longest first.
@@ -188,11 +188,8 @@ impl CaseReport {
         let outage = recovery::outage_period(entries);
         let failed_at = outage.map(|outage| outage.since);
         let began = entries.first().map(|entry| entry.at).into_iter().chain(failed_at).min();
-        // A node is out during its drain even if the cluster has neither HA nor Ceph, so that nothing is held.
-        let drain =
-            entries.iter().find(|entry| matches!(entry.what, JournalEvent::Drain(DrainEvent::DrainBegins { .. })));
-        let held_since = held.iter().map(|held| held.since).chain(failed_at).chain(drain.map(|entry| entry.at)).min();
-        let held_until = held.iter().map(|held| held.until.unwrap_or(end)).chain(drain.map(|_| end)).max();
+        let left_service_at = entries.iter().find(|entry| has_left_service(&entry.what)).map(|entry| entry.at);
+        let left_service_at = left_service_at.into_iter().chain(failed_at).min();
         let touched = guest_impact::collect_guest_impacts(entries, &moved_guests, end);
         Self {
             case,
@@ -202,7 +199,7 @@ impl CaseReport {
             closed_at: closed.as_ref().map(|(at, _)| *at),
             ending: closed.map(|(_, ending)| ending).unwrap_or_default(),
             took: period_between(began.unwrap_or(end), end),
-            held_for: period_between(held_since.unwrap_or(end), held_until.unwrap_or(end)),
+            held_for: period_between(left_service_at.unwrap_or(end), end),
             promises,
             waits: waits::summarize_waits(entries, end),
             held,
@@ -220,6 +217,13 @@ impl CaseReport {
             cut: entries.len().saturating_sub(LINES_MAX),
         }
     }
+}
+
+fn has_left_service(event: &JournalEvent) -> bool {
+    matches!(
+        event,
+        JournalEvent::Drain(DrainEvent::DrainBegins { .. }) | JournalEvent::Case(CaseEvent::NodeDied { .. })
+    )
 }
 
 fn is_off_plan_event(event: &JournalEvent) -> bool {

@@ -3,6 +3,7 @@
 use super::tests::{build_report, journal_entry, test_time_at_second};
 use super::*;
 use crate::ids::GuestId;
+use crate::journal::HoldEvent;
 use crate::observed::GuestKind;
 use crate::rules::ProofCheck;
 use crate::wait::{GuestDownCause, GuestWait, ProofDelay, RepairWait};
@@ -85,4 +86,13 @@ fn a_failed_repair_is_blamed_on_the_check_that_failed() {
 
     let waits = build_report(&journal, 9_999).waits;
     assert!(waits[0].what.ends_with("the alert fires"), "{waits:?}");
+}
+
+#[test]
+fn only_a_drained_node_is_out_of_service() {
+    let order = journal_entry(60, HoldEvent::NooutAsked { host: "pve2".into() });
+    let drain = journal_entry(10, DrainEvent::DrainBegins { node: "pve2".into() });
+
+    assert_eq!(build_report(&[order], 100).held_for, Period::secs(0));
+    assert_eq!(build_report(&[drain], 100).held_for, Period::secs(90));
 }

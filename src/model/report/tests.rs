@@ -209,7 +209,7 @@ fn a_promised_time_is_compared_with_the_end() {
 fn a_period_has_each_case_and_each_interrupted_guest() {
     let closed = CaseSummary::from_report(&build_report(&simple_case_journal(), 9_999));
     let open = CaseSummary::from_report(&build_report(&simple_case_journal()[..9], 9_999));
-    assert_eq!((closed.held_for, open.held_for), (Period::secs(330), Period::secs(9_889)));
+    assert_eq!((closed.held_for, open.held_for), (Period::secs(360), Period::secs(9_899)));
     assert_eq!((closed.promised, closed.kept, open.promised), (1, 0, 0));
 
     let mut all = CaseReportList::new(test_time_at_second(0), test_time_at_second(9_999));
@@ -221,8 +221,8 @@ fn a_period_has_each_case_and_each_interrupted_guest() {
         "- durations as expected: 0 of 1",
         "- guests moved: 2, of these with a restart: 2",
         "Guests had 2 interruptions of 1m in all, and the longest lasted 30s. The period had no outages.",
-        "| 2026-03-01T10:07:40Z | pve2 | 1 | fan | the node is back in service | 7m40s | 5m30s | 1 |",
-        "| 2026-03-01T10:00:00Z | pve3 | 2 | fan | still open | 2h46m39s | 2h44m49s | 1 |",
+        "| 2026-03-01T10:07:40Z | pve2 | 1 | fan | the node is back in service | 7m40s | 6m | 1 |",
+        "| 2026-03-01T10:00:00Z | pve3 | 2 | fan | still open | 2h46m39s | 2h44m59s | 1 |",
         "| 2026-03-01T10:07:40Z | pve2 | 1 | 7 (c) | maintenance | 30 |",
         "- case 1 (pve2): verifying the repair: expected 1m, took 2m: NOT kept",
     ] {

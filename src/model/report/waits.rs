@@ -52,7 +52,6 @@ pub(super) fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSu
             }
         }
     }
-    all.retain(|waited| !waited.took.0.is_zero() || waited.would_have.is_some());
     all.sort_by_key(|waited| (std::cmp::Reverse(waited.took), waited.first));
     all.truncate(LINES_MAX);
     all

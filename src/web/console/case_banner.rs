@@ -47,7 +47,11 @@ impl CaseBanner<'_> {
     pub(super) fn render(&self) -> Html {
         let Self { base_path, caller, view, now, .. } = *self;
         let case = &view.case;
-        let Some(concern) = &view.concern else { return self.render_ending() };
+        // A guest may fail after its case has closed, and its page leads here.
+        let concerns = &self.snapshot.display.assessment.concerns;
+        let lasting =
+            concerns.iter().find(|concern| concern.case == Some(case.id) && concern.kind == ConcernKind::Overdue);
+        let Some(concern) = view.concern.as_ref().or(lasting) else { return self.render_ending() };
         let mark = mark_of_concern(concern);
         let situation = view.situation.as_ref();
         let right = if concern.step == NextStep::Approve { AccessRight::Approve } else { AccessRight::Operate };
@@ -85,7 +89,7 @@ impl CaseBanner<'_> {
                 html! {
                     (date)
                     @if let Some(forecast) = forecast { "It takes about " (formatting::format_rough_duration(forecast.secs)) "; then the work on it can begin. " }
-                    "Asked at " (formatting::render_time_and_age(now, case.phase.since())) ". " @if needs_second { (self.render_wait()) }
+                    "Waiting since " (formatting::render_time_and_age(now, case.phase.since())) ". " @if needs_second { (self.render_wait()) }
                 }
             }
             (NextStep::ConfirmHandsOff, _) if let Some(off) = case.pending_cancellation() => html! {
@@ -135,7 +139,7 @@ impl CaseBanner<'_> {
                 (Phase::HandedOver { claim: None, .. }, _) => "When the work is reported as done, pitlane verifies the repair and returns the node to service. ",
                 _ => "",
             }
-            @if let Some(empty) = self.view.time_box.and_then(|time_box| time_box.empty) { (case.node) " is empty at about " (formatting::render_time(self.now, empty)) ". " }
+            @if let Some(empty) = self.view.time_box.and_then(|time_box| time_box.empty).filter(|_| case.in_place.is_none()) { (case.node) " is empty at about " (formatting::render_time(self.now, empty)) ". " }
         }
     }
 

@@ -170,6 +170,8 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
     };
     let cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
     let is_wrong_machine = work_in_progress && !cancelled && sheet.right_machine == Some(false);
+    // A part that is swapped while the node runs ends the work by itself, before the technician has written anything down.
+    let is_seen_as_repaired = case.is_changing_part_without_flags() && matches!(case.phase, Phase::Proving { .. });
     let is_held = conversation.is_work_held();
     let quotes = conversation.render_board_quotes();
     let board = if is_wrong_machine {
@@ -199,7 +201,7 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
             (sheet.render_machine_card())
             (sheet.render_work_reason_card())
             (crate::recovery::vendor::render_vendor_deadlines(web_state, case.id))
-            @if work_in_progress && !cancelled { (sheet.render_checklist_form(&checklist_steps(web_state, case_view))) }
+            @if (work_in_progress && !cancelled) || is_seen_as_repaired { (sheet.render_checklist_form(&checklist_steps(web_state, case_view))) }
             @else if !work_in_progress && !is_held { (sheet.render_nothing_to_do_card()) }
         },
     };
@@ -282,7 +284,7 @@ impl JobSheet<'_> {
     fn render_checklist_form(&self, steps: &[String]) -> Html {
         let is_held = self.seen.case.conversation.hold().is_some();
         let locked = locked_step(&self.seen.case, steps);
-        let may_finish = !is_held && !self.lacks_serial;
+        let may_finish = self.work_in_progress && !is_held && !self.lacks_serial;
         let fields = html! {
             fieldset { legend.hide { "Steps" } @for (n, step) in steps.iter().enumerate() {
                 label.pick {
@@ -293,7 +295,7 @@ impl JobSheet<'_> {
                 }
             } }
             label { "What did you do? " small.dim { "New part? Write both numbers." } textarea name="text" rows="3" maxlength="2000" {} }
-            button.btn.wide formaction={ (self.address) "/save" } { "Save, I am not done yet" }
+            button.btn.wide formaction={ (self.address) "/save" } { "Save" @if self.work_in_progress { ", I am not done yet" } }
             @if may_finish { button.btn.main.wide { "The work is done" } }
         };
         html! {

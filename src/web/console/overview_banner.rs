@@ -203,7 +203,7 @@ impl OverviewFacts<'_> {
             p {
                 (words::to_sentence(&words::describe_case_reason(case), 200)) ". " (case_banner::approval_question(case, plan)) " "
                 (planned_work::render_date_and_letters(case, self.snapshot.count_letters_on_approval(case)))
-                "Asked at " (formatting::render_time_and_age(self.now, case.phase.since())) "."
+                "Waiting since " (formatting::render_time_and_age(self.now, case.phase.since())) "."
             }
             (roles::render_who_must_act(self.caller, AccessRight::Approve))
         };

@@ -196,7 +196,7 @@ pub(crate) fn render_warning_list<'a>(
             (one(&verb(names, "restart", "restarts"), &format!("Containers cannot move while they run: off for about {off_for} now, and once more when they move back.")))
         }
         @if !off.is_empty() {
-            (one(&verb(&off, "are off until the node is back", "is off until the node is back"), "It cannot move. Its owner should know."))
+            (one(&verb(&off, "are off until the node is back", "is off until the node is back"), "Its owner should know."))
         }
         @for wait in others { @match wait {
             Wait::Ceph(CephWait::NoSpareCopy { .. }) => {

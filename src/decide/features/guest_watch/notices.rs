@@ -10,6 +10,7 @@ use pitlane_model::notice::NoticeId;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::state::TurnDecision;
+use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::format_guest_ids;
 
 use super::findings::Finding;
@@ -151,10 +152,20 @@ fn write_notice(watch: &GuestWatch, group: &FindingGroup, title: String) -> Noti
                 watch.case
             ),
         ),
-        Finding::Trouble(GuestTrouble::Hung(_)) => page(
-            "does not reset it, because that would discard its memory.",
-            format!("{find_cause}; then qm resume {id}, or qm stop {id} and qm start {id}, as root on {node}"),
-        ),
+        Finding::Trouble(GuestTrouble::Hung(state)) => {
+            let find_cause = if state == "io-error" { format!("check its storages on {node}") } else { find_cause };
+            let todo =
+                format!("{find_cause}; then qm resume {id}, or qm stop {id} and qm start {id}, as root on {node}");
+            let text = page("does not reset it, because that would discard its memory.", todo);
+            if group.guests.len() > 1 {
+                return text;
+            }
+            let title = format!(
+                "guest {id} ({}) hangs on {node}; resume or restart it",
+                sanitize_name(&watch.guests[&first].name)
+            );
+            NoticeText { title, ..text }
+        }
         Finding::Trouble(GuestTrouble::Off) => page(
             "leaves it off, because its owner may have shut it down from inside.",
             format!("{find_cause}. If it should run: {start}, as root on {node}"),

@@ -55,9 +55,11 @@ pub(crate) fn add_outage_notice(
 
     let (urgency, subject, does, todo) = match event {
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if outage.response.is_closed() => return,
-        // The notice that the outage is over follows within a minute.
+        // The notice that the outage is over follows as soon as the guests have had their time to start.
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. })
-            if !at_work && outage.guests_settled_at.is_none() && outage.is_back_with_guests_running() =>
+            if !at_work
+                && outage.guests_settled_at.is_none()
+                && (!outage.response.was_begun() || outage.is_back_with_guests_running()) =>
         {
             return;
         }

@@ -205,7 +205,7 @@ fn describe_power_state(context: &CaseContext) -> &'static str {
             Some(OnOff::Off) => "its BMC says that it is off",
             None => "its BMC does not say whether it is on",
         },
-        None | Some(Seen::Unknown { why: PortError::NotConfigured(_) }) => "no BMC is configured",
+        None | Some(Seen::Unknown { why: PortError::NotConfigured(_) }) => "pitlane has no address of its BMC",
         Some(_) => "its BMC does not answer",
     }
 }

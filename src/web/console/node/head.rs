@@ -1,6 +1,7 @@
 //! The top of a node's page: its name, state and place, and a row of figures.
 
 use maud::{Html, html};
+use pitlane_model::api::patches::PatchStatus;
 use pitlane_model::api::views::NodeLoad;
 use pitlane_model::node_state::NodeCondition;
 use pitlane_model::recovery::RecoverabilityCard;
@@ -53,8 +54,11 @@ impl NodePage<'_> {
         let load = self.current_load();
         let osds = self.summary.as_ref().and_then(|summary| summary.osds);
         let patches = build_patch_report(self.web_state);
-        let software =
-            patches.nodes.iter().find(|view| &view.node == self.node).and_then(|view| view.current_software());
+        let software = patches
+            .nodes
+            .iter()
+            .find(|view| &view.node == self.node && view.status != PatchStatus::Unknown)
+            .and_then(|view| view.current_software());
         html! { section.card.figures { dl.nums {
             div {
                 @if let Some(failure) = &self.situation.failure { dt { "guests down" } dd.big { (failure.guests_down) } }

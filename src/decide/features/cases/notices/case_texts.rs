@@ -166,8 +166,10 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         // Whoever has cancelled is awake, and is asked for "hands off" at once.
         JournalEvent::Repair(RepairEvent::Cancelled { by, .. } | RepairEvent::CalledOffHalfway { by, .. }) => {
             let does = "undoes nothing and keeps guests away until nobody works on the server.";
-            let todo = format!("unless {by} has said that too: pitlane cancel {id} --hands-off");
-            notice_text(Tell, "cancelled", format!("{node}: the work is aborted by {by}"), does, todo)
+            let todo = format!(
+                "pitlane show {id} tells whether somebody still has to confirm that nobody works on the server"
+            );
+            notice_text(Tell, "cancelled", format!("{node}: {by} has cancelled the work"), does, todo)
         }
         JournalEvent::Case(CaseEvent::Closed { ending, stay, .. }) => notice_text(
             Tell,

@@ -2,6 +2,7 @@
 
 use pitlane_model::case::Case;
 use pitlane_model::conversation::ConversationEntry;
+use pitlane_model::conversation::ProblemKind;
 use pitlane_model::need::NoticeKind::{Page, Tell};
 use pitlane_model::need::PageCause;
 use pitlane_model::text::words::format_count;
@@ -20,7 +21,10 @@ pub(super) fn conversation_notice(entry: &ConversationEntry, case: &Case) -> Opt
 
     let (title, does) = match report {
         Some(problem) => (
-            format!("{node}: the technician reports {problem}: {text}"),
+            match problem {
+                ProblemKind::CannotFinish => format!("{node}: the technician cannot finish: {text}"),
+                _ => format!("{node}: the technician reports {problem}: {text}"),
+            },
             "undoes nothing and moves no guest back until an operator lets the work go on.",
         ),
         None if case.conversation.hold().is_some() => {

@@ -26,7 +26,13 @@ pub(super) fn notice_for_guest(event: &JournalEvent, context: &CaseContext) -> O
         }
         JournalEvent::Drain(DrainEvent::RunsAgain { guest, .. }) if was_paged_as_down(*guest, context) => {
             let title = format!("{}: guest {guest} runs again", context.case.node);
-            Some(notice_text(Tell, &format!("recovered-{guest}"), title, "goes on.", "nothing".to_owned()))
+            let (does, todo) = match &context.case.wait {
+                Some(wait @ Wait::Guest(GuestWait::ArrivalFailed { .. })) => {
+                    ("still sends no further guest to its node.", wait.remedy_for_case(context.case.id).into())
+                }
+                _ => ("goes on.", "nothing".to_owned()),
+            };
+            Some(notice_text(Tell, &format!("recovered-{guest}"), title, does, todo))
         }
         JournalEvent::Return(ReturnEvent::StoppedByOwner { guest, node, has_no_task: true, .. }) => {
             let title = format!("{}: guest {guest} is off on {node}, and stays off", context.case.node);
@@ -126,34 +132,23 @@ fn page_for_unhealthy_guest(wait: &Wait, context: &CaseContext) -> Option<Notice
     };
 
     Some(match wait {
+        Wait::Guest(
+            GuestWait::GuestDown { guest, why: GuestDownCause::Hung(_), .. } | GuestWait::ArrivalFailed { guest, .. },
+        ) if let Some(hung) = page_for_hung_guest(*guest, context) => hung,
         Wait::Guest(GuestWait::GuestFrozen { guest, .. }) => {
             let does = "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane resumes it and \
                         continues.";
             page(PageCause::GuestDown, subject_for_frozen_guest(*guest), does)
         }
-        Wait::Guest(GuestWait::GuestDown { guest, node, why, .. }) => {
+        Wait::Guest(GuestWait::GuestDown { guest, why, .. }) => {
             let is_managed_by_ha = case.owed.guests.get(guest).is_some_and(|debt| debt.ha);
             let does = match why {
                 GuestDownCause::Locked { .. } => "starts it when it is unlocked.",
-                GuestDownCause::Hung(_) => "does not reset it, because that would discard its memory.",
                 _ if is_managed_by_ha => "leaves its start to HA, and tells you when it runs.",
-                GuestDownCause::StartFailed(_) | GuestDownCause::NotStarted => {
-                    "tries a few times to start it, and tells you when it runs."
-                }
+                _ => "tries a few times to start it, and tells you when it runs.",
             };
             let text = page(PageCause::GuestDown, subject_for_down_guest(*guest), does);
-            let text = with_last_move(text, *guest, why, context);
-            match (why, case.owed.guests.get(guest)) {
-                (GuestDownCause::Hung(_), Some(debt)) => NoticeText {
-                    title: format!(
-                        "guest {guest} ({}) hangs on {node}; resume or restart it",
-                        sanitize_name(&debt.name)
-                    ),
-                    facts: [vec![format_line("Why", &why.to_string())], text.facts].concat(),
-                    ..text
-                },
-                _ => text,
-            }
+            with_last_move(text, *guest, why, context)
         }
         Wait::Guest(GuestWait::ArrivalFailed { guest, .. }) => {
             let does = "tries to start that guest if it is off; it may stay down. Guests that were to follow it stay where \
@@ -162,6 +157,38 @@ fn page_for_unhealthy_guest(wait: &Wait, context: &CaseContext) -> Option<Notice
         }
         _ => return None,
     })
+}
+
+/// A failed arrival and the hang itself have this one page, which is sent once. `None` unless the guest hangs.
+fn page_for_hung_guest(id: GuestId, context: &CaseContext) -> Option<NoticeText> {
+    let case = &context.case;
+    let unhealthy = case.owed.unhealthy.get(&id)?;
+    let debt = case.owed.guests.get(&id)?;
+    let why = GuestDownCause::Hung(unhealthy.hung_state.clone()?);
+    let wait =
+        Wait::from(GuestWait::GuestDown { guest: id, kind: debt.kind, node: unhealthy.node.clone(), why: why.clone() });
+
+    let title = format!("guest {id} ({}) hangs on {}; resume or restart it", sanitize_name(&debt.name), unhealthy.node);
+    let mut todo = String::from(wait.remedy_for_case(case.id));
+    if case.owed.unanswered_failed_arrivals().any(|(guest, _)| guest == id) {
+        todo += &format!(". No further guest goes there before pitlane retry {}", case.id);
+    }
+    let does = "does not reset it, because that would discard its memory.";
+
+    let text = notice_text(Page(PageCause::GuestDown), &subject_for_down_guest(id), title, does, todo);
+    let text = with_last_move(text, id, &why, context);
+    Some(NoticeText { facts: [vec![format_line("Why", &why.to_string())], text.facts].concat(), ..text })
+}
+
+/// The page for the guest's failed arrival has said already that it hangs.
+pub(super) fn repeats_page_for_hung_guest(event: &JournalEvent, context: &CaseContext) -> bool {
+    let JournalEvent::Drain(DrainEvent::GuestUnhealthy {
+        wait: Wait::Guest(GuestWait::GuestDown { guest, why: GuestDownCause::Hung(_), .. }),
+    }) = event
+    else {
+        return false;
+    };
+    context.case.owed.failed_arrivals.contains_key(guest) && is_issued(&subject_for_down_guest(*guest), context)
 }
 
 /// A guest that fails soon after its move may have failed because of it.

@@ -70,7 +70,8 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
             raise_need(&draft, context.view, decision);
             draft.text.kind = Tell;
         }
-        may_repeat.push(wait.is_none_or(|wait| repetition::may_repeat_notice(wait, &draft.text, context)));
+        let is_news = wait.is_none_or(|wait| repetition::may_repeat_notice(wait, &draft.text, context));
+        may_repeat.push(is_news && !guest_texts::repeats_page_for_hung_guest(&entry.what, context));
         drafts.push(draft);
     }
     gathering::gather_drafts_of_one_cause(&mut drafts, context);

@@ -31,7 +31,7 @@ pub(super) fn find_refusal_after_late_answers<'c>(context: &'c CaseContext) -> O
     (matches!(wait, Wait::Check(_)) && !wait.needs_detailed_read() && !is_excused).then_some(wait)
 }
 
-/// For how long after a person's last decision the wait is no news to anybody. `None` if it is reported at once.
+/// For how long after a person's last decision, or the case's opening, the wait is no news to anybody. `None` if it is reported at once.
 pub(super) fn find_notice_delay(wait: &Wait, case: &Case) -> Option<Duration> {
     match wait {
         // Whoever has just asked for a drain usually approves its plan at once.
@@ -39,16 +39,18 @@ pub(super) fn find_notice_delay(wait: &Wait, case: &Case) -> Option<Duration> {
             let is_asked_for = matches!(case.origin, CaseOrigin::Person { .. }) && !case.belongs_to_round();
             (is_asked_for && !case.has_old_approval).then_some(APPROVAL_REQUEST_DELAY)
         }
-        Wait::Check(CheckWait::Verdict { reasons, .. }) if case.last_decision.is_some() => {
-            let is_backup = |reason: &Wait| match reason {
-                Wait::Guest(GuestWait::BackupRunning { .. }) => true,
-                Wait::Guest(GuestWait::GuestLocked { lock, has_no_task, .. }) => lock == "backup" && !has_no_task,
-                _ => false,
-            };
-            (!reasons.is_empty() && reasons.iter().all(is_backup)).then_some(BACKUP_WAIT_DELAY)
-        }
+        _ if is_waiting_for_backup(wait) => Some(BACKUP_WAIT_DELAY),
         _ => None,
     }
+}
+
+pub(super) fn is_waiting_for_backup(wait: &Wait) -> bool {
+    let is_backup = |reason: &Wait| match reason {
+        Wait::Guest(GuestWait::BackupRunning { .. }) => true,
+        Wait::Guest(GuestWait::GuestLocked { lock, has_no_task, .. }) => lock == "backup" && !has_no_task,
+        _ => false,
+    };
+    matches!(wait, Wait::Check(CheckWait::Verdict { reasons, .. }) if !reasons.is_empty() && reasons.iter().all(is_backup))
 }
 
 /// The case's wait, if its notice was delayed and its time has come.

@@ -2,6 +2,7 @@
 
 use pitlane_model::case::Case;
 use pitlane_model::case::rounds::NodeWork;
+use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::{CaseEvent, JournalEvent, RepairEvent, WorkEvent};
 use pitlane_model::need::NoticeKind::{Page, Tell};
@@ -31,6 +32,7 @@ pub(super) fn notice_for_round_case(
         return Some(text);
     }
 
+    let is_back = !matches!(case.phase, Phase::Closed { ending: CaseEnding::Retired { .. }, .. });
     let wait = match event {
         // The failed update is reported in the next poll, with the last lines of the installation.
         JournalEvent::Repair(RepairEvent::ProofBroken { .. }) if is_in_place => return None,
@@ -39,6 +41,14 @@ pub(super) fn notice_for_round_case(
             if *stay == case.guest_choices.left_containers().count() && !has_sent_notice(context) =>
         {
             return None;
+        }
+        JournalEvent::Case(CaseEvent::Closed { .. }) if is_back && is_round_halted(&work.round, context) => {
+            let round = &work.round;
+            return default_notice.map(|text| NoticeText {
+                title: format!("{node} is back, but the rolling update is halted"),
+                todo: format!("read why with pitlane update show {round}; then pitlane resume {round}, or cancel it"),
+                ..text
+            });
         }
         JournalEvent::Repair(RepairEvent::TimeBoxOverrun { .. } | RepairEvent::LastSafeAbort { .. }) => {
             return default_notice.map(|text| NoticeText {
@@ -142,6 +152,10 @@ fn page_for_stuck_update(wait: &Wait, case: &Case, work: &NodeWork, does: &str, 
     // The round's page has the helper's output, and the buttons that approve, repeat and skip.
     notice_text(Page(PageCause::WorkStuck), wait.name(), title, &format!("{does}{output}"), todo)
         .linking_to(ConsolePage::Round(round.clone()))
+}
+
+fn is_round_halted(name: &str, context: &CaseContext) -> bool {
+    context.view.state.unfinished_rounds().any(|round| round.name() == name && round.status.is_halted())
 }
 
 fn has_sent_notice(context: &CaseContext) -> bool {

@@ -1,5 +1,6 @@
 //! Which waits of a case become notices, how urgent they are, and what advice they give.
 
+use super::repetition::is_waiting_for_backup;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::in_place_kind::InPlaceKind;
 use pitlane_model::need::NoticeKind::{Page, Tell};
@@ -209,6 +210,11 @@ fn tell_of_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
         Wait::Check(CheckWait::NotInPlaceNow { .. }) => {
             let title = format!("{node}: {} fails, and cannot be replaced in place now", case.name_part_in_place()?);
             tell_of_refusal("may-not-leave", title)
+        }
+        _ if is_waiting_for_backup(wait) => {
+            let text =
+                tell_of_refusal("may-not-leave", format!("{}; the drain waits for a backup", summarize_cause(case)));
+            NoticeText { todo: format!("nothing, unless the backup hangs{}", describe_other_way(case)), ..text }
         }
         Wait::Check(CheckWait::Verdict { .. }) | Wait::Budget(BudgetWait::TimeBoxTooShort { .. }) => {
             let title = if case.faults.is_empty() {

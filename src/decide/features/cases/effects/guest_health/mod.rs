@@ -32,7 +32,7 @@ use crate::features::case_context::CaseContext;
 use crate::rules::guest_stops::StopCause;
 use crate::view::{LastReading, Reading};
 
-/// How long a guest may be frozen before it is reported. A successful migration freezes it for two seconds at the end.
+/// How long a guest may be frozen or hang before it is reported. A successful migration freezes it for two seconds at the end.
 const REPORT_FROZEN_AFTER: Duration = Duration::from_secs(4);
 /// How long a guest may be down before it is reported. Longer than a start takes, also a restart by HA.
 const REPORT_DOWN_AFTER: Duration = Duration::from_secs(60);
@@ -133,7 +133,8 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
                 }
             }
             (GuestHealth::Unhealthy(how), Some(unhealthy)) if unhealthy.how == how && unhealthy.node == guest.node => {
-                let report_after = if how == GuestProblem::Frozen { REPORT_FROZEN_AFTER } else { REPORT_DOWN_AFTER };
+                let stands_still = how == GuestProblem::Frozen || hung_state.is_some();
+                let report_after = if stands_still { REPORT_FROZEN_AFTER } else { REPORT_DOWN_AFTER };
                 if !unhealthy.is_reported && age_at(context.view.now, unhealthy.since) >= report_after {
                     report_unhealthy_guest(context, id, guest, how);
                 }
