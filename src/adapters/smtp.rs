@@ -30,8 +30,8 @@ use pitlane_model::settings::mail::{MailLogin, MailTls};
 use pitlane_model::time::Time;
 use pitlane_net::format_error_chain;
 use pitlane_net::tls::TlsTrust;
-pub use probe::{probe_mail_server, test_mail_settings};
-use refusal::is_address_refused;
+pub use probe::{fetch_relay_pin_state, probe_mail_server, test_mail_settings};
+use refusal::{describe_refused_login, is_address_refused};
 use sha2::{Digest, Sha256};
 
 use crate::text::{sanitize_line, sanitize_multiline};
@@ -431,10 +431,11 @@ fn command_error(error: &TransportError, stage: &'static str) -> SmtpError {
     }
 }
 
-/// Like `command_error`, but keeps only the status code: some servers echo the command, which here contains the
+/// Like `command_error`, but keeps only the status codes: some servers echo the command, which here contains the
 /// password.
 fn redacted_command_error(error: &TransportError, stage: &'static str) -> SmtpError {
-    let why = error.status().map(|code| code.to_string()).unwrap_or_default();
+    let why =
+        error.status().map(|code| describe_refused_login(&code.to_string(), &error.to_string())).unwrap_or_default();
     match command_error(error, stage) {
         SmtpError::Refused { .. } => SmtpError::Refused { doing: stage, why },
         SmtpError::TemporaryFailure { .. } => SmtpError::TemporaryFailure { doing: stage, why },

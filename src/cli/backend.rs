@@ -1,6 +1,7 @@
 //! The interface for commands that use adapters directly, without a running service. The root crate implements it, so
 //! that the command line depends on no adapter.
 
+use pitlane_config::ChannelSettings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -88,6 +89,9 @@ pub trait LocalBackend: Send + Sync {
 
     /// For `init`: tests a mail server that is not configured yet.
     async fn test_mail_settings(&self, mail: &MailSettings, test: MailTest) -> Result<(), MailTestFailure>;
+
+    /// For `init`: sends a test notice to a channel that is not configured yet.
+    async fn test_channel(&self, config: &ClusterConfig, channel: ChannelSettings) -> Result<(), PortError>;
 
     /// For `init`: whether the configuration's Prometheus and Alertmanagers answer, as far as it has them.
     async fn test_monitoring_servers(&self, config: &ClusterConfig) -> Result<(), PortError>;
@@ -187,6 +191,8 @@ pub struct Diagnosis {
     pub session_hint: Option<String>,
     /// The state of each pinned certificate, keyed by member name or configuration key.
     pub pins: BTreeMap<String, PinState>,
+    /// The same for the mail relays.
+    pub relay_pins: BTreeMap<String, PinState>,
     /// The names of firing alerts about members that Alertmanager does not route to pitlane. It is filled only if the
     /// configured receiver gets no alerts at all.
     pub unrouted_alerts: BTreeSet<String>,

@@ -16,7 +16,7 @@ use serde_json::json;
 use super::Printer;
 use super::args::DiscoverArgs;
 use super::exit::{CliError, CliExit};
-use super::init::{MonitorSetup, RepairSetup, SshAddress, backup_access};
+use super::init::{MonitorSetup, SshAddress, backup_access};
 use super::proxmox_section::ProxmoxSection;
 
 /// How to reach one node of a cluster that is not configured yet.
@@ -128,8 +128,6 @@ pub(crate) struct ExistingSetup {
     pub runs_on: DeclaredLocation,
     /// Set if the hardware monitor is wanted.
     pub monitor: Option<MonitorSetup>,
-    /// Set if automatic repairs are wanted.
-    pub repairs: Option<RepairSetup>,
 }
 
 /// Prints the configuration; with `--json`, also the discovered facts.
@@ -172,9 +170,7 @@ pub(crate) fn render_config_yaml(
     if let Some(name) = &existing.name {
         line(&format!("name: {:<23} # tickets are found by it, so keep it", json!(name).to_string()));
     }
-    let repairs = existing.repairs.as_ref();
-    let least = if existing.asks_before_moving { AutomationMode::Approve } else { AutomationMode::Observe };
-    let mode = repairs.and_then(RepairSetup::mode).unwrap_or(least).to_string();
+    let mode = if existing.asks_before_moving { AutomationMode::Approve } else { AutomationMode::Observe }.to_string();
     line(&format!(
         "mode: {mode:<23} # observe touches nothing, approve needs a yes, and act leaves that to each policy"
     ));
@@ -238,17 +234,11 @@ pub(crate) fn render_config_yaml(
         None => line("# monitor: {proxmox: true, bmc: true}"),
     }
     line("");
-    if !repairs.is_some_and(RepairSetup::has_prometheus) {
-        line("# Optional: confirm and verify the alerts of your exporters by their sensors.");
-        line("# prometheus: {url: \"http://127.0.0.1:9090\"}");
-        line("");
-    }
-    repairs.iter().flat_map(|repairs| repairs.render_config_lines()).for_each(|text| line(&text));
+    line("# Optional: confirm and verify the alerts of your exporters by their sensors.");
+    line("# prometheus: {url: \"http://127.0.0.1:9090\"}");
+    line("");
     line("http:");
-    match repairs.and_then(RepairSetup::render_listener_lines) {
-        Some(lines) => lines.iter().for_each(|text| line(&format!("  {text}"))),
-        None => line("  listen: 127.0.0.1:9690"),
-    }
+    line("  listen: 127.0.0.1:9690");
     line(if existing.tokens {
         "  tokens_file: tokens.yaml    # who may ask what"
     } else {

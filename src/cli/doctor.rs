@@ -3,6 +3,7 @@
 //! sends a notice to each channel.
 
 mod backups;
+mod certificates;
 pub(crate) mod drain_blockers;
 mod names;
 mod privileges;
@@ -205,6 +206,7 @@ async fn add_external_system_findings(
         proxmox_api: api_checks,
         session_hint,
         pins,
+        relay_pins,
         unrouted_alerts: unrouted,
         backups: backup_checks,
         customer_list,
@@ -293,6 +295,8 @@ async fn add_external_system_findings(
             format_list(unrouted.iter().take(5))
         ));
     }
+    missing.extend(certificates::describe_ending_relay_pins(&relay_pins, Time::now()));
+    missing.extend(certificates::describe_ending_own_certificate(config, Time::now()));
     for (server, pin) in pins {
         if pin.is_server_access_lost_or_expiring(Time::now()) { &mut *missing } else { &mut *expiring }
             .push(Message::from_stored(&pin.describe(&server)));

@@ -35,29 +35,35 @@ pub(crate) async fn confirm(warning: Message, question: &str, yes: bool, printer
     if yes { Ok(()) } else { Err(CliError::new(CliExit::Refused, "nothing was changed; in a script, add --yes")) }
 }
 
-/// Shows `preview` and the question, and returns whether the answer is yes.
+/// Shows `preview` and the question, and returns whether the answer is yes. Enter is no.
 pub(crate) async fn ask_yes_or_no(preview: impl Into<Message>, question: &str) -> bool {
-    ask(preview, &format!("{question} [y/N]")).await == Some(true)
+    ask(preview, &format!("{question} [y/N]"), Some(false)).await == Some(true)
 }
 
-/// For a question whose "no" is the risky answer, and so must be typed. Returns `None` for any other answer.
+/// For a question whose "no" is the risky answer, and so must be typed. Returns `None` for Enter.
 pub(crate) async fn ask_without_default(preview: impl Into<Message>, question: &str) -> Option<bool> {
-    ask(preview, &format!("{question} [y/n]")).await
+    ask(preview, &format!("{question} [y/n]"), None).await
 }
 
 /// Enter is yes. The end of the input is no, because nobody has agreed.
 pub(crate) async fn ask_with_default_yes(preview: impl Into<Message>, question: &str) -> bool {
-    show_prompt(preview, &format!("{question} [Y/n]"));
-    let answer = read_stdin_line_unless_ended().await;
-    answer.is_some_and(|answer| answer.trim().is_empty() || parse_yes_or_no(&answer) == Some(true))
+    ask(preview, &format!("{question} [Y/n]"), Some(true)).await == Some(true)
 }
 
-async fn ask(preview: impl Into<Message>, prompt: &str) -> Option<bool> {
+/// Asks until the answer is understood. Returns `None` at the end of the input.
+async fn ask(preview: impl Into<Message>, prompt: &str, on_enter: Option<bool>) -> Option<bool> {
     show_prompt(preview, prompt);
-    parse_yes_or_no(&read_stdin_line().await)
+    loop {
+        match read_stdin_line().await?.trim().to_ascii_lowercase().as_str() {
+            "" => return on_enter,
+            "y" | "yes" => return Some(true),
+            "n" | "no" => return Some(false),
+            _ => show_prompt("Please answer y or n.", prompt.trim_start_matches('\n')),
+        }
+    }
 }
 
-fn show_prompt(preview: impl Into<Message>, prompt: &str) {
+pub(crate) fn show_prompt(preview: impl Into<Message>, prompt: &str) {
     let preview = crate::screen::fit_to_terminal(preview.into().trim_end());
     let gap = if preview.is_empty() { "" } else { "\n" };
     let text = format!("{}{gap}{prompt} ", sanitize_for_terminal(&preview));
@@ -66,20 +72,8 @@ fn show_prompt(preview: impl Into<Message>, prompt: &str) {
     let _ = std::io::stderr().write_all(text.as_bytes());
 }
 
-fn parse_yes_or_no(answer: &str) -> Option<bool> {
-    match answer.trim().to_ascii_lowercase().as_str() {
-        "y" | "yes" => Some(true),
-        "n" | "no" => Some(false),
-        _ => None,
-    }
-}
-
-/// Returns an empty string at the end of the input.
-pub(crate) async fn read_stdin_line() -> String {
-    read_stdin_line_unless_ended().await.unwrap_or_default()
-}
-
-async fn read_stdin_line_unless_ended() -> Option<String> {
+/// Returns `None` at the end of the input.
+pub(crate) async fn read_stdin_line() -> Option<String> {
     wait_for_person(read_line_unbuffered).await.flatten()
 }
 
@@ -99,6 +93,5 @@ fn read_line_unbuffered() -> Option<String> {
         line.extend(byte);
     }
 
-    let text = String::from_utf8(line).ok().filter(|text| !text.is_empty())?;
-    Some(text.trim_end_matches(['\r', '\n']).to_owned())
+    (!line.is_empty()).then(|| String::from_utf8_lossy(&line).trim_end_matches(['\r', '\n']).to_owned())
 }

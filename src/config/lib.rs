@@ -114,7 +114,7 @@ pub use tables::LoadedTables;
 pub use tickets::{TicketKind, TicketSettings};
 pub use token_edits::{TokensText, format_token_entry};
 pub use tokens::{TokensFile, parse_tokens_file};
-pub use yaml_edits::{format_yaml_entry, with_yaml_list_item, with_yaml_value};
+pub use yaml_edits::{format_yaml_entry, with_yaml_change, with_yaml_value};
 
 #[cfg(test)]
 mod tests;

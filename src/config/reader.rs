@@ -291,7 +291,11 @@ impl<'s> SchemaChecker<'s, '_> {
         let value = match type_name {
             "integer" if *plain => text.parse::<i64>().ok().map(Value::from),
             "number" if *plain => text.parse::<f64>().ok().filter(|n| n.is_finite()).map(Value::from),
-            "boolean" if *plain => text.parse::<bool>().ok().map(Value::from),
+            "boolean" if *plain => match text.as_str() {
+                "true" | "True" | "TRUE" => Some(Value::Bool(true)),
+                "false" | "False" | "FALSE" => Some(Value::Bool(false)),
+                _ => None,
+            },
             "string" if !node.is_null() => Some(Value::String(text.clone())),
             _ => None,
         };

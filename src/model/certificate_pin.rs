@@ -23,9 +23,9 @@ pub enum PinState {
 
 impl PinState {
     /// Whether the certificate was replaced or may be renewed soon.
-    pub(crate) fn needs_attention(&self, now: Time) -> bool {
+    pub fn needs_attention(&self, now: Time) -> bool {
         match self {
-            Self::Matches { expires_at, .. } => *expires_at <= time_after(now, WARN_BEFORE),
+            Self::Matches { expires_at, .. } => is_too_short_for_pin(*expires_at, now),
             Self::Replaced { .. } => true,
         }
     }
@@ -51,6 +51,10 @@ impl PinState {
             ),
         }
     }
+}
+
+pub fn is_too_short_for_pin(expires_at: Time, now: Time) -> bool {
+    expires_at <= time_after(now, WARN_BEFORE)
 }
 
 /// Removes the label that `openssl x509 -fingerprint -sha256` prints before the digits.

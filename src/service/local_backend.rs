@@ -1,5 +1,6 @@
 //! Implements the commands that need no running service. They run in the process of the command-line client.
 
+use pitlane_config::ChannelSettings;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -121,6 +122,12 @@ impl LocalBackend for InProcessBackend {
     async fn test_mail_settings(&self, mail: &MailSettings, test: MailTest) -> Result<(), MailTestFailure> {
         let smtp = notify::build_smtp_config(mail, "smtp").map_err(|why| MailTestFailure::Server(why.to_string()))?;
         pitlane_adapters::smtp::test_mail_settings(smtp, test).await
+    }
+
+    async fn test_channel(&self, config: &ClusterConfig, channel: ChannelSettings) -> Result<(), PortError> {
+        let mut config = config.clone();
+        config.file.notify.channels = [("chat".into(), channel)].into();
+        notify::send_test_notices(&config).await.into_iter().try_for_each(|(_, sent)| sent)
     }
 
     async fn test_monitoring_servers(&self, config: &ClusterConfig) -> Result<(), PortError> {

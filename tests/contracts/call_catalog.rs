@@ -200,11 +200,12 @@ fn only_listed_files_run_programs() {
         "src/adapters/helper_calls/error.rs", // only reads a program's output
         "src/adapters/helper_calls/ssh.rs",
         "src/adapters/status_page/mod.rs",
-        "src/build.rs",                    // asks git for the commit; it is not part of the program
-        "src/cli/init/host.rs",            // creates the service's user on this host, after a yes
-        "src/cli/init/mod.rs",             // once during setup, with the operator's own login
-        "src/cli/init/repairs/network.rs", // asks for this host's name
-        "src/cli/init/service_start.rs",   // starts the service, after a yes
+        "src/build.rs",                       // asks git for the commit; it is not part of the program
+        "src/cli/init/host.rs",               // creates the service's user on this host, after a yes
+        "src/cli/init/member_script.rs",      // once during setup, with the operator's own login
+        "src/cli/init/repairs/local_exim.rs", // asks Exim how it would route an address
+        "src/cli/init/repairs/network.rs",    // asks for this host's name
+        "src/cli/init/service_start.rs",      // starts the service, after a yes
         "src/cli/init/ssh_keys.rs",
         "src/stories/postgres.rs", // starts the tests' database; it is not part of the program
     ];

@@ -112,11 +112,12 @@ fn without_consent_nothing_is_installed_or_watched() {
         let _cluster = serve_nodes([&[DEVICE], &[DEVICE, PACKAGE], &[DEVICE]]).await;
 
         for (options, typed, is_offered) in
-            [("", "y\nn\n", true), ("", "y\nlater\n", true), ("", "y\n\x04", true), ("--yes", "", false)]
+            [("", "y\nn\n", true), ("", "y\nj\n", true), ("", "y\n\x04", true), ("--yes", "", false)]
         {
             let shown = run_init(options, typed);
 
             assert_eq!(shown.contains(OFFER), is_offered, "{shown}");
+            assert_eq!(shown.contains(&format!("Please answer y or n. {OFFER}")), typed.contains('j'), "{shown}");
             assert!(!take_config().contains("\nmonitor:") && !shown.contains("watched"), "{typed:?}: {shown}");
             assert_eq!(read_apt_calls(), "");
         }

@@ -158,6 +158,7 @@ async fn at_a_terminal_init_asks_for_the_bmcs_and_hides_the_password() {
         ("User [pitlane]: ", ""),
         ("Password: ", &password),
         ("BMC of pve2: ", "end"),
+        ("automatic repairs: ", "none"),
     ];
     let shown = new.run_init_at_terminal(" --monitor", &answers).await;
     assert!(!shown.contains(&password), "{shown}");
@@ -168,7 +169,9 @@ async fn at_a_terminal_init_asks_for_the_bmcs_and_hides_the_password() {
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
 async fn with_two_times_yes_the_monitor_stays_off_and_doctor_warns() {
     let new = NewInstallation::prepare().await;
-    let shown = new.run_init_at_terminal("", &[("Go on? [y/N] ", "y"), ("or node name] ", "y")]).await;
+    let answers = [("Go on? [y/N] ", "y"), ("or node name] ", "y"), ("automatic repairs: ", "none")];
+    let shown = new.run_init_at_terminal("", &answers).await;
+    assert!(shown.contains("No node can be drained now"), "the questions do not depend on a verdict: {shown}");
     assert!(!new.read_config().contains("\nmonitor:"), "{shown}");
     let (_, output) = new.run_pitlane(&["doctor"]).await;
     assert!(output.contains("Not watched:\n  - the hardware is not watched"), "{output}");

@@ -13,27 +13,27 @@ use super::pages::blocks::read_doc_blocks;
 use super::pages::sandbox::{ON_SEPARATE_HOST, SandboxCluster, plug_in_bmc, run_in_sandbox, start_commands};
 use crate::terminal::{Terminal, Transcript};
 
-const CONFIG: &str = "/etc/pitlane/pitlane.yaml";
-const PASSWORD: &str = "correct horse";
+pub(super) const CONFIG: &str = "/etc/pitlane/pitlane.yaml";
+pub(super) const PASSWORD: &str = "correct horse";
 
-async fn serve_cluster_and_install() -> SandboxCluster {
+pub(super) async fn serve_cluster_and_install() -> SandboxCluster {
     let world = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").with_ceph(1).build();
     let cluster = SandboxCluster::serve(world, 1.0).await;
     run("src/packaging/install").await.assert_ends(0, &[]);
     cluster
 }
 
-async fn run(commands: &str) -> Transcript {
+pub(super) async fn run(commands: &str) -> Transcript {
     start_commands(ON_SEPARATE_HOST, commands).wait_for_end().await
 }
 
-fn start_init(options: &str) -> Terminal {
+pub(super) fn start_init(options: &str) -> Terminal {
     start_commands(ON_SEPARATE_HOST, &format!("exec pitlane init root@192.0.2.11 {options}"))
 }
 
 /// Starts a relay that needs STARTTLS and a login, and whose certificate the host trusts. Returns its port. It ends with
 /// the sandbox.
-fn start_relay() -> String {
+pub(super) fn start_relay() -> String {
     let mut lab = Command::new(ON_SEPARATE_HOST);
     lab.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lab/smtp-lab"));
     let output = lab.args(["up", "--dir", "/run/relay", "--tls", "starttls", "--password", PASSWORD]).output();
@@ -50,61 +50,85 @@ fn read_mails() -> Vec<String> {
     files.map(|file| fs::read_to_string(file.expect("an entry").path()).expect("a mail")).collect()
 }
 
+/// `typed` has the beginnings of questions with their answers, and Enter takes the others. Returns the questions too.
+pub(super) async fn run_init_with(typed: &[(&str, &str)]) -> (Transcript, Vec<String>) {
+    let mut asked = Vec::new();
+    let reply = |question: &str| {
+        assert!(asked.len() < 40, "it asks without end: {asked:#?}");
+        asked.push(question.to_owned());
+        typed.iter().find(|(beginning, _)| question.starts_with(beginning)).map_or("", |(_, answer)| answer).to_owned()
+    };
+    (start_init("").answer_until_end(reply).await, asked)
+}
+
+fn read_file(name: &str) -> String {
+    fs::read_to_string(format!("/etc/pitlane/{name}")).expect(name)
+}
+
 #[test]
 #[ignore = "needs root or other programs: tests/run end_to_end.services"]
-fn one_command_and_six_typed_answers_lead_to_a_passed_drill_in_mode_act() {
+fn ten_questions_lead_to_a_passed_drill_and_a_second_run_changes_their_answers() {
     run_in_sandbox(async {
         let _cluster = serve_cluster_and_install().await;
         let _bmc = plug_in_bmc();
         let relay = format!("127.0.0.1:{}", start_relay());
-        let target =
-            "sendmail: mail-to-root\n\tmailto-user root@pam\n\nsmtp: ours\n\tserver localhost\n\tusername pitlane\n";
-        fs::write("/etc/pve/notifications.cfg", target).expect("our own machine");
 
-        let typed = [
+        let (init, asked) = run_init_with(&[
             ("Go on?", "y"),
             ("Does this host run outside", "y"),
             ("Mail relay", &relay),
+            ("User name", "pitlane"),
             ("Password", PASSWORD),
             ("Listen on the network?", "y"),
-            ("Drain for a failed fan", "y"),
-        ];
-        let mut asked = Vec::new();
-        let reply = |question: &str| {
-            assert!(!asked.contains(&question.to_owned()), "{question} is asked again");
-            asked.push(question.to_owned());
-            typed
-                .iter()
-                .find(|(beginning, _)| question.starts_with(beginning))
-                .map_or("", |(_, answer)| answer)
-                .to_owned()
-        };
-        let init = start_init("").answer_until_end(reply).await;
+        ])
+        .await;
 
         let sheet = "\"done\" will come from the job sheet at https://192.0.2.5:9690";
-        init.assert_ends(0, &["sensor    passed", "of which browsers warn", "The drill has passed."]);
+        init.assert_ends(
+            0,
+            &["system user pitlane", "has taken a test mail", "sensor    passed", "The drill has passed."],
+        );
         assert!(init.shown.replace('\n', " ").split_whitespace().collect::<Vec<_>>().join(" ").contains(sheet));
         assert!(!init.shown.contains(PASSWORD));
+        assert_eq!(asked.len(), 10, "{asked:#?}");
         assert_page_shows_questions_in_order(&asked);
 
         let mails = read_mails();
         for subject in ["a test notification", "TEST: a drill for pve1"] {
             assert!(mails.iter().any(|mail| mail.contains(subject) && mail.contains("ops@example.org")), "{mails:?}");
         }
-        for secret in ["mail", "tls.key"] {
+        for secret in ["mail", "tls.key", "tls-authority.key"] {
             let mode = fs::metadata(format!("/etc/pitlane/secrets/{secret}")).expect(secret).permissions().mode();
             assert_eq!(mode & 0o777, 0o600, "{secret}");
         }
+        let with_authority = "curl --silent --show-error --fail --cacert /etc/pitlane/tls-authority.pem";
+        run(&format!("{with_authority} https://192.0.2.5:9690/livez")).await.assert_ends(0, &[]);
 
+        let first = read_file("pitlane.yaml").replace("\nnotify:", "\n# Ask Ann first.\nnotify:");
+        fs::write(CONFIG, &first).expect("our own machine");
+        let (upgrade, asked) = run_init_with(&[("Go on?", "y")]).await;
+        upgrade.assert_ends(0, &["already matches"]);
+        assert_eq!(asked.len(), 2, "{asked:#?}");
+
+        let (_, asked) = run_init_with(&[("Go on?", "y"), ("Change the settings", "y")]).await;
+        assert!(!asked.iter().any(|question| question.starts_with("Password")), "{asked:#?}");
+        assert_eq!(read_file("pitlane.yaml"), first, "Enter keeps each answer");
+
+        let (changed, _) = run_init_with(&[
+            ("Go on?", "y"),
+            ("Change the settings", "y"),
+            ("Sender's address", "watch@example.org"),
+            ("Who gets the tickets", "hands@example.org"),
+            ("Drain for a failed fan", "y"),
+        ])
+        .await;
+        changed.assert_ends(0, &["- mode: approve", "+ mode: act", "The drill has passed."]);
+        let config = read_file("pitlane.yaml");
+        assert!(config.contains("# Ask Ann first.") && config.matches("watch@example.org").count() == 2, "{config}");
+        assert!(read_mails().iter().any(|mail| mail.contains("TEST: a drill") && mail.contains("hands@example.org")));
         // The certificate is not for 127.0.0.1, where the command asks.
-        run("pitlane status; pitlane policy list").await.assert_ends(0, &["mode act"]);
-        assert!(fs::read_to_string("/etc/pitlane/policies/fan.yaml").expect("the policy").contains("mode: act"));
-
-        let again = start_init("").answer_until_end(|question| {
-            assert!(question.starts_with("Go on?"), "nothing is missing, but it asks: {question}");
-            "y".to_owned()
-        });
-        again.await.assert_ends(0, &["already matches"]);
+        run("pitlane status").await.assert_ends(0, &["mode act"]);
+        assert!(read_file("policies/fan.yaml").contains("mode: act"));
     });
 }
 
@@ -114,10 +138,61 @@ fn assert_page_shows_questions_in_order(asked: &[String]) {
     let dialogue = blocks.iter().find(|block| block.text.starts_with("Go on?")).expect("the page's dialogue");
     let to_words = |line: &str| line.split(['[', ':']).next().unwrap_or_default().trim().to_owned();
 
-    // The page's site has the package, and a relay without a login.
-    let asked =
-        asked.iter().map(|line| to_words(line)).filter(|words| !["Create them?", "Password"].contains(&&**words));
-    assert_eq!(dialogue.text.lines().map(to_words).collect::<Vec<_>>(), asked.collect::<Vec<_>>());
+    assert_eq!(
+        Vec::from_iter(dialogue.text.lines().map(to_words)),
+        Vec::from_iter(asked.iter().map(|line| to_words(line)))
+    );
+}
+
+/// Answers each request as Mattermost does, and appends it to `/run/chat`.
+const CHAT_SERVER: &str = r#"cat >/run/chat.py <<'END'
+import http.server, os
+class Chat(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        with open("/run/chat", "ab") as log: log.write(self.rfile.read(int(self.headers["Content-Length"])))
+        self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\nok")
+server = http.server.HTTPServer(("127.0.0.1", 8065), Chat)
+open("/run/chat", "w").close()
+server.serve_forever()
+END
+setsid -f python3 /run/chat.py </dev/null >/dev/null 2>&1
+until [ -e /run/chat ]; do sleep 0.1; done"#;
+
+#[test]
+#[ignore = "needs root or other programs: tests/run end_to_end.services"]
+fn a_chat_and_then_a_relay_fill_sections_that_are_empty() {
+    run_in_sandbox(async {
+        let _cluster = serve_cluster_and_install().await;
+        let relay = format!("127.0.0.1:{}", start_relay());
+        run(CHAT_SERVER).await.assert_ends(0, &[]);
+        run("pitlane init root@192.0.2.11 --runs-on outside --yes").await.assert_ends(0, &[]);
+        let skeleton = read_file("pitlane.yaml") + "notify:\n  page: []\n  tell: []\ntickets:\n#  kind: rt\n";
+        fs::write(CONFIG, skeleton).expect("our own machine");
+
+        for channel in ["http://127.0.0.1:8065/hooks/key", &relay] {
+            let (init, _) = run_init_with(&[
+                ("Go on?", "y"),
+                ("Set up automatic repairs?", "y"),
+                ("Change the settings", "y"),
+                ("Mail relay", channel),
+                ("User name", "pitlane"),
+                ("Password", PASSWORD),
+                ("Who gets the tickets", "hands@example.org"),
+                ("Start the service", "n"),
+            ])
+            .await;
+            init.assert_ends(0, &["has taken a test", "Your answers are in"]);
+        }
+
+        let config = read_file("pitlane.yaml");
+        for line in ["page: [chat, mail]", "tell: [chat, mail]", "hands@example.org", "#  kind: rt", "mode: observe"] {
+            assert!(config.contains(line), "{line} is not in\n{config}");
+        }
+        assert!(!config.contains("hooks/key"), "the address is a secret");
+        fs::write("/run/chat", "").expect("our own machine");
+        run("pitlane config check --send || true").await;
+        assert!(fs::read_to_string("/run/chat").expect("the log").contains("a test notification"));
+    });
 }
 
 #[test]
@@ -135,7 +210,7 @@ fn an_existing_configuration_gets_the_missing_lines_only_after_a_yes() {
         run("pitlane init root@192.0.2.11 --update-key --yes").await.assert_ends(0, &["is unchanged"]);
         let mut interrupted = start_init("--update-key");
         interrupted.answer("Go on? [y/N]", "y").await;
-        interrupted.wait_for("Write these lines? [y/N]").await;
+        interrupted.wait_for("Write these lines? [Y/n]").await;
         interrupted.press_ctrl_c().await;
         interrupted.wait_for_end().await.assert_ends(130, &["+   work_key: secrets/work", "node: pve3"]);
         assert_eq!(read_config(), own);
@@ -160,17 +235,13 @@ fn the_relay_judges_each_answer_and_ctrl_c_leaves_the_way_to_a_drain() {
         let mut init = start_init("--runs-on outside");
         for (ending, answer) in [
             ("Go on? [y/N]", "y"),
-            ("Create them? [Y/n]", "n"),
-            ("automatic repairs? [Y/n]", ""),
-            ("Mail relay:", "127.0.0.1:1"),
-            ("Mail relay [127.0.0.1:1]:", &relay),
+            ("automatic repairs:", "127.0.0.1:1"),
+            ("automatic repairs:", &relay),
             ("relay [none]:", "pitlane"),
             ("Password:", "wrong"),
             ("relay [pitlane]:", ""),
             ("Password:", PASSWORD),
-            ("address [pitlane@example.org]:", "banned@example.org"),
             ("notified [ops@example.org]:", "later@example.org"),
-            ("address [banned@example.org]:", "pitlane@example.org"),
             ("tickets [later@example.org]:", "gone@example.org"),
         ] {
             let question = init.wait_for_question().await.unwrap_or_default();

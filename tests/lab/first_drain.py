@@ -170,8 +170,8 @@ def type_init(host: Host, offers_repairs: bool = True) -> None:
     init.answer_yes("[y/N]")
     init.answer_yes("outside the cluster?")
     if offers_repairs:
-        init.wait_for(re.escape("automatic repairs? [Y/n]"))
-        os.write(init.keyboard, b"n\n")
+        init.wait_for("Mail relay for automatic repairs")
+        os.write(init.keyboard, b"none\n")
     init.check_end("pitlane drain NODE")
 
     # The token for served_proxmox.

@@ -14,7 +14,7 @@ use crate::end_to_end::site::TestSite;
 /// Long enough for a whole drain on two busy cores.
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(180);
 /// A prompt at the end of the output: a choice, or a question with or without a proposal.
-const OPEN_QUESTION: &str = r"[^\n\r]*(\[[yY][^\n\]]*\]|\]:|Mail relay:|Password:) \z";
+const OPEN_QUESTION: &str = r"[^\n\r]*(\[[yY][^\n\]]*\]|\]:|automatic repairs:|Password:|teams\):) \z";
 static CURSOR_CONTROL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\x1b\[[0-9;?]*[A-Za-z]").expect("a pattern"));
 
 pub struct Terminal {

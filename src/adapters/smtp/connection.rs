@@ -11,8 +11,9 @@ use std::time::Duration;
 use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream};
 use lettre::transport::smtp::commands::Starttls;
 use lettre::transport::smtp::extension::ClientId;
+use pitlane_model::certificate_pin::PinState;
 use pitlane_model::settings::mail::{MailTls, is_fully_qualified_name};
-use pitlane_net::tls::{describe_tls_error, find_untrusted_fingerprint};
+use pitlane_net::tls::{describe_tls_error, find_untrusted_fingerprint, pin_mismatch_from_error, read_pin_state};
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpStream, lookup_host};
@@ -54,10 +55,7 @@ impl SmtpServer {
 
     /// Connects and exchanges greetings. `timeout` applies to each of the host's addresses separately.
     pub(super) async fn connect(&self, timeout: Duration) -> Result<AsyncSmtpConnection, SmtpError> {
-        let tcp = self.connect_tcp(timeout).await.map_err(|e| SmtpError::NoConnection(e.to_string()))?;
-        let own_address = tcp.local_addr().map_err(|e| SmtpError::NoConnection(e.to_string()))?.ip();
-        // The library's default is the machine's name, which often lacks its domain.
-        let helo = choose_greeting(self.helo_name.as_deref(), ClientId::default(), own_address);
+        let (tcp, helo) = self.connect_and_choose_greeting(timeout).await?;
         match &self.mode {
             TransportMode::Clear => exchange_greetings(Box::new(tcp), &helo).await,
             TransportMode::Tls(tls) => exchange_greetings(Box::new(tls.start_tls(tcp, b"").await?), &helo).await,
@@ -67,6 +65,27 @@ impl SmtpServer {
                 exchange_greetings(Box::new(tls.start_tls(tcp, b"220 ready\r\n").await?), &helo).await
             }
         }
+    }
+
+    /// Makes only the TLS handshake. The server must be configured with a pin.
+    pub(super) async fn fetch_pin_state(&self, timeout: Duration) -> Option<PinState> {
+        let (tcp, helo) = self.connect_and_choose_greeting(timeout).await.ok()?;
+        let (tls, tcp) = match &self.mode {
+            TransportMode::Clear => return None,
+            TransportMode::Tls(tls) => (tls, tcp),
+            TransportMode::Starttls(tls) => (tls, send_starttls(tcp, &helo).await.ok()?),
+        };
+        match tls.connector.connect(tls.name.clone(), tcp).await {
+            Ok(stream) => read_pin_state(stream.get_ref().1),
+            Err(error) => pin_mismatch_from_error(&error),
+        }
+    }
+
+    async fn connect_and_choose_greeting(&self, timeout: Duration) -> Result<(TcpStream, ClientId), SmtpError> {
+        let tcp = self.connect_tcp(timeout).await.map_err(|e| SmtpError::NoConnection(e.to_string()))?;
+        let own_address = tcp.local_addr().map_err(|e| SmtpError::NoConnection(e.to_string()))?.ip();
+        // The library's default is the machine's name, which often lacks its domain.
+        Ok((tcp, choose_greeting(self.helo_name.as_deref(), ClientId::default(), own_address)))
     }
 
     async fn connect_tcp(&self, timeout: Duration) -> io::Result<TcpStream> {

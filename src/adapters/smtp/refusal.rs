@@ -35,6 +35,19 @@ pub(super) fn is_address_refused(address: &str, reply: &str) -> bool {
     }
 }
 
+/// The codes of a refused login, without the server's words.
+pub(super) fn describe_refused_login(code: &str, reply: &str) -> String {
+    match find_enhanced_code(reply) {
+        // Microsoft 365 has the first two, and Google the last.
+        Some(enhanced @ ("5.7.139" | "5.7.30" | "5.7.9")) => format!(
+            "{code} {enhanced}; it does not take the account's own password, however it is typed. See \
+             docs/integrations/notifications.md#microsoft-365-and-google"
+        ),
+        Some(enhanced) => format!("{code} {enhanced}"),
+        None => code.to_owned(),
+    }
+}
+
 fn find_enhanced_code(reply: &str) -> Option<&str> {
     let mut numbers = reply.split(|c: char| !c.is_ascii_digit() && c != '.');
     numbers.find(|number| number.starts_with("5.") && number.split('.').count() == 3 && !number.ends_with('.'))
@@ -43,6 +56,15 @@ fn find_enhanced_code(reply: &str) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_refused_login_keeps_its_codes_and_none_of_its_words() {
+        assert_eq!(describe_refused_login("535", "5.7.8 Error: AGFubgBzZWNyZXQ="), "535 5.7.8");
+
+        let told =
+            describe_refused_login("535", "5.7.139 Authentication unsuccessful, basic authentication is disabled");
+        assert!(told.starts_with("535 5.7.139; ") && told.contains("notifications.md"), "{told}");
+    }
 
     #[test]
     fn only_a_refusal_of_the_address_is_a_bounce() {

@@ -9,6 +9,7 @@ use crate::exit::{CliError, CliExit};
 /// The system user that the package or `host.sh` creates.
 const SERVICE_USER: &str = "pitlane";
 
+#[derive(Clone)]
 pub(crate) struct ConfigDir {
     dir: PathBuf,
     /// User and group ID of the service; `None` unless this process runs as root and that user exists.

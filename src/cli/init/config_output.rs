@@ -7,12 +7,14 @@ use pitlane_model::message::{Message, message};
 use pitlane_model::settings::tickets::is_valid_in_correlation_id;
 use pitlane_model::text::words::format_list;
 
-use super::config_additions::{FileChange, SETTINGS_OF_EVERY_RUN, ask_to_write};
 use super::config_dir::ConfigDir;
-use super::terminal::TerminalQuestions;
+use super::config_updates::follow_cluster;
+use super::file_change::FileChange;
+use super::questions::WRITE_CHANGES;
+use super::terminal::{Questions as _, TerminalQuestions};
 use super::{GlobalArgs, config_diff};
 use crate::discover::ExistingSetup;
-use crate::exit::{CliError, CliExit};
+use crate::exit::CliError;
 
 pub(crate) struct WrittenConfig {
     /// The file that holds the discovered configuration.
@@ -33,57 +35,17 @@ pub(crate) fn choose_cluster_name(config_file: &Path, name_in_proxmox: Option<&s
     Some(usable.unwrap_or("proxmox").to_owned())
 }
 
-/// Offers the lines that the existing configuration lacks, and returns whether they were written.
+/// Offers the lines in which the existing configuration lags behind the cluster, and returns whether they were written.
 pub(super) async fn offer_missing_lines(global: &GlobalArgs, text: &str) -> Result<bool, CliError> {
-    let change =
-        FileChange::to_follow(&global.config, text, &SETTINGS_OF_EVERY_RUN).filter(|change| !change.is_empty());
+    let change = FileChange::to_edit(&global.config, |existing| follow_cluster(existing, text))
+        .filter(|change| !change.is_empty());
     let Some(change) = change else { return Ok(false) };
-    if !ask_to_write(&[&change], &mut TerminalQuestions).await {
+
+    if !TerminalQuestions.ask_choice(&WRITE_CHANGES, message!("\n{}", change.describe())).await {
+        TerminalQuestions.print_line(message!("These lines are not written. The same command asks again."));
         return Ok(false);
     }
     change.write().map(|()| true)
-}
-
-/// Writes the answers about repairs, and returns whether they are in force. `own_text` is set if this run has written the
-/// file, which then needs no yes.
-pub(super) async fn write_repairs(
-    global: &GlobalArgs,
-    config_dir: &ConfigDir,
-    text: &str,
-    own_text: Option<&str>,
-    setup: &ExistingSetup,
-) -> Result<bool, CliError> {
-    let Some(repairs) = &setup.repairs else { return Ok(false) };
-    let write_secrets = || {
-        setup.monitor.iter().try_for_each(|monitor| monitor.write_password_files(config_dir))?;
-        repairs.write_secret_files(config_dir)
-    };
-
-    let settings = [&SETTINGS_OF_EVERY_RUN[..], &repairs.list_settings()].concat();
-    let change = match own_text {
-        Some(own_text) => Some(FileChange::to_replace(&global.config, own_text, text)),
-        None => FileChange::to_follow(&global.config, text, &settings),
-    };
-    let Some(change) = change else {
-        write_secrets()?;
-        let new_name = format!("{}.new", config_file_name(global));
-        config_dir.write_file(&new_name, text, false)?;
-        let file = global.config.display();
-        let text =
-            format!("{file} cannot be edited safely; your answers are in {new_name} beside it. Copy them from there");
-        return Err(CliError::new(CliExit::Failed, text));
-    };
-
-    // The configuration comes last, so that it never names a file that is missing.
-    let changes: Vec<&FileChange> = repairs.fan_policy().into_iter().chain([&change]).collect();
-    if changes.iter().all(|change| change.is_empty()) {
-        return Ok(false);
-    }
-    if own_text.is_none() && !ask_to_write(&changes, &mut TerminalQuestions).await {
-        return Ok(false);
-    }
-    write_secrets()?;
-    changes.iter().try_for_each(|change| change.write()).map(|()| true)
 }
 
 fn config_file_name(global: &GlobalArgs) -> String {

@@ -1,106 +1,142 @@
-//! What `init` offers a person after the verdicts: automatic repairs, the start of the service, and a drill.
+//! What `init` offers a person after the verdicts: newer policies, automatic repairs, the start of the service, and a drill.
 
 use std::collections::BTreeMap;
 
-use pitlane_config::ClusterConfig;
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
+use pitlane_model::rules::AutomationMode;
 
-use super::config_output::write_repairs;
-use super::repairs::RepairDialogue;
-use super::service_start::{offer_drill, offer_service_start};
+use super::own_certificate::{AUTHORITY_FILE, is_made_by_init};
+use super::repairs::{CurrentConfig, RepairDialogue};
+use super::service_start::offer_service_start;
+use super::shipped_policies::{FAN_POLICY, offer_shipped_policies};
 use super::summary::SetupSummary;
-use crate::client::{default_token_file, may_service_listen};
-use crate::discover::{ExistingSetup, render_config_yaml};
-use crate::exit::{CliExit, CliResult};
-use crate::proxmox_section::ProxmoxSection;
-use crate::{LocalBackend, Printer};
+use super::terminal::TerminalQuestions;
+use super::unfinished::UnfinishedRun;
+use super::{InitRun, monitor};
+use crate::client::{ServiceClient, default_token_file, may_service_listen};
+use crate::drill;
+use crate::exit::{CliError, CliExit, CliResult};
 
 pub(super) struct SetupEnding<'a> {
+    pub run: InitRun<'a>,
     pub summary: SetupSummary<'a>,
-    pub proxmox: &'a ProxmoxSection,
     /// The output of the setup script.
     pub sections: &'a BTreeMap<String, String>,
-    /// The configuration's text, if this run has created the file.
-    pub own_text: Option<&'a str>,
-    /// This run has added lines to an existing configuration.
-    pub has_new_lines: bool,
-    pub backend: &'a dyn LocalBackend,
+    pub unfinished: UnfinishedRun,
+    /// This run has changed something that a running service does not have yet.
+    pub has_changed_files: bool,
 }
 
 impl SetupEnding<'_> {
-    pub(super) async fn offer_repairs_and_service(&self, printer: Printer) -> CliResult {
-        let SetupSummary { global, found, config_dir, .. } = self.summary;
-        let mut setup = self.summary.ready.clone();
-        if let Some(config) = self.load_config() {
-            let dialogue = RepairDialogue {
-                config: &config,
-                config_dir,
-                is_new_config: self.own_text.is_some(),
-                members: &Vec::from_iter(found.nodes.keys()),
-                script_output: self.sections,
-                backend: self.backend,
-            };
-            dialogue.offer_repairs(&mut setup).await?;
+    pub(super) async fn offer_repairs_and_service(mut self) -> CliResult {
+        let InitRun { global, printer, .. } = self.run;
+        if let Some(config) = self.ask_about_repairs().await? {
+            printer.print_hint(message!(
+                "\nYour answers are in {}. To change one, to use a certificate of your own, or to let a failed fan drain \
+                 its node unasked, run this command again.",
+                global.config.display().to_string()
+            ));
+            return self.offer_service_and_drill(&config).await;
         }
 
-        let text = render_config_yaml(found, self.proxmox, &setup);
-        if write_repairs(global, config_dir, &text, self.own_text, &setup).await? {
-            printer.print_hint(format!("\nYour answers are in {}.", global.config.display()));
-            return self.offer_service_and_drill(&setup, printer).await;
-        }
-
-        let needs_service = setup.update_key || setup.restore_key || setup.monitor.is_some();
-        let should_offer = self.has_new_lines && (needs_service || may_service_listen(global).await);
-        if should_offer && offer_service_start(global, printer).await? {
+        let ready = self.summary.ready;
+        let needs_service = ready.update_key || ready.restore_key || ready.monitor.is_some();
+        let should_offer = self.has_changed_files && (needs_service || may_service_listen(global).await);
+        if should_offer && offer_service_start(global, false, printer).await? {
             printer.print_hint(message!("The service runs. Next: [pitlane doctor]"));
         } else {
             printer.print_hint(self.summary.describe_next_command());
         }
-        Ok(CliExit::Done)
+        self.unfinished.finish().map(|()| CliExit::Done)
     }
 
-    /// Returns `None` if the configuration has mistakes, or is that of a fleet.
-    fn load_config(&self) -> Option<ClusterConfig> {
-        pitlane_config::load_cluster_config(&self.summary.global.config).ok()
-    }
-
-    async fn offer_service_and_drill(&self, setup: &ExistingSetup, printer: Printer) -> CliResult {
-        let global = self.summary.global;
-        let Some(node) = self.choose_node_for_drill(setup) else { return Ok(CliExit::Done) };
-        let condition = if setup.repairs.as_ref().is_some_and(|repairs| repairs.has_prometheus()) {
-            message!(
-                "\nFor the drill to pass, Prometheus needs the file that [pitlane files hardware.rules.yaml] prints: \
-                 docs/start/put-into-service.md#with-prometheus"
-            )
-        } else {
-            Message::new()
+    /// Returns the configuration if it has new answers.
+    async fn ask_about_repairs(&mut self) -> Result<Option<CurrentConfig>, CliError> {
+        let InitRun { global, config_dir, backend, printer, .. } = self.run;
+        let Some(config) = CurrentConfig::load(&global.config) else {
+            printer.print_hint(message!(
+                "The questions about automatic repairs are left out, because the configuration has mistakes, or several \
+                 clusters. See [pitlane config check]"
+            ));
+            return Ok(None);
         };
 
-        if !offer_service_start(global, printer).await? {
-            printer.print_hint(message!("Then: [pitlane drill {node}]{condition}"));
+        if !self.unfinished.is_first {
+            let fan = config.loaded.rules.find_policy(&FAN_POLICY.into());
+            let does_fan_act = fan.is_some_and(|fan| config.loaded.rules.effective_mode(fan) == AutomationMode::Act);
+            self.has_changed_files |= offer_shipped_policies(config_dir, does_fan_act, &mut TerminalQuestions).await?;
+        }
+
+        let mut dialogue = RepairDialogue {
+            config_file: &global.config,
+            config_dir,
+            has_written: self.unfinished.was_saved() && config.reaches_people(),
+            config,
+            members: &Vec::from_iter(self.summary.found.nodes.keys()),
+            script_output: self.sections,
+            has_asked_for_bmcs: self.summary.ready.monitor.is_some(),
+            backend,
+            unfinished: &mut self.unfinished,
+            questions: &mut TerminalQuestions,
+        };
+        dialogue.ask_all_parts().await?;
+        Ok(dialogue.has_written.then_some(dialogue.config))
+    }
+
+    async fn offer_service_and_drill(&self, config: &CurrentConfig) -> CliResult {
+        let InitRun { global, printer, .. } = self.run;
+        let Some(node) = self.choose_node_for_drill(config) else { return Ok(CliExit::Done) };
+        let watches_itself = config.loaded.rules.monitor.is_watching_bmcs();
+        let needs_rules = config.loaded.prometheus.is_some() && !watches_itself;
+        let with_drill = !needs_rules && config.reaches_people();
+
+        let is_running = offer_service_start(global, with_drill, printer).await?;
+        self.unfinished.finish()?;
+        if is_running {
+            printer.print_hint(self.describe_web_ui(config));
+        }
+        if needs_rules {
+            printer.print_hint(message!(
+                "For a drill to pass, Prometheus needs the file that [pitlane files hardware.rules.yaml] prints: \
+                 docs/start/put-into-service.md#with-prometheus"
+            ));
+        }
+        if !is_running || !with_drill {
+            printer.print_hint(message!("Then: [pitlane drill {node}]"));
             return Ok(CliExit::Done);
         }
-        printer.print_hint(self.describe_web_ui());
 
-        let result = offer_drill(global, node, condition, printer).await;
-        if !matches!(result, Some(Ok(CliExit::Done))) {
-            printer.print_hint(message!("The setup is complete. To run the drill: [pitlane drill {node}]"));
+        let result = drill::test_links(ServiceClient::new(global)?, &node, drill::DEFAULT_TIMEOUT, printer).await;
+        if result != Ok(CliExit::Done) {
+            printer.print_hint(message!("The setup is complete. To run the drill again: [pitlane drill {node}]"));
         }
-        result.unwrap_or(Ok(CliExit::Done))
+        result
     }
 
     /// Prefers a node whose fans the monitor reads.
-    fn choose_node_for_drill<'a>(&'a self, setup: &'a ExistingSetup) -> Option<&'a NodeName> {
-        let watched = setup.monitor.as_ref().and_then(|monitor| monitor.list_watched_nodes().pop_first());
+    fn choose_node_for_drill(&self, config: &CurrentConfig) -> Option<NodeName> {
+        let members = Vec::from_iter(self.summary.found.nodes.keys());
+        let of_this_run =
+            self.summary.ready.monitor.as_ref().and_then(|monitor| monitor.list_watched_nodes().pop_first());
+        let watched =
+            of_this_run.cloned().or_else(|| monitor::find_watched_node(&config.loaded, &members, self.sections));
         let clear = self.summary.verdicts.iter().map(|judged| &judged.verdict).find(|verdict| verdict.is_clear());
-        watched.or(clear.map(|verdict| &verdict.node)).or(self.summary.found.nodes.keys().next())
+        watched.or_else(|| clear.map(|verdict| &verdict.node).or(members.first().copied()).cloned())
     }
 
-    fn describe_web_ui(&self) -> Message {
-        let Some(config) = self.load_config() else { return "The service runs.".into() };
-        let url = config.http.public_url.clone().unwrap_or_else(|| format!("http://{}", config.http.listen));
+    fn describe_web_ui(&self, config: &CurrentConfig) -> Message {
+        let http = &config.loaded.http;
+        let scheme = if http.tls.is_some() { "https" } else { "http" };
+        let url = http.public_url.clone().unwrap_or_else(|| format!("{scheme}://{}", http.listen));
         let token = default_token_file().map(|file| format!("; sign in with the token in {}", file.display()));
-        message!("The service runs. Its web UI is at {url}{}.", token.unwrap_or_default())
+        let mut text = message!("The service runs. Its web UI is at {url}{}.", token.unwrap_or_default());
+
+        let dir = self.run.config_dir;
+        if http.public_url.is_some() && is_made_by_init(dir) {
+            let authority = dir.path(AUTHORITY_FILE).display().to_string();
+            text.push(message!(" Browsers and phones warn of its certificate until they trust {authority}."));
+        }
+        text
     }
 }

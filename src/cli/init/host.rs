@@ -12,26 +12,18 @@ use super::usage_error;
 use crate::args::DEFAULT_CONFIG;
 use crate::exit::{CliError, CliExit, CliResult};
 use crate::files::SYSTEMD_UNIT;
-use crate::question::ask_with_default_yes;
 use crate::systemd_unit::{LOCAL_UNIT_PATH, has_unit};
 use crate::{GlobalArgs, Printer};
 
 const SCRIPT: &str = include_str!("host.sh");
 /// Where the unit finds the program without the package. It may not read home directories.
 const INSTALLED_PROGRAM: &str = "/usr/local/bin/pitlane";
-const OFFER_TEXT: &str = "On this host, pitlane can create the system user pitlane, give it /etc/pitlane and \
-/var/lib/pitlane, and write its systemd unit. The service needs them. It is not enabled or started.";
+pub(super) const HOST_SETUP_TEXT: &str = "On this host, it creates the system user pitlane, gives it /etc/pitlane and \
+/var/lib/pitlane, and writes its systemd unit, which it does not start yet.";
 
-/// Asks a person whether to prepare this host, if that is needed and possible. After a no, `init` goes on without it.
-pub(super) async fn offer_host_setup(global: &GlobalArgs, printer: Printer) -> Result<(), CliError> {
-    if !printer.is_interactive() || has_unit() || ensure_unit_can_work(global).is_err() {
-        return Ok(());
-    }
-
-    if ask_with_default_yes(OFFER_TEXT, "Create them?").await {
-        create_user_and_unit(printer).await?;
-    }
-    Ok(())
+/// Whether this host lacks what the service needs, and this process can create it.
+pub(super) fn can_set_host_up(global: &GlobalArgs) -> bool {
+    !has_unit() && ensure_unit_can_work(global).is_ok()
 }
 
 /// `init --host-only`.
@@ -59,7 +51,7 @@ fn ensure_unit_can_work(global: &GlobalArgs) -> Result<(), Message> {
     Ok(())
 }
 
-async fn create_user_and_unit(printer: Printer) -> Result<(), CliError> {
+pub(super) async fn create_user_and_unit(printer: Printer) -> Result<(), CliError> {
     let failed = |why: String| {
         CliError::new(
             CliExit::Failed,

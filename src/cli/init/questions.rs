@@ -2,26 +2,33 @@
 
 use super::terminal::{Choice, Question};
 
+/// For a later run. `init` also runs at every upgrade.
 pub(super) const REPAIRS: Choice = Choice {
     explanation: "\nThe service can see a repair through: when a part fails, it drains the node, sends a ticket, and \
                   returns the node after the work.",
     prompt: "Set up automatic repairs?",
-    is_yes_by_default: true,
+    is_yes_by_default: false,
 };
-/// `init` also runs at every upgrade.
-pub(super) const REPAIRS_LATER: Choice = Choice { is_yes_by_default: false, ..REPAIRS };
+pub(super) const CHANGE_REPAIRS: Choice = Choice {
+    explanation: "\nYou can go through your answers about mail, chat, the web UI and the mode. Enter keeps each.",
+    prompt: "Change the settings of automatic repairs?",
+    is_yes_by_default: false,
+};
 
 pub(super) const RELAY: Question = Question {
-    explanation: "\nNotifications and tickets go by mail. Write HOST or HOST:PORT, or none.",
-    prompt: "Mail relay",
+    explanation: "\nWhen a part fails, the service can notify you, drain the node and send a ticket. Write your mail \
+                  relay as HOST or HOST:PORT, the https:// address of a chat's webhook, or none. It gets a test message.",
+    prompt: "Mail relay for automatic repairs",
 };
+pub(super) const CHAT_KIND: Question =
+    Question { explanation: "", prompt: "Which chat is it (slack, mattermost or teams)" };
 pub(super) const RELAY_CERTIFICATE: Choice = Choice {
     explanation: "No certificate authority vouches for this relay. Its certificate has the SHA-256 fingerprint\n",
-    prompt: "Trust it until it is renewed?",
+    prompt: "Trust it until then?",
     is_yes_by_default: false,
 };
 pub(super) const RELAY_UNENCRYPTED: Choice = Choice {
-    explanation: "This relay offers no encryption, so anybody on the way can read the tickets and use their links.",
+    explanation: "The relay answers without encryption. Then anybody on the way can read the tickets and use their links.",
     prompt: "Use it all the same?",
     is_yes_by_default: false,
 };
@@ -33,7 +40,7 @@ pub(super) const TECHNICIANS: Question = Question { explanation: "", prompt: "Wh
 
 pub(super) const LISTEN: Choice = Choice {
     explanation: "\nA ticket can link a job sheet, on which the technician sees when the node is safe and reports the \
-                  work as done. For that and for the web UI, pitlane has to listen on the network, with TLS.",
+                  work as done. For that and for the web UI, pitlane has to listen on the network.",
     prompt: "Listen on the network?",
     is_yes_by_default: false,
 };
@@ -44,8 +51,8 @@ pub(super) const FOREIGN_HOST_NAME: Choice = Choice {
     is_yes_by_default: false,
 };
 pub(super) const CERTIFICATE: Question = Question {
-    explanation: "If you have a certificate for that name, give its PEM file. With none, pitlane makes one, of which \
-                  browsers warn.",
+    explanation: "If you have a certificate for that name, give its PEM file. With none, pitlane \
+                  uses one of its own.",
     prompt: "Certificate",
 };
 pub(super) const CERTIFICATE_KEY: Question = Question { explanation: "", prompt: "Its private key" };
@@ -72,6 +79,11 @@ pub(super) const BMC_CERTIFICATE: Choice = Choice {
     is_yes_by_default: false,
 };
 
+pub(super) const LEAVE_OBSERVE: Choice = Choice {
+    explanation: "\nThe mode is observe, in which pitlane changes nothing and sends nothing.",
+    prompt: "Let it notify, and drain after an approval?",
+    is_yes_by_default: false,
+};
 pub(super) const FAN_ACTS: Choice = Choice {
     explanation: "\nWhen a fan fails, pitlane asks you before it drains the node, unless you say yes here. It still asks \
                   for other parts, and before it restarts a container.",
@@ -80,17 +92,23 @@ pub(super) const FAN_ACTS: Choice = Choice {
 };
 
 pub(super) const WRITE_CHANGES: Choice =
-    Choice { explanation: "", prompt: "Write these lines?", is_yes_by_default: false };
+    Choice { explanation: "", prompt: "Write these lines?", is_yes_by_default: true };
+pub(super) const TAKE_SHIPPED_POLICY: Choice =
+    Choice { explanation: "", prompt: "Replace your copy with it?", is_yes_by_default: false };
+
 pub(super) const START_SERVICE: Choice =
     Choice { explanation: "", prompt: "Start the service, now and at every boot?", is_yes_by_default: true };
 pub(super) const RESTART_SERVICE: Choice =
     Choice { explanation: "", prompt: "Restart the service, so that it uses this?", is_yes_by_default: true };
-pub(super) const DRILL: Choice = Choice {
-    explanation: "\nA drill looks for a node's fans, and sends a test notification and a test ticket. With Alertmanager \
-                  it raises a test alert. It changes nothing in the cluster.",
-    prompt: "Run it?",
+const DRILL: &str = "\nA drill looks for a node's fans, and sends a test notification and a test ticket. With \
+                     Alertmanager it raises a test alert. It changes nothing in the cluster.";
+pub(super) const START_AND_DRILL: Choice = Choice {
+    explanation: DRILL,
+    prompt: "Start the service, now and at every boot, and run a drill?",
     is_yes_by_default: true,
 };
+pub(super) const RESTART_AND_DRILL: Choice =
+    Choice { explanation: DRILL, prompt: "Restart the service, and run a drill?", is_yes_by_default: true };
 
 /// The answer by which a person does without something.
 pub(super) const NONE: &str = "none";

@@ -2,7 +2,7 @@
 //! if it is a node, or by asking at the terminal.
 
 use std::collections::BTreeMap;
-use std::io::{IsTerminal as _, Write as _};
+use std::io::IsTerminal as _;
 use std::net::{IpAddr, UdpSocket};
 use std::path::Path;
 
@@ -10,13 +10,13 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::rules::DeclaredLocation;
 use pitlane_model::text::words::format_list;
 
+use super::terminal::{Questions as _, TerminalQuestions};
 use super::{GlobalArgs, InitArgs, usage_error};
 use crate::exit::CliError;
-use crate::question::read_stdin_line;
+use crate::question::{read_stdin_line, show_prompt};
 
 /// On a node, this links to `nodes/NAME`.
 const OWN_NODE_LINK: &str = "/etc/pve/local";
-const QUESTION: &str = "Does this host run outside the cluster? [y, or its guest ID or node name] ";
 
 pub(crate) async fn determine_own_location(
     global: &GlobalArgs,
@@ -36,16 +36,30 @@ pub(crate) async fn determine_own_location(
     if args.yes || !std::io::stdin().is_terminal() {
         return Ok(DeclaredLocation::Unset);
     }
-    Ok(ask_for_own_location(members).await)
+    Ok(ask_for_own_location(members, &DeclaredLocation::Unset).await)
 }
 
-pub(super) async fn ask_for_own_location(members: &[&NodeName]) -> DeclaredLocation {
-    let mut question = QUESTION.to_owned();
+/// Enter keeps the `earlier` answer.
+pub(super) async fn ask_for_own_location(members: &[&NodeName], earlier: &DeclaredLocation) -> DeclaredLocation {
+    let kept = match earlier {
+        DeclaredLocation::Unset => String::new(),
+        DeclaredLocation::Outside => "; Enter keeps y".to_owned(),
+        DeclaredLocation::Guest(id) => format!("; Enter keeps {id}"),
+        DeclaredLocation::Node(node) => format!("; Enter keeps {node}"),
+    };
+    let prompt = format!("Does this host run outside the cluster? [y, or its guest ID or node name{kept}]");
+
+    show_prompt("", &prompt);
     loop {
-        let _ = write!(std::io::stderr(), "{question}");
-        match parse_own_location(&read_stdin_line().await, members) {
+        match parse_own_location(&read_stdin_line().await.unwrap_or_default(), members) {
+            Ok(DeclaredLocation::Unset) if kept.is_empty() => {
+                TerminalQuestions
+                    .print_line("That stays open. Until it is answered, no drain begins by itself.".into());
+                return DeclaredLocation::Unset;
+            }
+            Ok(DeclaredLocation::Unset) => return earlier.clone(),
             Ok(declared) => return declared,
-            Err(why) => question = format!("{why}: "),
+            Err(why) => show_prompt(format!("Please {why}."), &prompt),
         }
     }
 }

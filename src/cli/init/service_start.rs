@@ -1,21 +1,19 @@
-//! The end of `init` for a site that uses the service: it offers to start the service, and to run a drill.
+//! The end of `init` for a site that uses the service: it offers to start the service.
 
 use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
-use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
 use pitlane_model::time::Period;
 use tokio::process::Command;
 
 use super::config_dir::is_running_as_root;
-use super::questions::{DRILL, RESTART_SERVICE, START_SERVICE};
+use super::questions::{RESTART_AND_DRILL, RESTART_SERVICE, START_AND_DRILL, START_SERVICE};
 use super::terminal::{Questions as _, TerminalQuestions};
 use crate::args::DEFAULT_CONFIG;
 use crate::client::{ServiceClient, may_service_listen};
-use crate::drill;
-use crate::exit::{CliError, CliExit, CliResult};
+use crate::exit::{CliError, CliExit};
 use crate::follow::WaitDeadline;
 use crate::systemd_unit::{has_unit, instructions_for_starting_service};
 use crate::{GlobalArgs, Printer};
@@ -25,12 +23,25 @@ const READY_WITHIN: Period = Period::mins(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Returns whether the service runs with the new configuration. Otherwise it has said how to get there.
-pub(super) async fn offer_service_start(global: &GlobalArgs, printer: Printer) -> Result<bool, CliError> {
+/// `with_drill` makes the question cover a drill too.
+pub(super) async fn offer_service_start(
+    global: &GlobalArgs,
+    with_drill: bool,
+    printer: Printer,
+) -> Result<bool, CliError> {
     let is_running = may_service_listen(global).await;
     let (choice, arguments, by_hand) = if is_running {
-        (&RESTART_SERVICE, &["restart", "pitlane"][..], "systemctl restart pitlane")
+        (
+            if with_drill { &RESTART_AND_DRILL } else { &RESTART_SERVICE },
+            &["restart", "pitlane"][..],
+            "systemctl restart pitlane",
+        )
     } else {
-        (&START_SERVICE, &["enable", "--now", "--quiet", "pitlane"][..], instructions_for_starting_service())
+        (
+            if with_drill { &START_AND_DRILL } else { &START_SERVICE },
+            &["enable", "--now", "--quiet", "pitlane"][..],
+            instructions_for_starting_service(),
+        )
     };
 
     let is_possible = has_unit() && is_running_as_root() && global.config.as_path() == Path::new(DEFAULT_CONFIG);
@@ -54,21 +65,4 @@ async fn wait_until_ready(client: &ServiceClient) {
     while !deadline.has_passed() && !client.fetch_status().await.is_ok_and(|status| status.ready) {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-}
-
-/// Returns `None` if the person declines. `condition` says what the drill needs first, and may be empty.
-pub(super) async fn offer_drill(
-    global: &GlobalArgs,
-    node: &NodeName,
-    condition: Message,
-    printer: Printer,
-) -> Option<CliResult> {
-    if !TerminalQuestions.ask_choice(&DRILL, condition).await {
-        return None;
-    }
-
-    Some(match ServiceClient::new(global) {
-        Ok(client) => drill::test_links(client, node, drill::DEFAULT_TIMEOUT, printer).await,
-        Err(error) => Err(error),
-    })
 }

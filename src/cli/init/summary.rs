@@ -37,6 +37,8 @@ impl SetupSummary<'_> {
                 "{} Its roles and scripts are those of pitlane {version}.",
                 self.describe_cluster()
             ));
+        } else if self.verdicts.is_empty() {
+            printer.print_hint(self.describe_cluster());
         } else if is_brief && self.verdicts.iter().all(|judged| judged.verdict.is_clear()) {
             let nodes = format_list(self.verdicts.iter().map(|judged| &judged.verdict.node));
             printer.print_summary(format!("{} Each of {nodes} can be drained now.", self.describe_cluster()));
@@ -68,7 +70,7 @@ impl SetupSummary<'_> {
     }
 
     /// Returns what pitlane cannot read or may not do, unless a node can be drained all the same.
-    pub(super) fn find_missing_access(&self) -> Option<Wait> {
+    fn find_missing_access(&self) -> Option<Wait> {
         if self.verdicts.iter().any(|judged| judged.verdict.is_clear()) {
             return None;
         }
@@ -76,17 +78,16 @@ impl SetupSummary<'_> {
         reasons.find(|reason| matches!(reason, Wait::Access(_)))
     }
 
+    pub(super) fn describe_missing_access(&self) -> Option<Message> {
+        let reason = self.find_missing_access()?;
+        Some(message!("No node can be drained now: {reason}.\nTo fix it: {}.", reason.remedy()))
+    }
+
     pub(super) fn describe_next_command(&self) -> Message {
         let service = pitlane_config::load_service_config(&self.global.config).ok();
         let config = service.as_ref().and_then(|service| service.find_cluster(self.global.cluster.as_deref()).ok());
         let mut text = match config.map(|config| config.mode) {
-            _ if self.is_upgrade => message!("Next: [pitlane doctor]"),
-            _ if let Some(reason) = self.find_missing_access() => {
-                message!(
-                    "No node can be drained now: {reason}.\nTo fix it: {}.\nNext: [pitlane doctor]",
-                    reason.remedy()
-                )
-            }
+            _ if self.is_upgrade || self.find_missing_access().is_some() => message!("Next: [pitlane doctor]"),
             Some(AutomationMode::Approve) => message!("Nothing moves until you say yes.\nNext: [pitlane drain NODE]"),
             Some(AutomationMode::Observe) => {
                 message!("To see what a drain would do: [pitlane check NODE]\nTo let it happen, set mode: approve.")

@@ -27,6 +27,13 @@ pub(super) struct Choice {
     pub is_yes_by_default: bool,
 }
 
+impl Choice {
+    /// Lets Enter repeat an earlier answer.
+    pub(super) fn with_default(&self, is_yes_by_default: bool) -> Self {
+        Self { is_yes_by_default, ..*self }
+    }
+}
+
 #[async_trait]
 pub(super) trait Questions: Send {
     /// Returns the trimmed answer. Enter gives the proposal, or without one an empty text.
@@ -34,7 +41,7 @@ pub(super) trait Questions: Send {
 
     async fn ask_password(&mut self, prompt: &str) -> Result<String, CliError>;
 
-    /// `detail` follows the explanation. An answer that is not understood is no.
+    /// `detail` follows the explanation.
     async fn ask_choice(&mut self, choice: &Choice, detail: Message) -> bool;
 
     fn print_line(&mut self, text: Message);
@@ -94,7 +101,9 @@ async fn wait_for_answer(
     read: impl FnOnce() -> dialoguer::Result<String> + Send + 'static,
 ) -> Result<String, CliError> {
     let answer = wait_for_person(read).await.and_then(Result::ok);
-    answer.ok_or_else(|| CliError::new(CliExit::Interrupted, "interrupted. The same command asks again"))
+    answer.ok_or_else(|| {
+        CliError::new(CliExit::Interrupted, "interrupted. The same command goes on, and keeps what was tested")
+    })
 }
 
 /// Keeps the terminal's echo off until it is dropped, which also happens on Ctrl-C. The library alone leaves it on
@@ -118,7 +127,7 @@ fn run_stty(setting: &str) {
     let _ = Command::new("stty").arg(setting).stderr(Stdio::null()).status();
 }
 
-/// Answers that a test has prepared, separated by `|`. An empty one is Enter.
+/// Answers that a test has prepared, separated by `|`. An empty one is Enter, and `^C` interrupts.
 #[cfg(test)]
 pub(super) struct ScriptedAnswers {
     pub left: std::collections::VecDeque<String>,
@@ -140,6 +149,9 @@ impl Questions for ScriptedAnswers {
         let proposal = proposal.unwrap_or_default();
         self.shown.push(format!("{prompt} [{proposal}]"));
         let typed = self.left.pop_front().unwrap_or_else(|| panic!("no answer is left: {:#?}", self.shown));
+        if typed == "^C" {
+            return Err(CliError::new(CliExit::Interrupted, "interrupted"));
+        }
         Ok(if typed.is_empty() { proposal.to_owned() } else { typed })
     }
 
@@ -147,7 +159,8 @@ impl Questions for ScriptedAnswers {
         self.ask_line(prompt, None).await
     }
 
-    async fn ask_choice(&mut self, choice: &Choice, _: Message) -> bool {
+    async fn ask_choice(&mut self, choice: &Choice, detail: Message) -> bool {
+        self.print_line(detail);
         let proposal = if choice.is_yes_by_default { "y" } else { "n" };
         self.ask_line(choice.prompt, Some(proposal)).await.is_ok_and(|answer| answer == "y")
     }

@@ -1,6 +1,7 @@
 //! `init --undo`: removes what `init` created on the members, and the local secrets that gave access to them.
 //! Configuration, policies and state are kept.
 
+use super::unfinished::UNFINISHED_FILE;
 use std::io::Write as _;
 
 use pitlane_config::StoreLocation;
@@ -54,7 +55,8 @@ pub(crate) async fn run_init_undo(
                 member,
                 &message!("{QUESTION}\nEvery command of it: [pitlane init --undo --print]"),
                 args.yes,
-            )?;
+            )
+            .await?;
             // Remove the local API token file before running the script. The script revokes the token first, so the
             // token is useless even if the script fails later.
             config_dir.remove_file("secrets/proxmox")?;
@@ -69,7 +71,7 @@ pub(crate) async fn run_init_undo(
     if !text.lines().any(|line| line.trim_end() == "--- end") {
         return Err(usage_error("the script did not finish on the node; run the same command again"));
     }
-    for secret in SECRETS {
+    for secret in SECRETS.into_iter().chain([UNFINISHED_FILE]) {
         config_dir.remove_file(secret)?;
     }
     printer.print_hint(message!(

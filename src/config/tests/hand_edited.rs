@@ -345,3 +345,13 @@ fn invalid_utf8_is_reported_at_its_first_byte() {
     let told = mistakes.to_string();
     assert!(told.lines().count() == 1 && told.contains("nights.calendar.yaml:3:13: this is not UTF-8"), "{told}");
 }
+
+#[test]
+fn a_boolean_may_be_written_as_ansible_and_python_write_it() {
+    for (written, expected) in [("True", Some(true)), ("TRUE", Some(true)), ("False", Some(false)), ("tRUE", None)] {
+        let mut mistakes = Mistakes::default();
+        let text = format!("monitor: {{proxmox: {written}}}\n");
+        let read = crate::parse_document::<crate::ConfigFile>(&text, &mut mistakes).filter(|_| mistakes.is_empty());
+        assert_eq!(read.and_then(|document| document.json["monitor"]["proxmox"].as_bool()), expected, "{written}");
+    }
+}

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::time::Time;
+
 /// How the connection to a mail server is encrypted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -35,7 +37,7 @@ pub enum MailLogin {
     },
 }
 
-/// How far a test of a mail server goes. None sends a mail.
+/// How far a test of a mail server goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MailTest {
     /// Connects, and logs in if there is a login.
@@ -44,19 +46,30 @@ pub enum MailTest {
     Sender,
     /// Also names each recipient.
     Recipients,
+    /// Sends them a mail.
+    Delivery,
 }
 
 /// What is wrong with the settings of a mail server. Each text is for people.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MailTestFailure {
+    #[error("{0}")]
     Server(String),
+    #[error("the mail server offers no STARTTLS")]
     NoStartTls,
-    /// Holds the fingerprint of the certificate.
-    UntrustedCertificate(String),
+    /// `expires_at` is `None` if the next connection has shown another certificate.
+    #[error("the mail server's certificate is not trusted")]
+    UntrustedCertificate { fingerprint: String, expires_at: Option<Time> },
     /// The login is refused, or the server takes no mail without one.
+    #[error("{0}")]
     Login(String),
+    #[error("{0}")]
     Sender(String),
+    #[error("{0}")]
     Recipient(String),
+    /// The server asks for another attempt, and blames no setting. Greylisting looks like this.
+    #[error("{0}")]
+    Deferred(String),
 }
 
 impl MailTls {

@@ -7,8 +7,10 @@ use std::time::Duration;
 use der::asn1::{AnyRef, GeneralizedTime, UtcTime};
 use der::{Decode as _, Tag, Tagged as _};
 use pitlane_model::certificate_pin::PinState;
+use pitlane_model::time::Time;
 use rustls::CertificateError;
-use rustls::pki_types::ServerName;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, ServerName};
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -47,14 +49,27 @@ async fn make_tls_handshake(
             None => TcpStream::connect((host, url.port_u16().unwrap_or(443))).await?,
         };
         let mut stream = connector.connect(name, stream).await?;
-        let state = stream.get_ref().1.peer_certificates().and_then(|chain| parse_pinned_certificate(chain.first()?));
+        let state = read_pin_state(stream.get_ref().1);
         let _ = stream.shutdown().await;
         Ok::<_, std::io::Error>(state)
     };
     tokio::time::timeout(HANDSHAKE_MAX, handshake).await.ok()
 }
 
-fn pin_mismatch_from_error(error: &std::io::Error) -> Option<PinState> {
+/// For a connection that was made with a pin.
+pub fn read_pin_state(connection: &rustls::ClientConnection) -> Option<PinState> {
+    parse_pinned_certificate(connection.peer_certificates()?.first()?)
+}
+
+/// The day on which the first certificate of a PEM file ends.
+pub fn read_certificate_expiry(pem: &str) -> Option<Time> {
+    match parse_pinned_certificate(&CertificateDer::from_pem_slice(pem.as_bytes()).ok()?)? {
+        PinState::Matches { expires_at, .. } => Some(expires_at),
+        PinState::Replaced { .. } => None,
+    }
+}
+
+pub fn pin_mismatch_from_error(error: &std::io::Error) -> Option<PinState> {
     let rustls::Error::InvalidCertificate(CertificateError::Other(other)) = error.get_ref()?.downcast_ref()? else {
         return None;
     };

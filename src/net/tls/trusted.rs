@@ -111,6 +111,12 @@ impl TrustedCertificates {
     ) -> Result<(), CertificateError> {
         let listed = self.listed.iter().any(|one| one.as_ref() == leaf.as_ref());
         let why = match why {
+            // The command still has to reach its own service after that service's certificate has ended.
+            CertificateError::Expired | CertificateError::ExpiredContext { .. }
+                if listed && self.names == HostNameCheck::Any =>
+            {
+                return Ok(());
+            }
             // rustls has already checked the dates at this point, but not yet the name.
             CertificateError::Other(_) | CertificateError::UnknownIssuer if listed => {
                 match verify_host_name(leaf, name) {

@@ -1,5 +1,6 @@
 //! The checks of `doctor` beyond reachability: pinned certificates and the routing of alerts.
 
+use pitlane_adapters::smtp::fetch_relay_pin_state;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -13,7 +14,7 @@ use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_net::tls::{TlsTrust, fetch_pin_state};
 use pitlane_ports::{Clock, PvePort as _};
 
-use super::wiring;
+use super::{notify, wiring};
 
 pub(super) fn connect_proxmox(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<ProxmoxAdapter> {
     ProxmoxAdapter::with_https(wiring::proxmox_settings(config.proxmox.as_ref()?).ok()?, clock).ok()
@@ -60,6 +61,18 @@ pub(crate) async fn probe_pin_states_by_server(
         states.extend(members.into_iter().map(|(node, state)| (node.to_string(), state)));
     }
     states
+}
+
+/// The same for the mail relays, keyed by their sections.
+pub(super) async fn probe_relay_pin_states(config: &ClusterConfig) -> BTreeMap<String, PinState> {
+    let of_channels =
+        config.notify.channels.iter().map(|(name, channel)| (format!("notify.channels.{name}.smtp"), &channel.smtp));
+    let of_tickets = config.tickets.iter().map(|tickets| ("tickets.smtp".to_owned(), &tickets.smtp));
+    let readings = of_channels.chain(of_tickets).map(|(key, mail)| async move {
+        let relay = notify::build_smtp_config(mail.as_ref()?, &key).ok()?;
+        Some((key, fetch_relay_pin_state(&relay).await?))
+    });
+    join_all(readings.collect::<Vec<_>>()).await.into_iter().flatten().collect()
 }
 
 /// Detects that the configured Alertmanager receiver is wrong or that no route leads to it. If the receiver gets no

@@ -3,15 +3,14 @@
 use super::{WITH_PROMETHEUS, WITH_THE_MONITOR};
 
 /// The beginnings of questions, with what a site that sets up repairs types. Enter takes the others.
-const FOR_REPAIRS: [(&str, &str); 4] = [
-    ("Set up automatic repairs?", "y"),
+const FOR_REPAIRS: [(&str, &str); 3] = [
     ("Mail relay", "mail.example.org"),
     ("Who gets the tickets", "hands@example.org"),
     ("Name or address of this host", "watch1.example.org"),
 ];
-/// Its targets have only the label `instance`, so the drill comes later.
-const FOR_PROMETHEUS: [(&str, &str); 2] = [("Prometheus", "monitor"), ("Run it?", "n")];
-const FOR_OTHER_PAGES: [(&str, &str); 1] = [("Set up automatic repairs?", "n")];
+const FOR_PROMETHEUS: [(&str, &str); 1] = [("Prometheus", "monitor")];
+const FOR_OTHER_PAGES: [(&str, &str); 3] =
+    [("Mail relay", "none"), ("Set up automatic repairs?", "n"), ("Replace your copy", "n")];
 
 pub(super) fn answer(page: &str, question: &str) -> String {
     let answers = match page {

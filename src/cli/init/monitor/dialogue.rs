@@ -1,5 +1,6 @@
 //! Asks at the terminal for each node's BMC.
 
+use crate::init::unfinished::{Account, UnfinishedRun};
 use pitlane_config::BmcNode;
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
@@ -10,15 +11,10 @@ use crate::exit::CliError;
 use crate::init::questions::{BMC_ADDRESS, BMC_ADDRESSES, BMC_CERTIFICATE};
 use crate::init::terminal::Questions;
 
-#[derive(Clone)]
-struct Account {
-    user: String,
-    password: String,
-}
-
 pub(super) async fn ask_for_bmcs(
     members: &[&NodeName],
     tester: &dyn BmcTester,
+    unfinished: &mut UnfinishedRun,
     questions: &mut dyn Questions,
 ) -> Result<MonitorSetup, CliError> {
     let mut setup = MonitorSetup::default();
@@ -30,7 +26,7 @@ pub(super) async fn ask_for_bmcs(
     let mut last_working: Option<Account> = None;
     for &node in members {
         // It is tried unasked only once, because BMCs lock an account after a few attempts.
-        let mut untried = last_working.clone();
+        let mut untried = unfinished.bmc_accounts.get(node).or(last_working.as_ref()).cloned();
         loop {
             let answer = questions.ask_line(&format!("{} {node}", BMC_ADDRESS.prompt), None).await?;
             let addresses = match (answer.as_str(), BmcAddress::parse_with_any_protocol(&answer)) {
@@ -51,6 +47,8 @@ pub(super) async fn ask_for_bmcs(
                 Ok(bmc) => {
                     let protocol = if bmc.redfish.is_some() { "Redfish" } else { "IPMI" };
                     questions.print_line(message!("  The login of {} works, by {protocol}.", account.user));
+                    unfinished.bmc_accounts.insert(node.clone(), account.clone());
+                    unfinished.save()?;
                     last_working = Some(account);
                     setup.bmcs.insert(node.clone(), bmc);
                     break;

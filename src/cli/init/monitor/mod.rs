@@ -19,11 +19,14 @@ use pitlane_model::message::{Message, message};
 use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::text::words::format_list;
 use pitlane_net::tls::CertificateFingerprint;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::config_dir::ConfigDir;
-use super::terminal::TerminalQuestions;
-use super::{GlobalArgs, InitArgs, LocalBackend, Printer, usage_error};
+use super::file_change::parse_valid_config;
+use super::own_certificate::NewFile;
+use super::repairs::AnsweredPart;
+use super::terminal::{Questions, TerminalQuestions};
+use super::unfinished::UnfinishedRun;
+use super::{InitArgs, InitRun, LocalBackend, usage_error};
 use crate::exit::{CliError, CliExit};
 use crate::input;
 use crate::question::is_interactive;
@@ -87,13 +90,12 @@ fn is_valid_password(password: &str) -> bool {
 /// addresses, it asks at the terminal for those of the remaining nodes.
 pub(super) async fn determine_monitor_setup(
     mut wanted: Option<MonitorSetup>,
-    global: &GlobalArgs,
-    args: &InitArgs,
+    run: InitRun<'_>,
     members: &[&NodeName],
     sections: &BTreeMap<String, String>,
-    backend: &dyn LocalBackend,
-    printer: Printer,
+    unfinished: &mut UnfinishedRun,
 ) -> Result<Option<MonitorSetup>, CliError> {
+    let InitRun { global, args, backend, printer, .. } = run;
     let tester = SystemBmcTester(backend);
     if let Some(setup) = wanted.take_if(|setup| !setup.bmcs.is_empty()) {
         let tested = test_bmcs_from_options(setup, members, &tester).await?;
@@ -122,18 +124,37 @@ pub(super) async fn determine_monitor_setup(
         if !covered.is_empty() {
             printer.print_hint(format!("\nThe helper reads no BMC on {}.", format_list(&remaining)));
         }
-        setup = dialogue::ask_for_bmcs(&remaining, &tester, &mut TerminalQuestions).await?;
+        setup = dialogue::ask_for_bmcs(&remaining, &tester, unfinished, &mut TerminalQuestions).await?;
     }
     Ok(Some(MonitorSetup { in_band, ..setup }))
 }
 
-/// For a site that wants repairs, and has no other way to its fans. Returns `None` if no BMC was named.
+/// For a site that wants repairs, and has no other way to its fans.
 pub(super) async fn ask_for_bmc_addresses(
     members: &[&NodeName],
     backend: &dyn LocalBackend,
-) -> Result<Option<MonitorSetup>, CliError> {
-    let setup = dialogue::ask_for_bmcs(members, &SystemBmcTester(backend), &mut TerminalQuestions).await?;
-    Ok((!setup.bmcs.is_empty()).then_some(setup))
+    unfinished: &mut UnfinishedRun,
+    questions: &mut dyn Questions,
+) -> Result<AnsweredPart, CliError> {
+    let setup = dialogue::ask_for_bmcs(members, &SystemBmcTester(backend), unfinished, questions).await?;
+    let mut part = AnsweredPart { files: setup.list_password_files(), ..AnsweredPart::default() };
+    if !setup.bmcs.is_empty() {
+        let sections = parse_valid_config(&setup.render_config_lines().join("\n")).unwrap_or_default();
+        ["monitor", "bmc"].iter().for_each(|key| part.change_setting(key, &Value::Null, sections[key].clone()));
+    }
+    Ok(part)
+}
+
+/// The first node whose BMC the configuration reads, by its address or through the helper.
+pub(super) fn find_watched_node(
+    config: &ClusterConfig,
+    members: &[&NodeName],
+    sections: &BTreeMap<String, String>,
+) -> Option<NodeName> {
+    let rules = &config.rules.monitor;
+    let in_band = InBandNodes::from_script_output(sections, members);
+    let through_helper = in_band.list_readable().next().filter(|_| rules.bmc_in_band);
+    rules.bmc_endpoints.keys().next().or(through_helper).cloned()
 }
 
 async fn test_bmcs_from_options(
@@ -177,11 +198,8 @@ fn password_file_name(node: &NodeName) -> String {
 }
 
 impl MonitorSetup {
-    pub(super) fn write_password_files(&self, config_dir: &ConfigDir) -> Result<(), CliError> {
-        let write = |(node, bmc): (&NodeName, &BmcNode)| {
-            config_dir.write_file(&password_file_name(node), &format!("{}\n", bmc.password.0), true)
-        };
-        self.bmcs.iter().try_for_each(write)
+    pub(super) fn list_password_files(&self) -> Vec<NewFile> {
+        self.bmcs.iter().map(|(node, bmc)| (password_file_name(node), format!("{}\n", bmc.password.0))).collect()
     }
 
     pub(super) fn list_watched_nodes(&self) -> BTreeSet<&NodeName> {

@@ -46,7 +46,9 @@ async fn answer_dialogue(answers: &'static str) -> (MonitorSetup, Vec<String>) {
     let members = ["pve1", "pve2", "pve3"].map(NodeName::from);
     let bmcs = FakeBmcs::default();
     let mut answers = ScriptedAnswers::new(answers);
-    let setup = dialogue::ask_for_bmcs(&members.each_ref(), &bmcs, &mut answers).await.expect("nobody interrupts");
+    let setup = dialogue::ask_for_bmcs(&members.each_ref(), &bmcs, &mut UnfinishedRun::default(), &mut answers)
+        .await
+        .expect("nobody interrupts");
     (setup, bmcs.logins.into_inner().expect("no panic"))
 }
 

@@ -1,11 +1,12 @@
-//! What `init` proposes for the mail settings: those of the configuration, or else those of Proxmox.
+//! What `init` proposes for the mail settings: the earlier answers, or else the settings of Proxmox.
 
 use std::collections::BTreeMap;
 
-use pitlane_config::{MailSettings, parse_mail_address};
-use pitlane_model::settings::mail::{MailLogin, MailTls};
+use pitlane_config::parse_mail_address;
+use pitlane_model::settings::mail::MailTls;
 
-use super::relay::parse_host_and_port;
+use super::MailSetup;
+use super::relay::{Relay, parse_host_and_port};
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct MailProposals {
@@ -17,15 +18,15 @@ pub(super) struct MailProposals {
 }
 
 impl MailProposals {
-    pub(super) fn from_settings(mail: &MailSettings) -> Self {
-        let host = if mail.host.contains(':') { format!("[{}]", mail.host) } else { mail.host.clone() };
-        let user = mail.to_login().map(|(MailLogin::Password { user, .. } | MailLogin::TokenFile { user, .. })| user);
+    pub(super) fn with_earlier_answers(self, earlier: &MailSetup) -> Self {
+        let Relay { host, port, .. } = &earlier.relay;
+        let join = |addresses: &[String]| Some(addresses.join(", ")).filter(|text| !text.is_empty());
         Self {
-            relay: Some(format!("{host}:{}", mail.port())),
-            user,
-            sender: Some(mail.from.clone()),
-            notified: Some(mail.to.join(", ")),
-            technicians: None,
+            relay: Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }),
+            user: earlier.login.as_ref().map(|login| login.user.clone()),
+            sender: Some(earlier.sender.clone()).filter(|sender| !sender.is_empty()).or(self.sender),
+            notified: join(&earlier.notified).or(self.notified),
+            technicians: join(&earlier.technicians),
         }
     }
 

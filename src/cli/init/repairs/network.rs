@@ -1,56 +1,77 @@
 //! Asks whether the service listens on the network, under which name, and with which certificate.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::path::Path;
 
-use pitlane_config::{ClusterConfig, ServerCertificate, read_server_certificate};
+use pitlane_config::{ClusterConfig, read_server_certificate};
 use pitlane_model::message::{Message, message};
 use pitlane_model::time::Time;
+use serde_json::{Value, json};
 use tokio::net::lookup_host;
 use tokio::process::Command;
 
 use super::relay::parse_host_and_port;
-use crate::exit::{CliError, CliExit};
+use super::{AnsweredPart, CurrentConfig};
+use crate::exit::CliError;
 use crate::init::config_dir::ConfigDir;
+use crate::init::own_certificate::{CERTIFICATE_FILE, KEY_FILE, NewFile, is_made_by_init, make_certificate};
 use crate::init::questions::{CERTIFICATE, CERTIFICATE_KEY, FOREIGN_HOST_NAME, HOST_NAME, LISTEN, NONE, is_none};
 use crate::init::terminal::Questions;
 
-pub(super) const CERTIFICATE_FILE: &str = "tls.pem";
-pub(super) const KEY_FILE: &str = "secrets/tls.key";
-/// Browsers warn of such a certificate whatever its dates, so an early end would only add work.
-const CERTIFICATE_YEARS: i32 = 10;
+/// A brief dialogue takes this host's name and a certificate of pitlane's own, and says so in its one question.
+pub(super) async fn ask_for_listener(
+    current: &CurrentConfig,
+    config_dir: &ConfigDir,
+    is_brief: bool,
+    questions: &mut dyn Questions,
+) -> Result<AnsweredPart, CliError> {
+    let config = &current.loaded;
+    let mut part = AnsweredPart::default();
+    let earlier_host = find_public_host(config);
+    if let (Some(url), None) = (&config.http.public_url, &earlier_host) {
+        questions.print_line(message!("\nThe web UI stays at {url}."));
+        return Ok(part);
+    }
 
-#[derive(Clone)]
-pub(super) struct NetworkSetup {
-    pub listen: SocketAddr,
-    pub public_url: String,
-    /// `None` if the configuration has one.
-    pub certificate: Option<ServerCertificate>,
+    let mut listen = config.http.listen;
+    let proposal = if earlier_host.is_some() { earlier_host.clone() } else { propose_host(config).await };
+    let place = proposal.iter().map(|host| message!(" Its address is then {}.", format_url(host, listen.port())));
+    let choice = LISTEN.with_default(!listen.ip().is_loopback());
+    let mut public_url = None;
+    if questions.ask_choice(&choice, place.collect::<Message>()).await {
+        let host = match proposal {
+            Some(host) if is_brief => host,
+            proposal => ask_for_host(proposal, questions).await?,
+        };
+        if listen.ip().is_loopback() {
+            let has_ipv6 = resolve(&host).await.iter().any(|address| address.is_ipv6() && !address.is_loopback());
+            listen.set_ip(if has_ipv6 { Ipv6Addr::UNSPECIFIED.into() } else { Ipv4Addr::UNSPECIFIED.into() });
+        }
+        if config.http.tls.as_ref().is_none_or(|tls| tls.cert.ends_with(CERTIFICATE_FILE)) {
+            part.files = choose_certificate(&host, config_dir, is_brief, questions).await?;
+        }
+        if config.http.tls.is_none() {
+            part.change_setting("http.tls", &Value::Null, json!({"cert": CERTIFICATE_FILE, "key": KEY_FILE}));
+        }
+        public_url = Some(format_url(&host, listen.port()));
+    } else if !listen.ip().is_loopback() {
+        listen.set_ip(Ipv4Addr::LOCALHOST.into());
+    }
+
+    part.change_setting("http.listen", &json!(config.http.listen.to_string()), json!(listen.to_string()));
+    part.change_setting("http.public_url", &json!(config.http.public_url), json!(public_url));
+    Ok(part)
 }
 
-/// Returns `None` if the service stays on loopback.
-pub(super) async fn ask_for_listener(
-    config: &ClusterConfig,
-    config_dir: &ConfigDir,
-    questions: &mut dyn Questions,
-) -> Result<Option<NetworkSetup>, CliError> {
-    let mut listen = config.http.listen;
-    if listen.ip().is_loopback() && !questions.ask_choice(&LISTEN, Message::new()).await {
-        return Ok(None);
-    }
+/// The host in `http.public_url`, if that is an address as `init` writes it, and not that of a proxy.
+pub(in crate::init) fn find_public_host(config: &ClusterConfig) -> Option<String> {
+    let url = config.http.public_url.as_ref().filter(|_| config.http.tls.is_some())?;
+    let (host, _) = parse_host_and_port(url.strip_prefix("https://")?)?;
+    (format_url(&host, config.http.listen.port()) == *url).then_some(host)
+}
 
-    let host = ask_for_host(propose_host(config).await, questions).await?;
-    if listen.ip().is_loopback() {
-        let has_ipv6 = resolve(&host).await.iter().any(|address| address.is_ipv6() && !address.is_loopback());
-        listen.set_ip(if has_ipv6 { Ipv6Addr::UNSPECIFIED.into() } else { Ipv4Addr::UNSPECIFIED.into() });
-    }
-    let certificate = match config.http.tls {
-        Some(_) => None,
-        None => Some(ask_for_certificate(&host, config_dir, questions).await?),
-    };
-
-    let host = if host.contains(':') { format!("[{host}]") } else { host };
-    Ok(Some(NetworkSetup { listen, public_url: format!("https://{host}:{}", listen.port()), certificate }))
+fn format_url(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("https://[{host}]:{port}") } else { format!("https://{host}:{port}") }
 }
 
 async fn ask_for_host(proposal: Option<String>, questions: &mut dyn Questions) -> Result<String, CliError> {
@@ -98,55 +119,53 @@ fn is_own_address(address: IpAddr) -> bool {
     UdpSocket::bind((address, 0)).is_ok()
 }
 
-async fn ask_for_certificate(
+/// Returns the files that are to be written.
+async fn choose_certificate(
     host: &str,
     config_dir: &ConfigDir,
+    is_brief: bool,
     questions: &mut dyn Questions,
-) -> Result<ServerCertificate, CliError> {
+) -> Result<Vec<NewFile>, CliError> {
     let own_file = config_dir.path(CERTIFICATE_FILE);
     let own_key = config_dir.path(KEY_FILE);
+    let is_usable = read_server_certificate(&own_file, &own_key, host).is_ok();
     // Enter must not replace a certificate that somebody has put there.
-    let [mut file, mut key] = if own_file.exists() {
-        [&own_file, &own_key].map(|path| path.display().to_string())
-    } else {
-        [NONE.to_owned(), String::new()]
-    };
+    let is_operators = own_file.exists() && !is_made_by_init(config_dir);
+    let keep_or_make =
+        || if is_usable && !is_operators { Ok(Vec::new()) } else { make_certificate(host, config_dir, Time::now()) };
+    if is_brief && !is_operators {
+        return keep_or_make();
+    }
 
+    let mut file = if is_operators { own_file.display().to_string() } else { NONE.to_owned() };
+    let mut key: Option<String> = None;
     questions.explain(&CERTIFICATE);
     loop {
         file = questions.ask_line(CERTIFICATE.prompt, Some(&file)).await?;
         if is_none(&file) {
-            return generate_certificate(host);
+            return keep_or_make();
         }
-        key = questions.ask_line(CERTIFICATE_KEY.prompt, Some(key.as_str()).filter(|key| !key.is_empty())).await?;
+        if Path::new(&file) == own_file && is_usable {
+            return Ok(Vec::new());
+        }
+        let typed_key = questions.ask_line(CERTIFICATE_KEY.prompt, key.as_deref()).await?;
+        let key = key.insert(typed_key);
 
-        match read_server_certificate(Path::new(&file), Path::new(&key), host) {
+        match read_server_certificate(Path::new(&file), Path::new(key), host) {
             Ok(certificate) => {
                 questions.print_line(message!(
                     "pitlane uses copies. After a renewal, replace {} and {}, and run [$ systemctl reload pitlane]",
                     own_file.display().to_string(),
                     own_key.display().to_string()
                 ));
-                return Ok(certificate);
+                return Ok(vec![
+                    (KEY_FILE.to_owned(), certificate.key),
+                    (CERTIFICATE_FILE.to_owned(), certificate.chain),
+                ]);
             }
             Err(why) => questions.object(&why),
         }
     }
-}
-
-fn generate_certificate(host: &str) -> Result<ServerCertificate, CliError> {
-    let failed = |why: rcgen::Error| CliError::new(CliExit::Failed, format!("no certificate can be made: {why}"));
-    let year = i32::from(Time::now().to_zoned_datetime(jiff::tz::TimeZone::UTC).year());
-
-    let mut parameters = rcgen::CertificateParams::new([host.to_owned()]).map_err(failed)?;
-    parameters.distinguished_name.push(rcgen::DnType::CommonName, host);
-    parameters.extended_key_usages = vec![rcgen::ExtendedKeyUsagePurpose::ServerAuth];
-    parameters.not_before = rcgen::date_time_ymd(year - 1, 12, 31);
-    parameters.not_after = rcgen::date_time_ymd(year + CERTIFICATE_YEARS, 12, 31);
-
-    let key = rcgen::KeyPair::generate().map_err(failed)?;
-    let chain = parameters.self_signed(&key).map_err(failed)?.pem();
-    Ok(ServerCertificate { chain, key: key.serialize_pem() })
 }
 
 #[cfg(test)]
@@ -159,19 +178,20 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let config_dir = ConfigDir::for_current_user(dir.path());
         let save = |host: &str| {
-            let certificate = generate_certificate(host).expect("a certificate");
-            config_dir.write_file(&format!("{host}.pem"), &certificate.chain, false).expect("ours");
-            config_dir.write_file(&format!("{host}.key"), &certificate.key, true).expect("ours");
-            certificate
+            let made = make_certificate(host, &config_dir, Time::now()).expect("a certificate");
+            let [.., (_, key), (_, chain)] = &made[..] else { panic!("no key and chain") };
+            config_dir.write_file(&format!("{host}.pem"), chain, false).expect("ours");
+            config_dir.write_file(&format!("{host}.key"), key, true).expect("ours");
+            [key.trim().to_owned(), chain.trim().to_owned()]
         };
         let right = save("watch1");
         save("other");
 
         let typed = "@/none.pem|@/other.key|@/other.pem||@/watch1.pem|||@/watch1.key";
         let mut answers = ScriptedAnswers::new(&typed.replace('@', &dir.path().display().to_string()));
-        let taken = ask_for_certificate("watch1", &config_dir, &mut answers).await.expect("no Ctrl-C");
+        let taken = choose_certificate("watch1", &config_dir, false, &mut answers).await.expect("no Ctrl-C");
 
-        assert_eq!((taken.chain.trim(), taken.key.trim()), (right.chain.trim(), right.key.trim()));
+        assert_eq!(Vec::from_iter(taken.iter().map(|(_, text)| text.trim())), right);
         let shown = answers.shown.join("\n");
         for objection in ["cannot read", "browsers would refuse", "belongs to another certificate"] {
             assert!(shown.contains(objection), "{objection} is not in\n{shown}");

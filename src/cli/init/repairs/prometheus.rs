@@ -1,5 +1,6 @@
 //! Asks for the addresses of Prometheus and Alertmanager, and tests them.
 
+use super::{AnsweredPart, CurrentConfig};
 use pitlane_config::{ClusterConfig, ConfigFile, Mistakes, parse_document};
 use serde_json::{Value, json};
 
@@ -11,44 +12,61 @@ use crate::init::terminal::Questions;
 const PROMETHEUS_PORT: u16 = 9090;
 const ALERTMANAGER_PORT: u16 = 9093;
 
-#[derive(Clone)]
-pub(super) struct PrometheusSetup {
-    /// The section `prometheus`.
-    pub prometheus: Value,
-    /// The section `alertmanager`.
-    pub alertmanager: Value,
-}
-
-/// Returns `None` unless the site names both.
+/// A new Prometheus is written only together with its Alertmanager. An address that stays is not tested, because its
+/// section may have a login.
 pub(super) async fn ask_for_prometheus(
-    config: &ClusterConfig,
+    config: &CurrentConfig,
     backend: &dyn LocalBackend,
     questions: &mut dyn Questions,
-) -> Result<Option<PrometheusSetup>, CliError> {
+) -> Result<AnsweredPart, CliError> {
+    let mut part = AnsweredPart::default();
+    let earlier_url = config.loaded.prometheus.as_ref().map(|prometheus| prometheus.url.clone());
+    let earlier_urls = config.loaded.alertmanager.as_ref().map(|alertmanager| alertmanager.urls.clone());
+
     questions.explain(&PROMETHEUS);
-    let (prometheus, url) = loop {
-        let typed = questions.ask_line(PROMETHEUS.prompt, Some(NONE)).await?;
+    let url = loop {
+        let typed = questions.ask_line(PROMETHEUS.prompt, Some(earlier_url.as_deref().unwrap_or(NONE))).await?;
         if is_none(&typed) {
-            return Ok(None);
+            if earlier_url.is_some() {
+                questions.print_line("The section prometheus stays until you remove it from the configuration.".into());
+            }
+            return Ok(part);
         }
         let url = complete_url(&typed, PROMETHEUS_PORT);
-        match test_section("prometheus", json!({"url": url}), config, backend).await {
-            Ok(section) => break (section, url),
+        if earlier_url.as_ref() == Some(&url) {
+            break url;
+        }
+        match test_section("prometheus", json!({"url": url}), &config.loaded, backend).await {
+            Ok(section) => {
+                part.change_setting("prometheus.url", &json!(earlier_url), section["url"].clone());
+                break url;
+            }
             Err(why) => questions.object(&why),
         }
     };
 
-    let proposal = url.parse::<http::Uri>().ok().and_then(|url| Some(format!("{}:{ALERTMANAGER_PORT}", url.host()?)));
+    let beside = url.parse::<http::Uri>().ok().and_then(|url| Some(format!("{}:{ALERTMANAGER_PORT}", url.host()?)));
+    let proposal = match &earlier_urls {
+        Some(urls) => Some(urls.join(", ")),
+        None if earlier_url.is_some() => Some(NONE.to_owned()),
+        None => beside,
+    };
     loop {
         let typed = questions.ask_line(ALERTMANAGER.prompt, proposal.as_deref()).await?;
-        if is_none(&typed) {
+        if is_none(&typed) && earlier_url.is_none() && earlier_urls.is_none() {
             questions.print_line("Without Alertmanager no alert arrives, so Prometheus is left out.".into());
-            return Ok(None);
+            return Ok(AnsweredPart::default());
         }
         let urls = typed.split([',', ' ']).filter(|word| !word.is_empty());
         let urls: Vec<String> = urls.map(|word| complete_url(word, ALERTMANAGER_PORT)).collect();
-        match test_section("alertmanager", json!({"urls": urls}), config, backend).await {
-            Ok(alertmanager) => return Ok(Some(PrometheusSetup { prometheus, alertmanager })),
+        if is_none(&typed) || earlier_urls.as_ref() == Some(&urls) {
+            return Ok(part);
+        }
+        match test_section("alertmanager", json!({"urls": urls}), &config.loaded, backend).await {
+            Ok(section) => {
+                part.change_setting("alertmanager.urls", &json!(earlier_urls), section["urls"].clone());
+                return Ok(part);
+            }
             Err(why) => questions.object(&why),
         }
     }

@@ -1,18 +1,21 @@
 //! Finds the port and the encryption with which a mail relay works.
 
+use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
 use futures::StreamExt as _;
 use futures::stream::FuturesOrdered;
 use pitlane_config::is_dns_name;
+use pitlane_model::certificate_pin::is_too_short_for_pin;
 use pitlane_model::message::{Message, message};
-use pitlane_model::settings::mail::{MailTest, MailTestFailure, MailTls};
+use pitlane_model::settings::mail::{MailTestFailure, MailTls};
+use pitlane_model::time::Time;
+use serde::{Deserialize, Serialize};
 
-use super::mail::{MailSetup, MailTester};
 use crate::init::questions::{RELAY_CERTIFICATE, RELAY_UNENCRYPTED};
 use crate::init::terminal::Questions;
 
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Relay {
     pub host: String,
     pub port: u16,
@@ -20,41 +23,88 @@ pub(super) struct Relay {
     pub fingerprint: Option<String>,
 }
 
-/// Takes the safest way that works. Less than a trusted certificate needs a yes, except on this host.
+impl fmt::Display for Relay {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let encryption = match self.tls {
+            MailTls::Starttls => "with STARTTLS",
+            MailTls::Tls => "with TLS",
+            MailTls::None | MailTls::Unencrypted => "without encryption",
+        };
+        write!(f, "port {} of {}, {encryption}", self.port, self.host)
+    }
+}
+
+/// Takes the safest way that passes `probe`. Less than a trusted certificate needs a yes, except on this host, and except
+/// for what the person has agreed to in `earlier`.
 pub(super) async fn find_relay(
-    typed: &str,
-    tester: &impl MailTester,
+    host: &str,
+    port: Option<u16>,
+    earlier: &Relay,
+    probe: impl AsyncFn(Relay) -> Result<(), MailTestFailure>,
     questions: &mut dyn Questions,
 ) -> Result<Relay, String> {
-    let (host, port) = parse_host_and_port(typed).ok_or("write a name such as mail.example.org, or NAME:PORT")?;
     let test = async |(port, tls)| {
-        let relay = Relay { host: host.clone(), port, tls, fingerprint: None };
-        let setup = MailSetup { relay: relay.clone(), ..MailSetup::default() };
-        // A server that insists on STARTTLS says so only when it gets a sender.
-        (relay, setup.test(MailTest::Sender, &[], tester).await)
+        let relay = Relay { host: host.to_owned(), port, tls, fingerprint: None };
+        (relay.clone(), probe(relay).await)
     };
-    let mut results: FuturesOrdered<_> = list_ways_to_connect(&host, port).into_iter().map(test).collect();
+    let mut results: FuturesOrdered<_> = list_ways_to_connect(host, port).into_iter().map(test).collect();
 
-    let mut untrusted = None;
+    let mut untrusted = Vec::new();
+    let mut unencrypted = None;
     let mut failures = Vec::new();
     while let Some((relay, result)) = results.next().await {
         match result {
-            Err(MailTestFailure::UntrustedCertificate(fingerprint)) => {
-                untrusted.get_or_insert(Relay { fingerprint: Some(fingerprint), ..relay });
+            Ok(()) if relay.tls == MailTls::Unencrypted => unencrypted = Some(relay),
+            Ok(()) => return Ok(relay),
+            Err(MailTestFailure::UntrustedCertificate { fingerprint, expires_at }) => {
+                untrusted.push((Relay { fingerprint: Some(fingerprint), ..relay }, expires_at));
             }
-            Err(MailTestFailure::Server(why)) => failures.push((relay.port, why)),
             Err(MailTestFailure::NoStartTls) => {}
-            _ if relay.tls != MailTls::Unencrypted => return Ok(relay),
-            _ if untrusted.is_some() => {}
-            _ if questions.ask_choice(&RELAY_UNENCRYPTED, Message::new()).await => return Ok(relay),
-            _ => return Err("it offers no encryption".to_owned()),
+            Err(why) => failures.push((relay.port, why.to_string())),
         }
     }
 
-    let relay = untrusted.ok_or_else(|| describe_failures(failures))?;
-    let fingerprint = message!("  {}", relay.fingerprint.as_deref().unwrap_or_default());
-    let is_trusted = questions.ask_choice(&RELAY_CERTIFICATE, fingerprint).await;
-    is_trusted.then_some(relay).ok_or_else(|| "its certificate is not trusted".to_owned())
+    let mut objection = None;
+    for (relay, expires_at) in untrusted {
+        let Some(end) = expires_at.filter(|end| !is_too_short_for_pin(*end, Time::now())) else {
+            objection = Some(describe_short_certificate(expires_at));
+            continue;
+        };
+        if let Err(why) = probe(relay.clone()).await {
+            failures.push((relay.port, why.to_string()));
+            continue;
+        }
+
+        let fingerprint = relay.fingerprint.as_deref().unwrap_or_default();
+        let detail = message!("  {fingerprint}\nand ends on {}.", format_day(end));
+        if relay.fingerprint == earlier.fingerprint || questions.ask_choice(&RELAY_CERTIFICATE, detail).await {
+            return Ok(relay);
+        }
+        objection = Some("its certificate is not trusted".to_owned());
+        break;
+    }
+
+    let Some(relay) = unencrypted else { return Err(objection.unwrap_or_else(|| describe_failures(failures))) };
+    if relay == *earlier {
+        return Ok(relay);
+    }
+    if let Some(why) = &objection {
+        questions.print_line(message!("Encryption cannot be used: {why}."));
+    }
+    let is_agreed = questions.ask_choice(&RELAY_UNENCRYPTED, Message::new()).await;
+    is_agreed.then_some(relay).ok_or_else(|| "it has no encryption that pitlane can use".to_owned())
+}
+
+fn describe_short_certificate(expires_at: Option<Time>) -> String {
+    let end = expires_at.map_or_else(|| "changes".to_owned(), |end| format!("ends on {}", format_day(end)));
+    format!(
+        "no authority vouches for its certificate, which {end}, and no mail would leave after its renewal. Give the relay \
+         a certificate that lasts; Debian's Exim makes a new one every hour unless it has one"
+    )
+}
+
+fn format_day(at: Time) -> String {
+    at.strftime("%Y-%m-%d").to_string()
 }
 
 /// A reason that all ports share, such as an unknown name, is given once.

@@ -45,7 +45,7 @@ async fn init_asks_briefly_and_leads_to_a_drain() {
     assert!(before_question.split_whitespace().count() <= WORDS_BEFORE_QUESTION_MAX, "{shown}");
     init.type_line("y").await;
     init.answer("outside the cluster?", "y").await;
-    init.answer("automatic repairs? [Y/n]", "n").await;
+    init.answer("Mail relay for automatic repairs", "none").await;
     let init = init.wait_for_end().await;
     init.assert_ends(0, &["3 nodes"]);
     assert!(init.shown.ends_with("pitlane drain NODE"), "{}", init.shown);

@@ -1,8 +1,11 @@
-//! Sets values in the text of a YAML file, and keeps its comments, order and layout.
+//! Sets and removes values in the text of a YAML file, and keeps its comments, order and layout.
 //!
 //! Each edit is read back. If the result is not exactly the intended document, the edit is refused.
 
-use serde_json::{Value, json};
+mod extents;
+
+use extents::{find_block_end, find_flow_entry_end, find_flow_entry_with_comma, find_line_start};
+use serde_json::{Map, Value, json};
 
 use super::mistakes::{Mistakes, SourcePosition};
 use super::yaml_tree::{YamlNode, YamlValue, parse_yaml};
@@ -24,25 +27,89 @@ pub fn with_yaml_value(text: &str, path: &[&str], value: &Value) -> Option<Strin
     (to_texts(&parse(&edited)?) == expected).then_some(edited)
 }
 
+/// Makes in the text the changes that lead from `old` to `new` at `path`. What the two share stays as it is written, and so
+/// do keys and items that neither has. Null stands for a key that is absent.
+pub fn with_yaml_change(text: &str, path: &[&str], old: &Value, new: &Value) -> Option<String> {
+    let root = parse(text)?;
+    let node = root.find_path(&path.join("."));
+    let mut text = text.to_owned();
+    match (node.map(|node| &node.kind), new) {
+        _ if old == new => {}
+        (None, Value::Null) => {}
+        (Some(_), Value::Null) => text = without_yaml_entry(&text, path)?,
+        (Some(YamlValue::Map(_)), Value::Object(group)) => {
+            // Keys go last, because a group cannot be empty in between.
+            let gone = old.as_object().into_iter().flat_map(Map::keys).filter(|key| !group.contains_key(*key));
+            for key in group.keys().chain(gone) {
+                text = with_yaml_change(&text, &[path, &[key]].concat(), &old[key], &new[key])?;
+            }
+        }
+        (Some(YamlValue::List(_)), Value::Array(items)) => {
+            let old_items = old.as_array().map_or(&[][..], Vec::as_slice);
+            for item in items.iter().filter(|item| !old_items.contains(item)) {
+                text = with_yaml_list_item(&text, path, item)?;
+            }
+            for index in (0..old_items.len()).rev().filter(|&index| !items.contains(&old_items[index])) {
+                text = without_yaml_entry(&text, &[path, &[&index.to_string()]].concat())?;
+            }
+        }
+        _ => text = with_yaml_value(&text, path, new)?,
+    }
+    Some(text)
+}
+
+/// Removes a key with its value, or an item of a list. A key whose group would be empty goes too.
+fn without_yaml_entry(text: &str, path: &[&str]) -> Option<String> {
+    let root = parse(text)?;
+    let (&last, parent_path) = path.split_last()?;
+    let parent = root.find_path(&parent_path.join("."))?;
+    let mut expected = to_texts(&root);
+    let siblings = expected.pointer_mut(&parent_path.iter().map(|key| format!("/{key}")).collect::<String>())?;
+
+    let place = match (&parent.kind, siblings) {
+        (YamlValue::Map(entries), _) if entries.len() == 1 => return without_yaml_entry(text, parent_path),
+        (YamlValue::Map(entries), Value::Object(group)) => {
+            group.remove(last);
+            entries.iter().find(|entry| entry.key == last)?.key_place
+        }
+        (YamlValue::List(items), Value::Array(list)) => {
+            let index = last.parse().ok().filter(|index| *index < items.len())?;
+            list.remove(index);
+            items[index].place
+        }
+        _ => return None,
+    };
+
+    let start = to_offset(text, place);
+    let mut edited = text.to_owned();
+    if text[to_offset(text, parent.place)..].starts_with(['{', '[']) {
+        edited.replace_range(find_flow_entry_with_comma(text, start)?, "");
+    } else {
+        let start = if matches!(parent.kind, YamlValue::List(_)) { text[..start].rfind('-')? } else { start };
+        edited.replace_range(find_line_start(text, start)..find_block_end(text, start), "");
+    }
+    (to_texts(&parse(&edited)?) == expected).then_some(edited)
+}
+
 /// Returns the text with one more item in the list at `path`, or `None` if the layout is too unusual to be edited.
-pub fn with_yaml_list_item(text: &str, path: &[&str], item: &Value) -> Option<String> {
+fn with_yaml_list_item(text: &str, path: &[&str], item: &Value) -> Option<String> {
     let root = parse(text)?;
     let list = root.find_path(&path.join("."))?;
     let YamlValue::List(items) = &list.kind else { return None };
 
     let start = to_offset(text, list.place);
-    let (edited, index) = if text[start..].starts_with('[') {
-        (insert_after_bracket(text, start, &format_flow(item), items.is_empty()), 0)
-    } else {
-        let last = to_offset(text, items.last()?.place);
-        let dash = text[..last].rfind('-')?;
-        let lines = [format!("- {}", format_flow(item))];
-        (insert_lines_after_block(text, dash, &lines), items.len())
+    let edited = match items.last().map(|last| to_offset(text, last.place)) {
+        None => insert_after_bracket(text, start, &format_flow(item), true),
+        Some(last) if text[start..].starts_with('[') => {
+            let end = text[..find_flow_entry_end(text, last)?].trim_end().len();
+            format!("{}, {}{}", &text[..end], format_flow(item), &text[end..])
+        }
+        Some(last) => insert_lines_after_block(text, text[..last].rfind('-')?, &[format!("- {}", format_flow(item))]),
     };
 
     let mut expected = to_texts(&root);
     let expected_list = expected.pointer_mut(&format!("/{}", path.join("/")))?.as_array_mut()?;
-    expected_list.insert(index, scalars_to_texts(item));
+    expected_list.push(scalars_to_texts(item));
     (to_texts(&parse(&edited)?) == expected).then_some(edited)
 }
 
@@ -91,25 +158,8 @@ fn insert_after_bracket(text: &str, bracket: usize, entry: &str, is_only_entry: 
 
 /// Inserts `lines` as the next sibling of the key or dash at `start`.
 fn insert_lines_after_block(text: &str, start: usize, lines: &[String]) -> String {
-    let line_start = text[..start].rfind('\n').map_or(0, |newline| newline + 1);
-    let column = start - line_start;
-    let is_list_item = text[start..].starts_with('-');
-
-    let mut end = line_start;
-    let mut offset = line_start;
-    for line in text[line_start..].split_inclusive('\n') {
-        let content = line.trim_start();
-        let indentation = line.len() - content.len();
-        // The dashes of a key's list may stand right below the key, and so may a closing bracket.
-        let continues = indentation == column && !is_list_item && content.starts_with(['-', '}', ']']);
-        let is_inside = offset == line_start || indentation > column || continues;
-        offset += line.len();
-        if is_inside && !content.is_empty() {
-            end = offset;
-        } else if !content.is_empty() && !content.starts_with('#') {
-            break;
-        }
-    }
+    let column = start - find_line_start(text, start);
+    let end = find_block_end(text, start);
 
     let newline = if text.contains("\r\n") { "\r\n" } else { "\n" };
     let line_end = if text[..end].ends_with('\n') { "" } else { newline };
@@ -166,54 +216,4 @@ fn scalars_to_texts(value: &Value) -> Value {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_value_is_set_and_everything_else_stays() {
-        for (before, after) in [
-            ("mode: act", "mode: act\nhand: {work_key: secrets/work}\n"),
-            ("mode: act\r\n# the end\r\n", "mode: act\r\nhand: {work_key: secrets/work}\r\n# the end\r\n"),
-            ("hand: {key: k} # ours\n", "hand: {work_key: secrets/work, key: k} # ours\n"),
-            ("hand: {}\n", "hand: {work_key: secrets/work}\n"),
-            ("hand:   # später\nmode: act\n", "hand: {work_key: secrets/work}   # später\nmode: act\n"),
-            ("hand:\n  work_key: 'é'  # old\n", "hand:\n  work_key: secrets/work  # old\n"),
-            (
-                "hand:\n    members:\n    - node: a\n# gone\n\n      port: 1\n\n# Ceph\nceph: {}\n",
-                "hand:\n    members:\n    - node: a\n# gone\n\n      port: 1\n    work_key: secrets/work\n\n# Ceph\nceph: {}\n",
-            ),
-            ("---\na: [\n  1\n]\n...\n", "---\na: [\n  1\n]\nhand: {work_key: secrets/work}\n...\n"),
-        ] {
-            let edited = with_yaml_value(before, &["hand", "work_key"], &json!("secrets/work"));
-            assert_eq!(edited.as_deref(), Some(after), "{before}");
-        }
-    }
-
-    #[test]
-    fn an_edit_that_would_say_something_else_is_refused() {
-        for text in ["hand: text\n", "hand:\n  work_key: [a]\n", "hand:\n  work_key: >\n    folded\n", "hand: ["] {
-            assert_eq!(with_yaml_value(text, &["hand", "work_key"], &json!("secrets/work")), None, "{text}");
-        }
-    }
-
-    #[test]
-    fn a_list_gets_one_more_item() {
-        for (before, after) in [
-            ("all: [a]\n", "all: [{node: \"101\"}, a]\n"),
-            ("all:\n- node: a-b\n  port: 1\nnext: 1\n", "all:\n- node: a-b\n  port: 1\n- {node: \"101\"}\nnext: 1\n"),
-            ("all:\n  - {node: a} # first", "all:\n  - {node: a} # first\n  - {node: \"101\"}\n"),
-        ] {
-            let edited = with_yaml_list_item(before, &["all"], &json!({"node": "101"}));
-            assert_eq!(edited.as_deref(), Some(after), "{before}");
-        }
-    }
-
-    #[test]
-    fn text_from_outside_stays_text_and_a_long_group_is_broken_into_lines() {
-        let value = json!({"user": "a, b: #c\n", "no": "no", "port": 25, "to": ["x".repeat(80)]});
-
-        let edited = with_yaml_value("mode: act\n", &["smtp"], &value).expect("it reads back");
-
-        assert!(edited.contains("\nsmtp:\n  user: \"a, b: #c\\n\"\n  \"no\": \"no\"\n  port: 25\n"), "{edited}");
-    }
-}
+mod tests;
