@@ -108,7 +108,7 @@ pub enum SmtpError {
     NoStartTls,
     #[error("the mail server offers no login that we know ({0})")]
     NoLogin(&'static str),
-    #[error("the mail server said {why} to {doing}")]
+    #[error("the mail server put off {doing}: {why}")]
     TemporaryFailure { doing: &'static str, why: String },
     #[error("the mail server refused {doing}: {why}")]
     Refused { doing: &'static str, why: String },
@@ -381,16 +381,16 @@ async fn log_in(connection: &mut AsyncSmtpConnection, login: &MailLogin) -> Resu
                 return Err(SmtpError::NoLogin("PLAIN, LOGIN"));
             }
             let login = Credentials::new(user.clone(), password.clone());
-            connection.auth(&mechanisms, &login).await.map_err(|e| redacted_command_error(&e, LOGIN_STAGE))?;
+            connection.auth(&mechanisms, &login).await.map_err(|e| redacted_login_error(&e, password))?;
         }
         MailLogin::TokenFile { user, file } => {
             if !offers(&Mechanism::Xoauth2) {
                 return Err(SmtpError::NoLogin("XOAUTH2"));
             }
-            let login = Credentials::new(user.clone(), read_token_file(file).await?);
-            let auth =
-                Auth::new(Mechanism::Xoauth2, login, None).map_err(|e| redacted_command_error(&e, LOGIN_STAGE))?;
-            let answer = connection.command(auth).await.map_err(|e| redacted_command_error(&e, LOGIN_STAGE))?;
+            let token = read_token_file(file).await?;
+            let login = Credentials::new(user.clone(), token.clone());
+            let auth = Auth::new(Mechanism::Xoauth2, login, None).map_err(|e| redacted_login_error(&e, &token))?;
+            let answer = connection.command(auth).await.map_err(|e| redacted_login_error(&e, &token))?;
             // XOAUTH2 reports a rejected token as a challenge (334), to which there is no useful reply.
             if answer.has_code(334) {
                 let why = format!("is the token in {} renewed?", file.display());
@@ -431,14 +431,14 @@ fn command_error(error: &TransportError, stage: &'static str) -> SmtpError {
     }
 }
 
-/// Like `command_error`, but keeps only the status codes: some servers echo the command, which here contains the
-/// password.
-fn redacted_command_error(error: &TransportError, stage: &'static str) -> SmtpError {
-    let why =
-        error.status().map(|code| describe_refused_login(&code.to_string(), &error.to_string())).unwrap_or_default();
-    match command_error(error, stage) {
-        SmtpError::Refused { .. } => SmtpError::Refused { doing: stage, why },
-        SmtpError::TemporaryFailure { .. } => SmtpError::TemporaryFailure { doing: stage, why },
+/// Like `command_error`, but without what could be `secret`: some servers echo the command.
+fn redacted_login_error(error: &TransportError, secret: &str) -> SmtpError {
+    let code = error.status().map(|code| code.to_string()).unwrap_or_default();
+    let reply = std::error::Error::source(error).map(ToString::to_string).unwrap_or_default();
+    let why = sanitize_line(&describe_refused_login(&code, &reply, secret), 2 * SUBJECT_MAX);
+    match command_error(error, LOGIN_STAGE) {
+        SmtpError::Refused { doing, .. } => SmtpError::Refused { doing, why },
+        SmtpError::TemporaryFailure { doing, .. } => SmtpError::TemporaryFailure { doing, why },
         other => other,
     }
 }

@@ -3,6 +3,7 @@
 //! It writes nothing, and reads only what the token may see. Settings that cannot be discovered (the helper's key,
 //! users' tokens) appear as comments that point to the instructions.
 
+use pitlane_model::ids::GuestId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -50,6 +51,8 @@ pub struct DiscoveredCluster {
     /// Each member's address in the cluster network, if it is reported.
     pub nodes: BTreeMap<NodeName, Option<String>>,
     pub guests: usize,
+    #[serde(skip)]
+    pub guest_ids: BTreeSet<GuestId>,
     /// The number of HA-managed guests; `None` if the HA state could not be read.
     pub ha_guests: Option<usize>,
     pub ceph: DiscoveredCeph,
@@ -294,6 +297,7 @@ mod tests {
             quorate: true,
             nodes: [("pve1".into(), Some("192.0.2.11".into())), ("pve2".into(), None)].into(),
             guests: 40,
+            guest_ids: BTreeSet::new(),
             ha_guests: Some(12),
             ceph,
             lacking: vec![("VM.Migrate".into(), "/vms".into())],
@@ -335,7 +339,7 @@ mod tests {
 
     #[test]
     fn all_that_init_can_set_up_is_a_configuration() {
-        let guest = DeclaredLocation::Guest(pitlane_model::ids::GuestId(100));
+        let guest = DeclaredLocation::Guest(GuestId(100));
         for runs_on in [DeclaredLocation::Outside, DeclaredLocation::Node("pve1".into()), guest] {
             let setup = ExistingSetup {
                 helper: true,

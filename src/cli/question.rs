@@ -37,7 +37,7 @@ pub(crate) async fn confirm(warning: Message, question: &str, yes: bool, printer
 
 /// Shows `preview` and the question, and returns whether the answer is yes. Enter is no.
 pub(crate) async fn ask_yes_or_no(preview: impl Into<Message>, question: &str) -> bool {
-    ask(preview, &format!("{question} [y/N]"), Some(false)).await == Some(true)
+    ask_with_default(preview, question, false).await == Some(true)
 }
 
 /// For a question whose "no" is the risky answer, and so must be typed. Returns `None` for Enter.
@@ -47,7 +47,12 @@ pub(crate) async fn ask_without_default(preview: impl Into<Message>, question: &
 
 /// Enter is yes. The end of the input is no, because nobody has agreed.
 pub(crate) async fn ask_with_default_yes(preview: impl Into<Message>, question: &str) -> bool {
-    ask(preview, &format!("{question} [Y/n]"), Some(true)).await == Some(true)
+    ask_with_default(preview, question, true).await == Some(true)
+}
+
+/// Returns `None` at the end of the input.
+pub(crate) async fn ask_with_default(preview: impl Into<Message>, question: &str, is_yes: bool) -> Option<bool> {
+    ask(preview, &format!("{question} {}", if is_yes { "[Y/n]" } else { "[y/N]" }), Some(is_yes)).await
 }
 
 /// Asks until the answer is understood. Returns `None` at the end of the input.

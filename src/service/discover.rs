@@ -59,6 +59,7 @@ pub(crate) async fn discover_cluster(
         quorate: snapshot.quorate,
         nodes: snapshot.nodes.iter().map(|(node, row)| (node.clone(), row.address.clone())).collect(),
         guests: snapshot.guests.len(),
+        guest_ids: snapshot.guests.keys().copied().collect(),
         ha_guests: matches!(view.ha, Seen::Known { .. })
             .then(|| snapshot.guests.values().filter(|guest| guest.ha).count()),
         ceph: match ceph {

@@ -26,7 +26,7 @@ impl Person {
     /// The right answer, and those that `init` must not take.
     fn list_answers(&self, question: &str) -> (&str, &'static [&'static str]) {
         match question.split(' ').next().unwrap_or_default() {
-            "Does" => ("y", &["99", "pve9"]),
+            "Does" => ("y", &["99", "pve9", "999"]),
             "Mail" => (&self.relay, &["no such relay", "127.0.0.1:1", "https://127.0.0.1:1/hooks/x"]),
             "User" => ("pitlane", &[]),
             "Password:" => (PASSWORD, &["wrong", " "]),

@@ -129,6 +129,22 @@ fn ten_questions_lead_to_a_passed_drill_and_a_second_run_changes_their_answers()
         // The certificate is not for 127.0.0.1, where the command asks.
         run("pitlane status").await.assert_ends(0, &["mode act"]);
         assert!(read_file("policies/fan.yaml").contains("mode: act"));
+
+        let (ended, _) = run_init_with(&[("Go on?", "y"), ("Change the settings", "y"), ("Listen on", "\x04")]).await;
+        ended.assert_ends(130, &["interrupted"]);
+        assert_eq!(read_file("pitlane.yaml"), config, "Ctrl-D is no answer");
+
+        run_init_with(&[
+            ("Go on?", "y"),
+            ("Change the settings", "y"),
+            ("Drain for a failed fan", "n"),
+            ("Restart", "n"),
+        ])
+        .await;
+        assert!(
+            read_file("pitlane.yaml").contains("mode: approve")
+                && read_file("policies/fan.yaml").contains("mode: approve")
+        );
     });
 }
 

@@ -8,7 +8,7 @@ from typing import Any
 # The ends of the paths whose values are computed for each request: forecasts, proposals, commands to paste, built-in texts, the
 # current time, the program's version and fresh readings. Only their keys and types must stay. Never add a value that is stored.
 COMPUTED = re.compile(r"""^\.(took|version)$ | \.(
-    time_box\.(way_back|abort_by|done_by|basis) | cards\[\]\.(way_back|back_in|colour|findings) | trial | guests\[\]\.off
+    time_box\.(way_back|abort_by|done_by|basis) | cards\[\]\.(way_back|back_in|colour|findings) | trial | failure\.automatic | guests\[\]\.off
     | plan\.(at|first|home) | (phases|waits)\[\]\.took | todo | back_by | over_by | languages?(\[\])?\.texts
     | (findings\[\]|verdict)\.at | uptime | now | age | made_at | turn_at | config\.since | read_at(?<!messages\[\]\.read_at) | Ok
 )$""", re.VERBOSE)

@@ -23,6 +23,8 @@ const ADDRESS_WORDS: [&str; 8] = [
     "invalid recipient",
 ];
 
+const REPLY_WORDS_MAX: usize = 20;
+
 /// Whether a permanent error in reply to `RCPT TO` says that this address takes no mail.
 pub(super) fn is_address_refused(address: &str, reply: &str) -> bool {
     let reply = reply.to_lowercase().replace(&address.to_lowercase(), "");
@@ -35,16 +37,26 @@ pub(super) fn is_address_refused(address: &str, reply: &str) -> bool {
     }
 }
 
-/// The codes of a refused login, without the server's words.
-pub(super) fn describe_refused_login(code: &str, reply: &str) -> String {
-    match find_enhanced_code(reply) {
+/// The codes of a refused login, and the reply's ordinary words. An echo of the secret, plain or in Base64, is none.
+pub(super) fn describe_refused_login(code: &str, reply: &str, secret: &str) -> String {
+    let is_ordinary = |word: &&str| {
+        let letters = word.trim_end_matches(['.', ',', ':']);
+        let is_plain = letters.starts_with(|c: char| c.is_ascii_alphabetic())
+            && letters.chars().skip(1).all(|c| c.is_ascii_lowercase());
+        is_plain && !secret.contains(letters) && !letters.contains(secret)
+    };
+    let enhanced = find_enhanced_code(reply);
+    let words = reply.split_whitespace().filter(is_ordinary).take(REPLY_WORDS_MAX);
+    let text = [code].into_iter().chain(enhanced).chain(words).collect::<Vec<_>>().join(" ");
+    let text = text.trim_end_matches(['.', ',', ':']);
+
+    match enhanced {
         // Microsoft 365 has the first two, and Google the last.
-        Some(enhanced @ ("5.7.139" | "5.7.30" | "5.7.9")) => format!(
-            "{code} {enhanced}; it does not take the account's own password, however it is typed. See \
+        Some("5.7.139" | "5.7.30" | "5.7.9") => format!(
+            "{text}; it does not take the account's own password, however it is typed. See \
              docs/integrations/notifications.md#microsoft-365-and-google"
         ),
-        Some(enhanced) => format!("{code} {enhanced}"),
-        None => code.to_owned(),
+        _ => text.to_owned(),
     }
 }
 
@@ -58,12 +70,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refused_login_keeps_its_codes_and_none_of_its_words() {
-        assert_eq!(describe_refused_login("535", "5.7.8 Error: AGFubgBzZWNyZXQ="), "535 5.7.8");
+    fn a_refused_login_keeps_its_codes_and_words_but_no_echo_of_the_password() {
+        let echo = "5.7.8 Error: bad credentials: AGFubgBzZWNyZXQ= c2VjcmV0 correct horse";
+        assert_eq!(describe_refused_login("535", echo, "correct horse"), "535 5.7.8 Error: bad credentials");
 
-        let told =
-            describe_refused_login("535", "5.7.139 Authentication unsuccessful, basic authentication is disabled");
-        assert!(told.starts_with("535 5.7.139; ") && told.contains("notifications.md"), "{told}");
+        let told = describe_refused_login("535", "5.7.139 Authentication unsuccessful", "x");
+        assert!(
+            told.starts_with("535 5.7.139 Authentication unsuccessful; ") && told.contains("notifications.md"),
+            "{told}"
+        );
     }
 
     #[test]

@@ -96,6 +96,7 @@ mod tests {
             quorate: true,
             nodes: (1..=member_count).map(|n| (name(n), Some(format!("192.0.2.{n}")))).collect(),
             guests: 40 + member_number,
+            guest_ids: Default::default(),
             ha_guests: None,
             ceph: DiscoveredCeph::None,
             lacking: Vec::new(),

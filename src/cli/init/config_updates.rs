@@ -1,6 +1,7 @@
 //! The lines in which an existing configuration follows the cluster and the options of `init`. It adds nothing else,
 //! because the operator may have removed it.
 
+use super::access::SILENT_REMARK;
 use serde_json::Value;
 
 use super::config_diff::value_at_dotted_key;
@@ -29,15 +30,22 @@ pub(super) fn follow_cluster(existing_text: &str, discovered_text: &str) -> Opti
         }
     }
     changes.extend(follow_nodes(&existing, &discovered));
-    change_settings(existing_text, &changes)
+    change_settings(&without_outdated_remarks(existing_text, discovered_text), &changes)
+}
+
+fn without_outdated_remarks(existing_text: &str, discovered_text: &str) -> String {
+    let answering = discovered_text.lines().filter(|line| line.contains("address:") && !line.ends_with(SILENT_REMARK));
+    answering.fold(existing_text.to_owned(), |text, line| text.replace(&format!("{line}{SILENT_REMARK}"), line))
 }
 
 fn follow_nodes(existing: &Value, discovered: &Value) -> Vec<SettingChange> {
-    let known = list_nodes(value_at_dotted_key(existing, MEMBERS_KEY));
     let members = list_nodes(value_at_dotted_key(discovered, MEMBERS_KEY));
     // Without the helper, the discovered configuration does not list every node.
     let has_left = |node: &str| !members.is_empty() && !members.contains(&node);
-    let has_joined = |node: &str| !known.is_empty() && !known.contains(&node);
+    // An endpoint that was found may need the cluster's authority.
+    let has_same_trust = existing["proxmox"]["ca_file"] == discovered["proxmox"]["ca_file"];
+    let reached = list_nodes(&existing["proxmox"]["endpoints"]);
+    let lacks_endpoint = |node: &str| has_same_trust && !reached.contains(&node);
 
     let mut changes = Vec::new();
     for key in ["proxmox.endpoints", MEMBERS_KEY] {
@@ -45,7 +53,7 @@ fn follow_nodes(existing: &Value, discovered: &Value) -> Vec<SettingChange> {
         let Some(entries) = old.as_array() else { continue };
         let listed = list_nodes(old);
         let found = value_at_dotted_key(discovered, key).as_array().into_iter().flatten();
-        let added = found.filter(|entry| has_joined(name_node(entry)) && !listed.contains(&name_node(entry)));
+        let added = found.filter(|entry| (key == MEMBERS_KEY || has_same_trust) && !listed.contains(&name_node(entry)));
         let kept = entries.iter().filter(|entry| !has_left(name_node(entry)));
         changes.push(SettingChange::new(key, old, kept.chain(added).cloned().collect()));
     }
@@ -53,7 +61,7 @@ fn follow_nodes(existing: &Value, discovered: &Value) -> Vec<SettingChange> {
     for (key, is_for_any_node) in [("proxmox.fingerprints", false), ("bmc.nodes", true)] {
         let old = value_at_dotted_key(existing, key);
         for (node, entry) in value_at_dotted_key(discovered, key).as_object().into_iter().flatten() {
-            if old[node].is_null() && (is_for_any_node || has_joined(node)) {
+            if old[node].is_null() && (is_for_any_node || lacks_endpoint(node)) {
                 changes.push(SettingChange::new(format!("{key}.{node}"), &Value::Null, entry.clone()));
             }
         }
@@ -111,7 +119,8 @@ bmc: {nodes: {pve2: {ipmi: bmc2, user: ro, password_file: secrets/bmc-pve2}}}
   +   work_key: secrets/work
   - monitor: {bmc_in_band: false}
   + monitor: {proxmox: true, bmc_in_band: true}
-  + bmc: {nodes: {pve2: {ipmi: bmc2, user: ro, password_file: secrets/bmc-pve2}}}
+  + bmc:
+  +   nodes: {pve2: {ipmi: bmc2, user: ro, password_file: secrets/bmc-pve2}}
 "#;
         assert_eq!(change.describe().to_string(), expected);
         assert_eq!(follow_cluster(&new, DISCOVERED), Some(new));
@@ -136,9 +145,10 @@ bmc: {nodes: {pve2: {ipmi: bmc2, user: ro, password_file: secrets/bmc-pve2}}}
             )
         };
 
-        // The operator has removed the endpoint of pve2.
-        let followed = follow_cluster(&config(&[1, 5], &[1, 2, 5]), &config(&[2, 1, 6], &[1, 2, 6]));
+        // pve2 was down during the first run.
+        let existing = config(&[1, 5], &[1, 2, 5]).replace("192.0.2.2\"}", &format!("192.0.2.2\"}}{SILENT_REMARK}"));
+        let followed = follow_cluster(&existing, &config(&[2, 1, 6], &[1, 2, 6]));
 
-        assert_eq!(followed, Some(config(&[1, 6], &[1, 2, 6])));
+        assert_eq!(followed, Some(config(&[1, 2, 6], &[1, 2, 6])));
     }
 }

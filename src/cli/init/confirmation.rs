@@ -15,7 +15,7 @@ use crate::question::ask_yes_or_no;
 const CONFIRMATION_TEXT: &str = "pitlane will create the user pitlane@pve with an API token (read; migrate, start and shut down \
 guests), and a root script with its SSH key (HA maintenance mode; list backups; read Ceph and BMCs; set noout).";
 const UPGRADE_CONFIRMATION_TEXT: &str = "pitlane has access already. It renews its roles and its scripts, as an \
-upgrade needs, and creates what is missing. Your configuration changes only if you agree to the lines.";
+upgrade needs, and creates what is missing. Your configuration changes only as you answer.";
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
 With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could
 destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";

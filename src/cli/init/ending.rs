@@ -1,15 +1,15 @@
 //! What `init` offers a person after the verdicts: newer policies, automatic repairs, the start of the service, and a drill.
 
+use crate::systemd_unit::has_unit;
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
-use pitlane_model::rules::AutomationMode;
 
 use super::own_certificate::{AUTHORITY_FILE, is_made_by_init};
 use super::repairs::{CurrentConfig, RepairDialogue};
 use super::service_start::offer_service_start;
-use super::shipped_policies::{FAN_POLICY, offer_shipped_policies};
+use super::shipped_policies::offer_shipped_policies;
 use super::summary::SetupSummary;
 use super::terminal::TerminalQuestions;
 use super::unfinished::UnfinishedRun;
@@ -31,13 +31,19 @@ pub(super) struct SetupEnding<'a> {
 impl SetupEnding<'_> {
     pub(super) async fn offer_repairs_and_service(mut self) -> CliResult {
         let InitRun { global, printer, .. } = self.run;
-        if let Some(config) = self.ask_about_repairs().await? {
-            printer.print_hint(message!(
-                "\nYour answers are in {}. To change one, to use a certificate of your own, or to let a failed fan drain \
-                 its node unasked, run this command again.",
-                global.config.display().to_string()
-            ));
-            return self.offer_service_and_drill(&config).await;
+        if let Some((config, has_new_answers)) = self.ask_about_repairs().await? {
+            if has_new_answers {
+                printer.print_hint(format!("\nYour answers are in {}.", global.config.display()));
+            }
+            if has_new_answers && self.unfinished.is_brief {
+                printer.print_hint(
+                    "To change one, to use a certificate of your own, or to let a failed fan drain its node unasked, run \
+                     this command again.",
+                );
+            }
+            if has_new_answers || (config.reaches_people() && has_unit() && !may_service_listen(global).await) {
+                return self.offer_service_and_drill(&config).await;
+            }
         }
 
         let ready = self.summary.ready;
@@ -51,8 +57,8 @@ impl SetupEnding<'_> {
         self.unfinished.finish().map(|()| CliExit::Done)
     }
 
-    /// Returns the configuration if it has new answers.
-    async fn ask_about_repairs(&mut self) -> Result<Option<CurrentConfig>, CliError> {
+    /// Returns the configuration, and whether it has new answers.
+    async fn ask_about_repairs(&mut self) -> Result<Option<(CurrentConfig, bool)>, CliError> {
         let InitRun { global, config_dir, backend, printer, .. } = self.run;
         let Some(config) = CurrentConfig::load(&global.config) else {
             printer.print_hint(message!(
@@ -62,10 +68,11 @@ impl SetupEnding<'_> {
             return Ok(None);
         };
 
-        if !self.unfinished.is_first {
-            let fan = config.loaded.rules.find_policy(&FAN_POLICY.into());
-            let does_fan_act = fan.is_some_and(|fan| config.loaded.rules.effective_mode(fan) == AutomationMode::Act);
-            self.has_changed_files |= offer_shipped_policies(config_dir, does_fan_act, &mut TerminalQuestions).await?;
+        let has_usual_policies = config.loaded.file.policies.as_ref().is_some_and(|dir| dir.ends_with("policies"));
+        if has_usual_policies && !self.unfinished.is_first {
+            let policies = config.loaded.rules.policies.iter();
+            let policies = Vec::from_iter(policies.map(|policy| (policy.name.as_str(), policy.respond.mode)));
+            self.has_changed_files |= offer_shipped_policies(config_dir, &policies, &mut TerminalQuestions).await?;
         }
 
         let mut dialogue = RepairDialogue {
@@ -73,7 +80,7 @@ impl SetupEnding<'_> {
             config_dir,
             has_written: self.unfinished.was_saved() && config.reaches_people(),
             config,
-            members: &Vec::from_iter(self.summary.found.nodes.keys()),
+            cluster: self.summary.found,
             script_output: self.sections,
             has_asked_for_bmcs: self.summary.ready.monitor.is_some(),
             backend,
@@ -81,7 +88,7 @@ impl SetupEnding<'_> {
             questions: &mut TerminalQuestions,
         };
         dialogue.ask_all_parts().await?;
-        Ok(dialogue.has_written.then_some(dialogue.config))
+        Ok(Some((dialogue.config, dialogue.has_written)))
     }
 
     async fn offer_service_and_drill(&self, config: &CurrentConfig) -> CliResult {

@@ -131,12 +131,13 @@ fn is_set_up_already(global: &GlobalArgs) -> bool {
     global.config.exists() && global.config.with_file_name("secrets").join("proxmox").exists()
 }
 
-/// Runs `work`. On Ctrl-C it fails with `resume_hint`, which says how to resume.
+/// Runs `work`. On Ctrl-C or Ctrl-D it fails with `resume_hint`, which says how to resume.
 async fn run_until_interrupted(work: impl Future<Output = CliResult>, resume_hint: impl Into<Message>) -> CliResult {
-    let resume_hint: Message = resume_hint.into();
+    let interrupted = CliError::new(CliExit::Interrupted, message!("interrupted. {}", resume_hint.into()));
     tokio::select! {
         ended = work => ended,
-        _ = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, message!("interrupted. {resume_hint}"))),
+        _ = tokio::signal::ctrl_c() => Err(interrupted),
+        () = terminal::END_OF_INPUT.notified() => Err(interrupted),
     }
 }
 
@@ -170,7 +171,7 @@ async fn perform_setup(run: InitRun<'_>, monitor_options: Option<MonitorSetup>) 
         };
         usage_error(format!("the script's output is incomplete: it has to end with `--- end`. {again}"))
     })?;
-    save_setup_files(config_dir, &sections)?;
+    save_setup_files(config_dir, &sections, !global.config.exists())?;
     let token = first_operator::ensure_first_operator_token_file(config_dir)?;
     let ClusterAccess { cluster: found, proxmox, ssh_addresses, is_api_configured_well, warnings } =
         connect_to_cluster(global, args, &sections, config_dir, backend).await?;
@@ -183,7 +184,7 @@ async fn perform_setup(run: InitRun<'_>, monitor_options: Option<MonitorSetup>) 
         Some(storages) => backup_access::adopt_token_files(storages, config_dir)?,
         None => Default::default(),
     };
-    let runs_on = runs_on::determine_own_location(global, args, &found.nodes).await?;
+    let runs_on = runs_on::determine_own_location(global, args, &found).await?;
     let monitor = monitor::determine_monitor_setup(monitor_options, run, &members, &sections, &mut unfinished).await?;
     let ready = ExistingSetup {
         name: config_output::choose_cluster_name(&global.config, found.name.as_deref()),
@@ -320,7 +321,11 @@ async fn warn_about_pin_expiry(
 }
 
 /// Saves the credentials and files from the script's output, and the shipped policies and calendars.
-fn save_setup_files(config_dir: &ConfigDir, script_output_sections: &BTreeMap<String, String>) -> Result<(), CliError> {
+fn save_setup_files(
+    config_dir: &ConfigDir,
+    script_output_sections: &BTreeMap<String, String>,
+    is_new_site: bool,
+) -> Result<(), CliError> {
     let files = [
         ("proxmox", "secrets/proxmox", true),
         ("ceph.client.pitlane.keyring", "secrets/ceph.client.pitlane.keyring", true),
@@ -340,11 +345,13 @@ fn save_setup_files(config_dir: &ConfigDir, script_output_sections: &BTreeMap<St
     if let Some(reported) = script_output_sections.get("known_hosts") {
         ssh_keys::save_host_keys(config_dir, reported)?;
     }
-    // Never overwrite an existing policy or calendar, which the operator may have edited.
-    for (path, text) in
-        shipped::POLICIES.iter().chain(&shipped::CALENDARS).filter(|(path, _)| !config_dir.has_file(path))
-    {
-        config_dir.write_file(path, text, false)?;
+    // Later, the operator may have edited, renamed or removed any of them.
+    if is_new_site || !config_dir.has_file("policies") {
+        for (path, text) in
+            shipped::POLICIES.iter().chain(&shipped::CALENDARS).filter(|(path, _)| !config_dir.has_file(path))
+        {
+            config_dir.write_file(path, text, false)?;
+        }
     }
     Ok(())
 }

@@ -85,14 +85,15 @@ pub(super) const LEAVE_OBSERVE: Choice = Choice {
     is_yes_by_default: false,
 };
 pub(super) const FAN_ACTS: Choice = Choice {
-    explanation: "\nWhen a fan fails, pitlane asks you before it drains the node, unless you say yes here. It still asks \
-                  for other parts, and before it restarts a container.",
+    explanation: "\nWhen a fan fails, pitlane asks you before it drains the node, unless you say yes here.",
     prompt: "Drain for a failed fan without asking?",
     is_yes_by_default: false,
 };
 
 pub(super) const WRITE_CHANGES: Choice =
     Choice { explanation: "", prompt: "Write these lines?", is_yes_by_default: true };
+pub(super) const ADD_SHIPPED_POLICY: Choice =
+    Choice { explanation: "\nYour policies lack the shipped policy ", prompt: "Add it?", is_yes_by_default: false };
 pub(super) const TAKE_SHIPPED_POLICY: Choice =
     Choice { explanation: "", prompt: "Replace your copy with it?", is_yes_by_default: false };
 

@@ -1,6 +1,7 @@
 //! Determines where pitlane itself runs: from `--runs-on`, from the existing configuration, from this host
 //! if it is a node, or by asking at the terminal.
 
+use crate::discover::DiscoveredCluster;
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
 use std::net::{IpAddr, UdpSocket};
@@ -21,8 +22,9 @@ const OWN_NODE_LINK: &str = "/etc/pve/local";
 pub(crate) async fn determine_own_location(
     global: &GlobalArgs,
     args: &InitArgs,
-    addresses: &BTreeMap<NodeName, Option<String>>,
+    cluster: &DiscoveredCluster,
 ) -> Result<DeclaredLocation, CliError> {
+    let addresses = &cluster.nodes;
     let members = &Vec::from_iter(addresses.keys());
     if let Some(text) = &args.runs_on {
         return parse_own_location(text, members).map_err(|why| usage_error(format!("--runs-on: {why}")));
@@ -36,11 +38,11 @@ pub(crate) async fn determine_own_location(
     if args.yes || !std::io::stdin().is_terminal() {
         return Ok(DeclaredLocation::Unset);
     }
-    Ok(ask_for_own_location(members, &DeclaredLocation::Unset).await)
+    Ok(ask_for_own_location(cluster, &DeclaredLocation::Unset).await)
 }
 
 /// Enter keeps the `earlier` answer.
-pub(super) async fn ask_for_own_location(members: &[&NodeName], earlier: &DeclaredLocation) -> DeclaredLocation {
+pub(super) async fn ask_for_own_location(cluster: &DiscoveredCluster, earlier: &DeclaredLocation) -> DeclaredLocation {
     let kept = match earlier {
         DeclaredLocation::Unset => String::new(),
         DeclaredLocation::Outside => "; Enter keeps y".to_owned(),
@@ -49,6 +51,7 @@ pub(super) async fn ask_for_own_location(members: &[&NodeName], earlier: &Declar
     };
     let prompt = format!("Does this host run outside the cluster? [y, or its guest ID or node name{kept}]");
 
+    let members = &Vec::from_iter(cluster.nodes.keys());
     show_prompt("", &prompt);
     loop {
         match parse_own_location(&read_stdin_line().await.unwrap_or_default(), members) {
@@ -58,6 +61,9 @@ pub(super) async fn ask_for_own_location(members: &[&NodeName], earlier: &Declar
                 return DeclaredLocation::Unset;
             }
             Ok(DeclaredLocation::Unset) => return earlier.clone(),
+            Ok(DeclaredLocation::Guest(id)) if !cluster.guest_ids.contains(&id) => {
+                show_prompt(format!("This cluster has no guest {id}."), &prompt);
+            }
             Ok(declared) => return declared,
             Err(why) => show_prompt(format!("Please {why}."), &prompt),
         }

@@ -2,6 +2,7 @@
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
+use tokio::sync::Notify;
 
 use async_trait::async_trait;
 use dialoguer::{Input, Password};
@@ -9,8 +10,11 @@ use pitlane_model::message::{Message, message};
 use pitlane_model::text::sanitize::sanitize_for_terminal;
 
 use crate::exit::{CliError, CliExit};
-use crate::question::{ask_with_default_yes, ask_yes_or_no, wait_for_person};
+use crate::question::{ask_with_default, wait_for_person};
 use crate::screen;
+
+/// Ends the run like Ctrl-C. A "no" in its place could change a setting.
+pub(super) static END_OF_INPUT: Notify = Notify::const_new();
 
 /// A question whose answer is a text.
 pub(super) struct Question {
@@ -85,11 +89,11 @@ impl Questions for TerminalQuestions {
 
     async fn ask_choice(&mut self, choice: &Choice, detail: Message) -> bool {
         let preview = Message::from(choice.explanation) + detail;
-        if choice.is_yes_by_default {
-            ask_with_default_yes(preview, choice.prompt).await
-        } else {
-            ask_yes_or_no(preview, choice.prompt).await
-        }
+        let Some(answer) = ask_with_default(preview, choice.prompt, choice.is_yes_by_default).await else {
+            END_OF_INPUT.notify_one();
+            return std::future::pending().await;
+        };
+        answer
     }
 
     fn print_line(&mut self, text: Message) {

@@ -117,10 +117,16 @@ fn with_yaml_list_item(text: &str, path: &[&str], item: &Value) -> Option<String
 pub fn format_yaml_entry(key: &str, value: &Value) -> Vec<String> {
     let key = format_text(key);
     let line = format!("{key}: {}", format_flow(value));
-    let Some(group) = value.as_object().filter(|_| line.len() > LINE_COLUMNS_MAX) else { return vec![line] };
+    // A section of this depth grows later, and between brackets it would stay on its one line.
+    let is_deep = count_levels(value) >= 3;
+    let Some(group) = value.as_object().filter(|_| is_deep || line.len() > LINE_COLUMNS_MAX) else { return vec![line] };
 
     let entries = group.iter().flat_map(|(key, value)| format_yaml_entry(key, value));
     std::iter::once(format!("{key}:")).chain(entries.map(|line| format!("  {line}"))).collect()
+}
+
+fn count_levels(value: &Value) -> usize {
+    value.as_object().map_or(0, |group| 1 + group.values().map(count_levels).max().unwrap_or(0))
 }
 
 fn set_value(text: &str, node: &YamlNode, path: &[&str], value: &Value) -> Option<String> {
@@ -136,6 +142,12 @@ fn set_value(text: &str, node: &YamlNode, path: &[&str], value: &Value) -> Optio
     match entries.iter().find(|entry| entry.key == key) {
         Some(entry) if entry.value.is_null() => {
             let key_start = to_offset(text, entry.key_place);
+            if let [_, lines @ ..] = &format_yaml_entry(key, &nested)[..]
+                && !lines.is_empty()
+                && !text[start..].starts_with('{')
+            {
+                return Some(insert_lines_after_block(text, key_start, lines));
+            }
             let after_colon = key_start + text[key_start..].find(':')? + 1;
             Some(format!("{} {}{}", &text[..after_colon], format_flow(&nested), &text[after_colon..]))
         }

@@ -28,9 +28,17 @@ pub async fn fetch_pin_state(url: &str, dns_override: Option<SocketAddr>, trust:
     make_tls_handshake(url, dns_override, trust).await?.unwrap_or_else(|error| pin_mismatch_from_error(&error))
 }
 
-/// Whether the server answers with a certificate that this host's certificate authorities vouch for.
-pub async fn is_trusted_by_system(url: &str) -> bool {
-    matches!(make_tls_handshake(url, None, &TlsTrust::System).await, Some(Ok(_)))
+/// The fingerprint of the server's certificate, unless this host's certificate authorities vouch for it.
+pub async fn fetch_untrusted_fingerprint(url: &str) -> Option<String> {
+    if matches!(make_tls_handshake(url, None, &TlsTrust::System).await, Some(Ok(_))) {
+        return None;
+    }
+    // No certificate has this fingerprint, so the server's own is reported.
+    let nothing = TlsTrust::from_config(None, &["00".repeat(32)]).ok()?;
+    match fetch_pin_state(url, None, &nothing).await? {
+        PinState::Replaced { sha256 } => Some(sha256),
+        PinState::Matches { .. } => None,
+    }
 }
 
 /// Returns `None` if the URL is not one of HTTPS, or the server does not answer in time.

@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 pub use expiry::{
-    fetch_pin_state, is_trusted_by_system, pin_mismatch_from_error, read_certificate_expiry, read_pin_state,
+    fetch_pin_state, fetch_untrusted_fingerprint, pin_mismatch_from_error, read_certificate_expiry, read_pin_state,
 };
 use node::NodeCertificates;
 pub use node::NodeTrust;

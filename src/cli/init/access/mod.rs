@@ -27,6 +27,7 @@ use crate::proxmox_section::{NodeEndpoint, ProxmoxSection};
 
 pub(super) const SSH_PORT: u16 = 22;
 pub(super) const CA_FILE: &str = "pve-root-ca.pem";
+pub(super) const SILENT_REMARK: &str = "   # did not answer";
 const TOKEN_FILE: &str = "secrets/proxmox";
 const NO_NODES: &str = "the script's output names no nodes; is this node in a cluster?";
 

@@ -4,7 +4,7 @@ use pitlane_config::HelperMemberSettings;
 use pitlane_model::text::words::format_list;
 
 use super::reported_nodes::ReportedNode;
-use super::{SSH_PORT, remove_duplicates};
+use super::{SILENT_REMARK, SSH_PORT, remove_duplicates};
 use crate::LocalBackend;
 use crate::exit::CliError;
 use crate::init::config_dir::ConfigDir;
@@ -91,7 +91,7 @@ impl SshAddress {
     pub(crate) fn render_list_item(&self) -> String {
         let HelperMemberSettings { node, address, port } = &self.member;
         let port = if *port == SSH_PORT { String::new() } else { format!(", port: {port}") };
-        let comment = if self.has_answered { "" } else { "   # did not answer" };
+        let comment = if self.has_answered { "" } else { SILENT_REMARK };
         format!("- {{node: {node}, address: {address:?}{port}}}{comment}")
     }
 }

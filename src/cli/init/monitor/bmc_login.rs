@@ -2,11 +2,9 @@
 
 use async_trait::async_trait;
 use pitlane_config::{BmcNode, Secret};
-use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::NodeName;
 use pitlane_model::seen::PortError;
 use pitlane_model::text::address::ensure_unambiguous_host;
-use pitlane_net::tls::{TlsTrust, fetch_pin_state};
 
 use crate::LocalBackend;
 
@@ -92,15 +90,7 @@ impl BmcTester for SystemBmcTester<'_> {
     }
 
     async fn find_untrusted_fingerprint(&self, url: &str) -> Option<String> {
-        if pitlane_net::tls::is_trusted_by_system(url).await {
-            return None;
-        }
-        // No certificate has this fingerprint, so the server's own is reported.
-        let nothing = TlsTrust::from_config(None, &["00".repeat(32)]).ok()?;
-        match fetch_pin_state(url, None, &nothing).await? {
-            PinState::Replaced { sha256 } => Some(sha256),
-            PinState::Matches { .. } => None,
-        }
+        pitlane_net::tls::fetch_untrusted_fingerprint(url).await
     }
 }
 

@@ -105,6 +105,11 @@ pub(super) async fn determine_monitor_setup(
 
     let service = pitlane_config::load_service_config(&global.config).ok();
     let config = service.as_ref().and_then(|service| service.find_cluster(global.cluster.as_deref()).ok());
+    // A configuration with mistakes may watch the hardware already.
+    if wanted.is_none() && config.is_none() && global.config.exists() {
+        return Ok(None);
+    }
+
     let has_address = |node: &NodeName| {
         wanted.as_ref().is_some_and(|setup| setup.bmcs.contains_key(node))
             || config.is_some_and(|config| config.rules.monitor.bmc_endpoints.contains_key(node))

@@ -29,6 +29,11 @@ pub(super) async fn test_chat(
     let Some(parsed) = url.parse::<http::Uri>().ok().filter(is_encrypted_or_local) else {
         return Ok(Err("write the webhook's whole address, which begins with https://".to_owned()));
     };
+    if pitlane_net::tls::fetch_untrusted_fingerprint(url).await.is_some() {
+        let why = "this host does not trust the chat's certificate. Copy its authority to /usr/local/share/ca-certificates/NAME.crt, \
+                   run update-ca-certificates, and start again";
+        return Ok(Err(why.to_owned()));
+    }
     let template = match recognize_chat(&parsed) {
         Some(template) => template,
         None => ask_for_template(questions).await?,

@@ -16,6 +16,7 @@ mod relay;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use crate::discover::DiscoveredCluster;
 use mail::{MailAnswer, MailDialogue};
 use mail_proposals::MailProposals;
 use mail_setup::MailSections;
@@ -23,8 +24,8 @@ pub(super) use mail_setup::MailSetup;
 pub(super) use network::find_public_host;
 pub(super) use part::AnsweredPart;
 use pitlane_config::ClusterConfig;
-use pitlane_model::ids::NodeName;
 use pitlane_model::message::{Message, message};
+use pitlane_model::text::words::format_list;
 use serde_json::Value;
 use tokio::net::TcpStream;
 
@@ -65,7 +66,7 @@ pub(super) struct RepairDialogue<'a> {
     pub config_dir: &'a ConfigDir,
     /// It is read again after each part.
     pub config: CurrentConfig,
-    pub members: &'a [&'a NodeName],
+    pub cluster: &'a DiscoveredCluster,
     pub script_output: &'a BTreeMap<String, String>,
     /// The options of this run have set the monitor up.
     pub has_asked_for_bmcs: bool,
@@ -99,7 +100,7 @@ impl RepairDialogue<'_> {
         let mode = autonomy::ask_to_leave_observe(&self.config, self.questions).await;
         self.save_part(mode)?;
         if !is_brief {
-            let autonomy = autonomy::ask_for_autonomy(&self.config, self.members, self.questions).await;
+            let autonomy = autonomy::ask_for_autonomy(&self.config, self.cluster, self.questions).await;
             self.save_part(autonomy)?;
         }
         Ok(())
@@ -126,6 +127,15 @@ impl RepairDialogue<'_> {
 
     async fn ask_for_channel(&mut self) -> Result<(), CliError> {
         self.questions.explain(&RELAY);
+        let channels = &self.config.loaded.notify.channels;
+        if !channels.is_empty() {
+            self.questions
+                .print_line(message!("Your channels are {}. Each of them stays.", format_list(channels.keys())));
+        }
+        if self.unfinished.mail.is_some() {
+            self.questions.print_line("The defaults are the answers of the run that was interrupted.".into());
+        }
+
         let part = loop {
             let sections = MailSections::from_config(&self.config);
             match self.ask_for_mail(&sections).await? {
@@ -181,8 +191,13 @@ impl RepairDialogue<'_> {
             self.save_part(monitoring)?;
         }
         if !self.config.has_source_of_alerts() && !self.has_asked_for_bmcs {
-            let bmcs =
-                monitor::ask_for_bmc_addresses(self.members, self.backend, self.unfinished, self.questions).await?;
+            let bmcs = monitor::ask_for_bmc_addresses(
+                &Vec::from_iter(self.cluster.nodes.keys()),
+                self.backend,
+                self.unfinished,
+                self.questions,
+            )
+            .await?;
             self.save_part(bmcs)?;
         }
         Ok(())

@@ -14,7 +14,9 @@ use super::relay::parse_host_and_port;
 use super::{AnsweredPart, CurrentConfig};
 use crate::exit::CliError;
 use crate::init::config_dir::ConfigDir;
-use crate::init::own_certificate::{CERTIFICATE_FILE, KEY_FILE, NewFile, is_made_by_init, make_certificate};
+use crate::init::own_certificate::{
+    AUTHORITY_FILE, CERTIFICATE_FILE, KEY_FILE, NewFile, is_made_by_init, make_certificate,
+};
 use crate::init::questions::{CERTIFICATE, CERTIFICATE_KEY, FOREIGN_HOST_NAME, HOST_NAME, LISTEN, NONE, is_none};
 use crate::init::terminal::Questions;
 
@@ -50,12 +52,22 @@ pub(super) async fn ask_for_listener(
         if config.http.tls.as_ref().is_none_or(|tls| tls.cert.ends_with(CERTIFICATE_FILE)) {
             part.files = choose_certificate(&host, config_dir, is_brief, questions).await?;
         }
+        if is_made_by_init(config_dir) && part.files.iter().any(|(name, _)| name == AUTHORITY_FILE) {
+            questions.print_line(message!(
+                "The new name needs a new {AUTHORITY_FILE}, which browsers and phones have to trust anew."
+            ));
+        }
         if config.http.tls.is_none() {
             part.change_setting("http.tls", &Value::Null, json!({"cert": CERTIFICATE_FILE, "key": KEY_FILE}));
         }
         public_url = Some(format_url(&host, listen.port()));
     } else if !listen.ip().is_loopback() {
         listen.set_ip(Ipv4Addr::LOCALHOST.into());
+        let tls = &current.written["http"]["tls"];
+        if is_made_by_init(config_dir) && tls.as_object().is_some_and(|keys| keys.len() == 2) {
+            part.change_setting("http.tls", tls, Value::Null);
+        }
+        questions.print_line("The links to job sheets in open tickets will no longer work.".into());
     }
 
     part.change_setting("http.listen", &json!(config.http.listen.to_string()), json!(listen.to_string()));
@@ -138,7 +150,7 @@ async fn choose_certificate(
     }
 
     let mut file = if is_operators { own_file.display().to_string() } else { NONE.to_owned() };
-    let mut key: Option<String> = None;
+    let mut key = is_operators.then(|| own_key.display().to_string());
     questions.explain(&CERTIFICATE);
     loop {
         file = questions.ask_line(CERTIFICATE.prompt, Some(&file)).await?;

@@ -199,8 +199,11 @@ impl<'a, T: MailTester> MailDialogue<'a, T> {
         {
             return Ok(Some(objection));
         }
-        self.unfinished.mail = Some(self.setup.clone());
-        self.unfinished.save()?;
+        // Otherwise the settings in force are the better defaults.
+        if self.unfinished.is_brief || self.setup.login.is_some() {
+            self.unfinished.mail = Some(self.setup.clone());
+            self.unfinished.save()?;
+        }
         if self.open.contains(&MailQuestion::Sender) || self.open.contains(&MailQuestion::Notified) {
             return Ok(None);
         }
@@ -224,7 +227,10 @@ impl<'a, T: MailTester> MailDialogue<'a, T> {
             }
             Err(MailTestFailure::Login(why)) => {
                 self.tested_login.take_if(|tested| Some(&*tested) == login.as_ref());
-                Some((MailQuestion::Login, why))
+                Some((
+                    MailQuestion::Login,
+                    format!("on port {}, {why}. Without a login, write {NONE}", self.setup.relay.port),
+                ))
             }
             Err(other) => Some((MailQuestion::Relay, other.to_string())),
         }
@@ -304,7 +310,7 @@ impl<'a, T: MailTester> MailDialogue<'a, T> {
     fn blame_question(&mut self, failure: MailTestFailure, tested: MailQuestion) -> Objection {
         let mut why = format!("on port {}, {failure}", self.setup.relay.port);
         let suspects = match failure {
-            MailTestFailure::Sender(_) => return (MailQuestion::Sender, why),
+            MailTestFailure::Sender(_) => vec![MailQuestion::Sender, MailQuestion::Sender, MailQuestion::Relay],
             MailTestFailure::Recipient(_) => return (tested, why),
             MailTestFailure::Login(_) if self.setup.relay.tls != MailTls::Unencrypted => {
                 vec![MailQuestion::Login, MailQuestion::Relay, tested]

@@ -45,7 +45,7 @@ pub(super) fn notice_for_round_case(
         JournalEvent::Case(CaseEvent::Closed { .. }) if is_back && is_round_halted(&work.round, context) => {
             let round = &work.round;
             return default_notice.map(|text| NoticeText {
-                title: format!("{node} is back, but the rolling update is halted"),
+                title: format!("{node} is in service, but the rolling update is halted"),
                 todo: format!("read why with pitlane update show {round}; then pitlane resume {round}, or cancel it"),
                 ..text
             });
