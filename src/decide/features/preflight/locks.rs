@@ -7,7 +7,7 @@ use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::observed::{ClusterSnapshot, NodeDetail, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::recovery::Outage;
-use pitlane_model::time::{Time, is_within_last};
+use pitlane_model::time::{Time, age_at, is_within_last};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{GuestWait, StopWait, Wait};
 
@@ -18,6 +18,9 @@ use crate::view::Reading;
 
 /// A node is a member again somewhat before it begins to start its guests.
 const BOOT_STARTS_GUESTS_WITHIN: Duration = Duration::from_secs(120);
+
+/// After a longer uptime, the list of tasks no longer proves that the boot has started no guest.
+const BOOT_TASK_LISTED_FOR: Duration = Duration::from_secs(3600);
 
 pub(super) fn check_locks(context: &CheckContext) -> VerdictCheck {
     match context.view.seen.pve.nodes.get(context.node) {
@@ -69,11 +72,10 @@ fn list_guests_that_boot_will_start(context: &CheckContext, detail: &NodeDetail)
     let view = context.view;
     let is_starting_all = detail.tasks.iter().any(|task| task.kind == "startall" && task.is_running());
     let cluster = view.cluster()?;
-    let outage = view
-        .state
-        .outages
-        .iter()
-        .find(|outage| outage.node == *context.node && has_just_ended(outage, cluster, view.now));
+    let mut outages = view.state.outages.iter().filter(|outage| outage.node == *context.node);
+    let outage = outages.find(|outage| {
+        has_just_ended(outage, cluster, view.now) || is_boot_unfinished(outage, cluster, detail, view.now)
+    });
     let ran_before_outage = |id: GuestId| {
         outage.is_some_and(|outage| outage.guests_still_down().any(|restore| restore.recovery_info.guest == id))
     };
@@ -102,6 +104,15 @@ fn has_just_ended(outage: &Outage, cluster: &ClusterSnapshot, now: Time) -> bool
         status.is_some_and(|status| !status.inactive) && !outage.storages_declared_lost.contains(name)
     };
     outage.is_node_offline() || outage.storages.iter().all(is_active)
+}
+
+/// The node has booted during the outage, and has had no time to start its guests. A storage may still be lost.
+fn is_boot_unfinished(outage: &Outage, cluster: &ClusterSnapshot, detail: &NodeDetail, now: Time) -> bool {
+    let Some(capacity) = cluster.nodes.get(&outage.node).and_then(|row| row.capacity) else { return false };
+    let uptime = Duration::from_secs(capacity.uptime);
+    let mut ages = detail.tasks.iter().filter(|task| task.kind == "startall").map(|task| age_at(now, task.started));
+    let has_had_time = ages.any(|age| age <= uptime && age > BOOT_STARTS_GUESTS_WITHIN);
+    !has_had_time && uptime <= age_at(now, outage.since).min(BOOT_TASK_LISTED_FOR)
 }
 
 /// The case that is moving the guest away from the checked node.
