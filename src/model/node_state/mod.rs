@@ -150,7 +150,9 @@ impl TurnSnapshot {
             Some(Case { phase: Phase::Confirming { .. }, .. }) => NodeCondition::Watched,
             _ => NodeCondition::InService,
         };
-        let mut needs = needs::collect_needs(&self.state, node, case, failure.as_ref());
+        // No case and no recovery goes on until the cluster is started, whatever an operator does about it.
+        let mut needs =
+            if is_stopped { Vec::new() } else { needs::collect_needs(&self.state, node, case, failure.as_ref()) };
         if let Some(guest) = silent_ha_worker::find_waiting_guest(&self.observed.pve, node).filter(|_| !is_stopped) {
             needs.push(OperatorNeed::GuestDown { waiting_for_ha: Some(guest) });
             needs.sort_unstable();
