@@ -201,7 +201,8 @@ async fn a_long_title_is_cut_in_the_subject_and_whole_in_the_text() {
         "{subject}"
     );
     let text = mail["text"].as_str().expect("a text").replace("=\r\n", "");
-    assert!(text.contains(&format!("{title}\r\nhttps://pitlane.example/cases/7\r\n")), "{text}");
+    assert!(text.contains(&format!("\r\n\r\n{title}\r\n\r\nWhat to do:")), "{text}");
+    assert!(text.contains("fter.\r\nhttps://pitlane.example/cases/7\r\n"), "{text}");
 }
 
 #[tokio::test]

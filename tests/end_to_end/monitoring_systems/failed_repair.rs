@@ -15,7 +15,7 @@ pub const REPAIR_FAILS_WITHIN: Duration = Duration::from_secs(300);
 
 /// Starts a site whose configuration ends with `more`, and returns once pve1 is with its technician.
 pub async fn hand_over_broken_fan(more: &str, files: &[(&str, &str)]) -> TestSite {
-    let mut site = prepare_site(more).await;
+    let mut site = prepare_site(&format!("name: lab\nmode: approve\n{more}")).await;
     files.iter().for_each(|(name, text)| site.write_file(name, text));
     site.start_service().await;
     assert_eq!(send_report(&site, "/alerts/webhook", &bad_fan("1", "pve1")).await, "200 fired");
