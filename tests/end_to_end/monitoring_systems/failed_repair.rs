@@ -7,7 +7,7 @@ use serde_json::json;
 use super::prepare_site;
 use super::webhook::{bad_fan, send_report};
 use crate::end_to_end::lab::LabEnvironment;
-use crate::end_to_end::site::{EVENT_TIMEOUT, TestSite};
+use crate::end_to_end::site::{EVENT_TIMEOUT, QUICK_CONFIG, TestSite};
 use crate::end_to_end::smtp_real::{mail_header, received_mails};
 
 /// pitlane gives an alert three minutes to end after the repair.
@@ -15,7 +15,10 @@ pub const REPAIR_FAILS_WITHIN: Duration = Duration::from_secs(300);
 
 /// Starts a site whose configuration ends with `more`, and returns once pve1 is with its technician.
 pub async fn hand_over_broken_fan(more: &str, files: &[(&str, &str)]) -> TestSite {
-    let mut site = prepare_site(&format!("name: lab\nmode: approve\n{more}")).await;
+    let mut site = prepare_site("").await;
+    // That site's BMC never answers, which would hold up the health checks.
+    let own = "name: lab\nmode: approve\nceph: {setup: none}\nmonitor: {webhook: true}\n";
+    site.write_config(&format!("{QUICK_CONFIG}{own}{more}"));
     files.iter().for_each(|(name, text)| site.write_file(name, text));
     site.start_service().await;
     assert_eq!(send_report(&site, "/alerts/webhook", &bad_fan("1", "pve1")).await, "200 fired");
