@@ -62,6 +62,7 @@ notify: {{channels: {{pager: {{smtp: {{{smtp}, to: [pager@example.org]}}}}}}, pa
     let report =
         json!({"ask": "conversation", "case": 1, "do": "say", "text": "scorched board", "report": "more-damage"});
     site.submit_request("tom", &report, "damage").await.expect("an answer");
-    let page = wait_for_mail("pager@example.org", "scorched board", EVENT_TIMEOUT).await;
-    assert!(mail_header(&page, "Subject").contains("pve1"), "{page}");
+    let page = wait_for_mail("pager@example.org", "more damage", EVENT_TIMEOUT).await;
+    let subject = mail_header(&page, "Subject");
+    assert!(subject.ends_with("pve1: the technician reports more damage: scorched board"), "{page}");
 }
